@@ -107,8 +107,7 @@ TABLE: list[Row] = [
     extension("sql_kinds.inc", "database bad-days", "GameSQLTests"),
     extension("replication_marks.hpp script_outlook.hpp variable_", "database shards"),
     # Its modules
-    layer("battlegrounds/", "", "shards volunteers"),
-    layer("battlegrounds/", "team_exits.hpp team_places.hpp", "shards doors map-state"),
+    layer("battlegrounds/", "", "battlegrounds shards volunteers doors map-state"),
     layer("commands/", "", "shards custom-scripts"),
     layer("commands/", "script_moves.hpp", "shards database"),
     layer("crashes/", "", "bad-days"),
@@ -202,7 +201,8 @@ TABLE: list[Row] = [
     # The real-game stage. A file that the scenes of several folders use has a row of its own.
     scenes("Harness/ Client/ Coverage/ Expectations/ Suite RealGameCommand.swift Shards/ShardLayout.swift "
            "Shards/ShardCast.swift MapState/ParityRow.swift", ALL),
-    scenes("Bench/", "bench wars released-kill released-move"),
+    scenes("Bench/", "bench battlegrounds wars released-kill released-move"),
+    scenes("Battlegrounds/", "battlegrounds"),
     scenes("Bench/BenchSuite.swift", "bench map-state"),
     scenes("Bench/ReleasedStateSuite.swift", "released-kill released-move"),
     scenes("Crawl/", "crawl"),

@@ -10,9 +10,11 @@ import Wire
     (.shop, "Stall"),
   ]
 
-  private func screened(_ type: MapRecordType, _ name: String, _ value: RecordFields = RecordFields()) -> [[UInt8]?] {
+  private func screened(_ type: MapRecordType, _ name: String, _ value: RecordFields = RecordFields(), map: String = "")
+    -> [[UInt8]?]
+  {
     let table = PermitTable(Dictionary(uniqueKeysWithValues: permits.map { (Permit($0, TextPattern($1.utf8)), .all) }))
-    let record = MapRecordChange(MapRecordKey(type, name: Array(name.utf8)), value.encoded)
+    let record = MapRecordChange(MapRecordKey(type, map: Array(map.utf8), name: Array(name.utf8)), value.encoded)
     return StateScreen(table, shard: ShardID(rawValue: 1)).corrections(of: [record]).map(\.value)
   }
 
@@ -32,6 +34,11 @@ import Wire
   @Test(arguments: [[12], [21], [35, 3]] as [[UInt64]]) func monstersHaveOnlyTheirScriptsEvents(path: [UInt64]) {
     let results = ["A::OnDead", "dup_1_22::OnDead", "A::OnReward"].map { screened(.monster, "1", nested(path, $0)) }
     #expect(results == [[], [], [StateScreen.refused]])
+  }
+
+  @Test(arguments: [2, 3, 4] as [UInt64]) func teamsHaveOnlyTheirScriptsEvents(field: UInt64) {
+    let results = ["A::OnDead", "A::OnReward"].map { screened(.world, "1", nested([field], $0), map: "@team") }
+    #expect(results == [[], [StateScreen.refused]])
   }
 
   @Test func shopsAndCommandsNeedAScriptThatChangesThem() {

@@ -162,6 +162,7 @@ struct Suite {
         try OverloadTests(game).play()
       },
       Suite("wars", .quick, plan: { _ in WarSuite.plan }, play: WarSuite.play),
+      Suite("battlegrounds", .quick, plan: { _ in BattlegroundSuite.plan }, play: BattlegroundSuite.play),
       Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
     ]
   }

@@ -45,6 +45,11 @@ import WorldData
   ])
   func calls(code: String, call: String, expected: String) throws { #expect(try shards(code, .call, call) == expected) }
 
+  @Test(arguments: ["bg_create", "waitingroom2bg"]) func teamEvents(command: String) throws {
+    let code = command + #" "aa",1,1,"","Float::OnA";"#
+    #expect(try ["Float::OnA", "B1::OnA"].map { try shards(code, .event, $0) } == ["aa", ""])
+  }
+
   @Test(arguments: [
     ("if ($x == 1) end;", "$x", ""), ("$x[2] <<= 1;", "$x", "aa"), ("Fill($x);", "$x", "aa"),
     (#"setd "$x" + .@i, 1;"#, "$x12", "aa"), (#"setd "$x" + .@i, 1;"#, "$xy", ""),

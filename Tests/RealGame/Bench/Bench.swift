@@ -84,7 +84,8 @@ final class Bench: ParityDisturber {
   }
 
   /// Ends the map-server with the signal, restores the records in a standby, and brings the players there.
-  func replaceMapServer(signal: Int32) throws -> ScriptedNode.Restoration {
+  /// - Parameter absentees: stay away until `reenter`.
+  func replaceMapServer(signal: Int32, without absentees: [GameClient] = []) throws -> ScriptedNode.Restoration {
     let players = game.meshed.players.filter(\.isConnected)
     let old = mapServers.removeFirst()
     try old.requireRunning()
@@ -98,7 +99,8 @@ final class Bench: ParityDisturber {
     try passOutage()
     let restoration = try admitNext()
     for start in stride(from: 0, to: players.count, by: Bench.entryGroup) {
-      try reenter(players.dropFirst(start).prefix(Bench.entryGroup))
+      let group = players.dropFirst(start).prefix(Bench.entryGroup)
+      try reenter(group.filter { player in !absentees.contains { $0 === player } })
     }
     return restoration
   }
@@ -155,10 +157,11 @@ final class Bench: ParityDisturber {
     }
   }
 
-  private func reenter(_ players: ArraySlice<GameClient>) throws {
+  /// - Parameter place: by default the one that each client knows.
+  func reenter(_ players: [GameClient], at place: Stage.Place? = nil) throws {
     for player in players {
       let cell = player.view.cell
-      try node.charServer.requestEntry(of: player.account, at: Stage.Place(player.map, cell.x, cell.y))
+      try node.charServer.requestEntry(of: player.account, at: place ?? Stage.Place(player.map, cell.x, cell.y))
     }
     let loads = players.map(\.loads)
     for player in players {

@@ -15,7 +15,7 @@ final class ParityRun {
     [
       ItemScene.self, DialogueScene.self, PlayerScene.self, SessionScene.self, SameMapScene.self, RoomScene.self,
       MonsterScene.self, ScriptScene.self,
-      ShopScene.self, FightScene.self, CompanionScene.self,
+      ShopScene.self, FightScene.self, CompanionScene.self, BattleScene.self,
       WarScene.self, TowerScene.self, WorldScene.self,
     ]
   }

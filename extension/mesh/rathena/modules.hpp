@@ -2,7 +2,9 @@
 #pragma once
 
 #include "../module_list.hpp"
+#include "battlegrounds/battle_pauses.hpp"
 #include "battlegrounds/battleground_queues.hpp"
+#include "battlegrounds/battleground_teams.hpp"
 #include "commands/channel_counts.hpp"
 #include "commands/forwarded_commands.hpp"
 #include "commands/named_players.hpp"
@@ -146,7 +148,9 @@ struct Modules : ModuleList {
     add<RecallSkills>(In::players);
     add<PrivateAirship>(In::players);
     add<ShopSearch>(In::players);
-    add<BattlegroundQueues>(In::players);
+    auto& teams = add<BattlegroundTeams>(In::players, scripts);
+    add<BattlegroundQueues>(In::players, scripts, teams.exits());
+    add<BattlePauses>(In::players, teams.seats());
     add<PlayerLists>(In::players);
     add<TravelCommands>(In::players);
     add<Followers>(In::players);

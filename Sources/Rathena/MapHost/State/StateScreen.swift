@@ -69,6 +69,10 @@ package struct StateScreen {
       return [MapRecordChange(key, fields.encoded), MapRecordChange(sleeper, Self.refused)]
     // Without the checksum, neither a forged nor a missing record can undo `OnInit`.
     case (.world, "scripts"): (fields.numbers[1], fields.numbers[3]) = (nil, 1)
+    case (.world, _) where key.map.elementsEqual("@team".utf8):
+      // With field 5, the extension compares the events with its own `battleground_db.yml`.
+      return refuse(
+        unless: fields.numbers[5] == 1 || [fields.text(2), fields.text(3), fields.text(4)].allSatisfy(isEvent))
     case (.market, _) where aspect != "barter":
       // Without the flag of an added item, only its stock counts.
       let goods = try fields.messages(1)

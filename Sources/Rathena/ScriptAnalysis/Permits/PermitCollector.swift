@@ -154,6 +154,9 @@ private struct PermitCollector {
             addGuest(value, row, arguments, of: npc, on: scope)
           }
         }
+        if PermitCommands.teams.contains(command) {
+          for event in arguments.dropFirst(3).prefix(2).joined() where !event.isEmpty { grant(.event, event, scope) }
+        }
         // Each map-server runs such start-up code for its own maps.
         if isStartUp, scope == .all, command != "duplicate", !command.hasPrefix("agit") { continue }
         addState(command, arguments, of: npc, on: scope)

@@ -17,7 +17,10 @@ enum PermitCommands {
   static let rows: [String: [CommandTable.Row]] = Dictionary(grouping: CommandTable.scriptRows, by: \.name)
   static let all: Set<String> = Set(rows.filter { $0.value.contains { $0.method != .none } }.keys)
     .union(privileged).union(Pause.allCases.flatMap(\.commands))
-    .union(["setd", "rand", "duplicate", "npcshopattach", "attachnpctimer"])
+    .union(["setd", "rand", "duplicate", "npcshopattach", "attachnpctimer"]).union(teams)
+
+  /// They create a battleground team, whose events are their fourth and fifth arguments.
+  static let teams: Set<String> = ["bg_create", "waitingroom2bg"]
 
   /// They reach the shard that runs the timer of an NPC without a map.
   static let timers: Set<String> = [

@@ -7,9 +7,7 @@ final class SessionScene: ParityScene {
   static let name: String = "session"
   static let disturbances: Set<Disturbance> = Disturbance.ofDoors
   static let content: SceneContent = SceneContent(
-    maps: ["bat_a01"],
     script: """
-      bat_a01\tmapflag\tbattleground
       -\tscript\tParityDoors\t-1,{
       OnPCLoginEvent:
         parity_entries++;
@@ -35,14 +33,11 @@ final class SessionScene: ParityScene {
       "sessionring": #"addtimercount -3600000, "ParityDoors::OnRing";"#,
       "sessionstatus": "return getstatus(SC_ENDURE, 1);",
       "sessionloot": #"atcommand "@autoloot " + getarg(0);"#,
-      "sessionjoin": #"if (getcharid(4)) bg_destroy getcharid(4); bg_join bg_create("bat_a01", 50, 374);"#,
-      "sessionteam": #"return getcharid(4) ? bg_get_data(getcharid(4), 0) + " in the team" : "no team";"#,
     ])
 
   private let stage: Stage
   private var player: GameClient!
   private var friend: GameClient!
-  private var fighter: GameClient!
 
   init(_ stage: Stage) { self.stage = stage }
 
@@ -73,9 +68,6 @@ final class SessionScene: ParityScene {
           friend.whisper("selling apples", to: "#trade")
           return try player.hear("[Trade] ")
         }),
-      ParityRow(
-        "team", "membership of a battleground team", after: [.drainDoor, .stopDoor],
-        .text { [self] in try stage.ask(fighter, "sessionteam") }),
     ]
   }
 
@@ -88,7 +80,6 @@ final class SessionScene: ParityScene {
     }
     let players = try stage.newPlayers(friends)
     (player, friend) = (players[0], players[1])
-    fighter = try stage.newPlayer(.init(place: SessionScene.place))
     for member in players { try member.joinChannel("#trade") }
   }
 
@@ -97,10 +88,7 @@ final class SessionScene: ParityScene {
     try stage.ask(player, "sessionloot 25")
   }
 
-  func interrupt() throws {
-    try fighter.awaitMap { fighter.say("@parity none sessionjoin") }
-    friend.discardInbox()
-  }
+  func interrupt() throws { friend.discardInbox() }
 
   private func asking(_ name: String, _ title: String, _ verb: String) -> ParityRow {
     ParityRow(name, title, .text { [self] in try stage.ask(player, verb) })

@@ -27,6 +27,7 @@ final class SocialScene: ShardScene {
       "guild": #"return "guild " + strcharinfo(2) + ", master " + is_guild_leader();"#,
       "pushcart": "setcart 1;",
       "search": #"searchstores 1, SEARCHSTORE_EFFECT_NORMAL, "all";"#,
+      "unbook": #"bg_unbook "guild_vs5";"#,
       "retreat": "bg_leave;",
       "team": "return getcharid(4);",
     ],
@@ -42,7 +43,7 @@ final class SocialScene: ShardScene {
     // By default, a party's new leader must be on the same map.
     files: ["conf/import/battle_conf.txt": "\nchange_party_leader_samemap: no\n"])
 
-  var rows: [ShardRow] { chatRows + groupRows + friendRows + recallRows + [shopSearch, battleground] }
+  var rows: [ShardRow] { chatRows + groupRows + friendRows + recallRows + [shopSearch] + battlegroundRows }
 
   private var chatRows: [ShardRow] {
     [
@@ -195,22 +196,37 @@ final class SocialScene: ShardScene {
     }
   }
 
-  private var battleground: ShardRow {
-    ShardRow("battleground", "two players queue for a battleground on a third shard") { cast in
+  private var battlegroundRows: [ShardRow] {
+    [
+      battleground("battleground", "two players queue for a battleground on a third shard", crashes: false),
+      battleground("battle-crashes", "that shard crashes with a queue, and then with the teams", crashes: true),
+    ]
+  }
+
+  private func battleground(_ name: String, _ title: String, crashes: Bool) -> ShardRow {
+    ShardRow(name, title) { cast in
       let players = [try cast.player("Ann", at: .prontera), try cast.player("Bob", at: .geffen)]
-      for player in players { player.send(GamePacket(0x08d7, .u16(1), .name("Parity"))) }
-      for player in players {
-        try player.receive(0x08df)
-        player.send(GamePacket(0x08e0, .u8(1), .name("Parity"), .name("Parity")))
+      let referee = try cast.player("Cat", at: .payon)
+      func crash(awaiting visitors: [GameClient]) throws {
+        guard crashes else { return }
+        try cast.pause()
+        _ = try cast.afterFailover(of: ["payon"], awaiting: visitors) { "" }
+        for visitor in visitors { _ = try visitor.insist("zeny") }
       }
+      try players[0].queue(for: "Parity")
+      try crash(awaiting: [referee])
+      try players[1].queue(for: "Parity")
+      for player in players { try player.acceptBattle("Parity") }
       try cast.stage.loop.wait(for: "the battleground") { players.allSatisfy { $0.map == "guild_vs5" } }
       try cast.pause()
+      try crash(awaiting: players + [referee])
       let teams = Set(try players.map { try cast.ask($0, "team") }).subtracting(["0"])
       guard !teams.isEmpty else { throw LabError("the players have no team") }
       let places = try players.map { try cast.ask($0, "place") }.sorted().joined(separator: " and ")
       let homes = try zip(players, ["prontera", "geffen"]).map { player, home in
         try cast.arrival(of: player, on: home) { player.say("@parity done retreat") }
       }
+      try cast.ask(referee, "unbook")
       return "\(teams.count) teams at \(places); then at \(homes.joined(separator: " and "))"
     }
   }

@@ -4,7 +4,7 @@
 #include "../players/sessions.hpp"
 #include "../scripts/other_shards.hpp"
 #include "battleground_types.hpp"
-#include "queue_arena.hpp"
+#include "queue_record.hpp"
 
 void clif_parse_bg_queue_apply_request(int32 fd, map_session_data* sd);
 void clif_parse_bg_queue_lobby_reply(int32 fd, map_session_data* sd);
@@ -13,17 +13,15 @@ namespace mesh {
 
 class BattlegroundQueues : public Module {
  public:
+  BattlegroundQueues(const Scripts& scripts, TeamExits& exits) : scripts_(scripts), arena_(exits) {}
+
   void install() override {
     types_.install();
     context.relay.on(Topic::queue_request, [this](const RelayMessage& message) { receive_request(message); });
     context.relay.on(Topic::queue_news, [this](const RelayMessage& message) { receive_news(message); });
     context.relay.on(Topic::queue_members, [this](const RelayMessage& message) { receive_members(message); });
     context.relay.on(Topic::hello, [this](const RelayMessage&) { queued_.clear(); });
-    Sessions::on_departure.push_back([this](map_session_data& sd) {
-      arena_.depart(sd);
-      places_.hold(sd);
-    });
-    Sessions::on_logout.push_back([this](map_session_data& sd) { exits_.log_out(sd); });
+    Sessions::on_departure.push_back([this](map_session_data& sd) { arena_.depart(sd, DoorChanges::is_under_way()); });
   }
 
   void baseline() override {
@@ -35,18 +33,43 @@ class BattlegroundQueues : public Module {
     if (packet_db[count_packet].len == 2 + NAME_LENGTH) wrap(packet_db[count_packet].func, QueueAction::count);
   }
 
+  void restore(Phase phase, Restoration& restoration) override {
+    if (phase != Phase::players) return;
+    queue_records_.restore(restoration, scripts_, [this](const std::string& name, const Reader& value) {
+      QueueRecord::restore(require_number<int32>(name), value, arena_);
+    });
+    consent_records_.restore(restoration, scripts_, [this](const std::string& name, const Reader& value) {
+      require(consents_.size() < most_restored_consents, "5,000 players have accepted an invitation");
+      consents_.emplace(require_number<std::uint32_t>(name), to_tick(value.time(1)));
+    });
+  }
+
+  void checkpoint() override {
+    std::map<std::string, Writer> queues;
+    for (const auto& queue : bg_queues) queues[std::to_string(queue->id)] = QueueRecord::encode(*queue, arena_);
+    queue_records_.replace_all(queues);
+    std::map<std::string, Writer> consents;
+    for (const auto& [character, end] : consents_) consents[std::to_string(character)].number(1, to_unix(end));
+    consent_records_.replace_all(consents);
+  }
+
+  void after_frame(const Frame& frame) override {
+    if (const map_session_data* sd = new_login_in(frame)) arena_.end_login(sd->status.char_id);
+  }
+
   void before_timers(std::int64_t now) override { arena_.before_timers(now); }
 
-  void after_timers() override {
-    arena_.end_round();
-    places_.end_round();
-    exits_.end_round(places_);
-  }
+  void after_timers() override { arena_.end_round(); }
 
   void scan(const Budget&) override {
     arena_.publish_members();
     for (auto entry = consents_.begin(); entry != consents_.end();) {
       entry = gettick() >= entry->second ? consents_.erase(entry) : std::next(entry);
+    }
+    for (auto entry = orphans_.begin(); entry != orphans_.end();) {
+      const bool is_lost = gettick() >= entry->second;
+      if (map_session_data* sd = is_lost ? map_charid2sd(entry->first) : nullptr) clif_bg_queue_entry_init(sd);
+      entry = is_lost ? orphans_.erase(entry) : std::next(entry);
     }
   }
 
@@ -57,11 +80,15 @@ class BattlegroundQueues : public Module {
   static constexpr std::uint32_t as_party = 2;
   static constexpr std::uint32_t as_guild = 4;
   static constexpr t_tick delay_after_leaving = 60000;
-  static constexpr t_tick longest_consent = 60000;
+  /// Long enough for a takeover of the arena's shard, which then waits for members and invites them again.
+  static constexpr t_tick longest_consent = 180000;
+  static constexpr t_tick longest_takeover = 60000;
+  static constexpr std::size_t most_restored_consents = 5000;
 
   bool is_queued_elsewhere(std::uint32_t character) const {
-    return std::any_of(queued_.begin(), queued_.end(),
-                       [&](const auto& shard) { return shard.second.count(character) > 0; });
+    return orphans_.count(character) > 0 || std::any_of(queued_.begin(), queued_.end(), [&](const auto& shard) {
+             return shard.second.count(character) > 0;
+           });
   }
 
   static Writer request(QueueAction action, const std::string& name) {
@@ -81,7 +108,10 @@ class BattlegroundQueues : public Module {
       const bool is_reply = usual == QueueAction::accept;
       const QueueAction action = is_reply && packet_field(packet, 2, 1) != 1 ? QueueAction::decline : usual;
       const std::string name = packet_text(packet, is_reply ? 3 : 2, NAME_LENGTH - 1);
-      if (action == QueueAction::accept) note_consent(sd->status.char_id, name);
+      if (action == QueueAction::accept) {
+        note_consent(sd->status.char_id, name);
+        arena_.note_acceptance(*sd);
+      }
       if (!is_queued_elsewhere(sd->status.char_id)) return original(fd, sd);
       if (action == QueueAction::decline) start_delay(*sd);
       context.relay.send(Topic::queue_request, Destination::all(), request(action, name).bytes(), sd->status.char_id);
@@ -187,21 +217,26 @@ class BattlegroundQueues : public Module {
     for (const Reader& entry : Reader(message.body).messages(1, Directory::capacity)) {
       members.insert(entry.number<uint32>(1));
     }
+    for (const std::uint32_t character : members) orphans_.erase(character);
     const std::set<std::uint32_t> former = std::exchange(queued_[message.source], std::move(members));
     if (!message.body.empty()) return;
-    // The queues have ended with their map-server.
+    // The map-server has gone. Its successor lists the members again.
     queued_.erase(message.source);
     for (const std::uint32_t character : former) {
-      if (map_session_data* sd = map_charid2sd(character)) clif_bg_queue_entry_init(sd);
+      if (!is_queued_elsewhere(character) && map_charid2sd(character) != nullptr)
+        orphans_[character] = gettick() + longest_takeover;
     }
   }
 
+  const Scripts& scripts_;
+  const BattleRecords queue_records_{"@queue"};
+  const BattleRecords consent_records_{"@consent"};
   BattlegroundTypes types_;
-  TeamPlaces places_;
-  TeamExits exits_;
-  QueueArena arena_{exits_};
+  QueueArena arena_;
   /// The members of other shards' queues, by map-server.
   std::map<std::uint32_t, std::set<std::uint32_t>> queued_;
+  /// Until when each local member of a queue that has lost its map-server counts as queued.
+  std::map<std::uint32_t, t_tick> orphans_;
   /// Until when each player who has accepted an invitation may be called to an arena.
   std::map<std::uint32_t, t_tick> consents_;
 };

@@ -17,9 +17,12 @@ enum News : std::uint32_t { echo = 1, map, x, y };
 enum class QueueAction : std::uint8_t { apply, cancel, accept, decline, count };
 
 /// rAthena's own queue holds a proxy for each remote member. A proxy cannot join a team, so its player is called here
-/// before the battle starts.
+/// before the battle starts. A proxy also keeps the place of a member who has yet to re-enter.
 class QueueArena {
  public:
+  /// How long rAthena waits for the answer to an invitation.
+  static constexpr t_tick answer_time = 20000;
+
   explicit QueueArena(TeamExits& exits) : exits_(exits) {}
 
   /// A map of the shard that has the battleground's queue.
@@ -50,21 +53,63 @@ class QueueArena {
       dismiss(*guest.proxy);
     } else if (queue->map != nullptr && queue->state == QUEUE_STATE_ACTIVE) {
       call(guest, *queue);
-    } else if (queue->map != nullptr && queue->state == QUEUE_STATE_SETUP_DELAY &&
-               !std::exchange(guest.has_accepted, true)) {
+    } else if (queue->map != nullptr && queue->state == QUEUE_STATE_SETUP_DELAY && accepted_.insert(character).second) {
       bg_queue_on_accept_invite(guest.proxy.get());
     }
   }
 
-  /// A member leaves for another shard.
-  void depart(map_session_data& sd) {
+  /// A member on this shard accepts an invitation.
+  void note_acceptance(const map_session_data& sd) {
+    if (sd.bg_queue_id != 0) accepted_.insert(sd.status.char_id);
+  }
+
+  /// A member leaves for another shard or another door.
+  void depart(map_session_data& sd, bool comes_back) {
     if (sd.bg_queue_id == 0) return;
     guests_.erase(sd.status.char_id);
-    replace(sd, *guests_.try_emplace(sd.status.char_id, describe_player(sd)).first->second.proxy);
+    Guest& guest = guests_.try_emplace(sd.status.char_id, describe_player(sd)).first->second;
+    replace(sd, *guest.proxy);
+    if (!comes_back) return;
+    guest.origin = origin_of(sd, *bg_search_queue(guest.proxy->bg_queue_id));
+    guest.awaited_until = gettick() + longest_battle_pause;
+  }
+
+  /// The character's earlier login is over.
+  void end_login(std::uint32_t character) {
+    if (const auto guest = guests_.find(character); guest != guests_.end())
+      bg_queue_leave(guest->second.proxy.get(), false);
+  }
+
+  /// For a member or its proxy.
+  Writer encode(const map_session_data& sd, const s_battleground_queue& queue) const {
+    const auto guest = guests_.find(sd.status.char_id);
+    const bool is_guest = guest != guests_.end() && guest->second.proxy.get() == &sd;
+    Writer value;
+    value.message(identity, encode_member(sd))
+        .flag(is_in_arena, queue.map != nullptr && queue.map->mapindex == sd.mapindex);
+    value.flag(has_accepted, accepted_.count(sd.status.char_id) > 0)
+        .flag(is_invited, sd.tid_queue_active != INVALID_TIMER);
+    value.flag(is_called, is_guest && guest->second.deadline);
+    return value.message(called_from, (is_guest ? guest->second.origin : origin_of(sd, queue)).encode());
+  }
+
+  /// Fills an empty queue with the members that `encode` has described, or throws `BadRecord` and leaves it empty.
+  void restore(s_battleground_queue& queue, uint16 arena, const std::vector<Reader>& first,
+               const std::vector<Reader>& second) {
+    try {
+      for (const Reader& member : first) restore(member, queue.queue_id, arena, queue.teama_members);
+      for (const Reader& member : second) restore(member, queue.queue_id, arena, queue.teamb_members);
+    } catch (const BadRecord&) {
+      bg_queue_clear(bg_search_queue(queue.queue_id), true);
+      throw;
+    }
   }
 
   /// Holds back a battle that is due until its members are here.
   void before_timers(t_tick now) {
+    for (auto entry = accepted_.begin(); entry != accepted_.end();) {
+      entry = is_starting(*entry) ? std::next(entry) : accepted_.erase(entry);
+    }
     for (auto& [character, guest] : guests_) admit(character, guest, now);
     for (const auto& queue : bg_queues) {
       const TimerData* start = guests_.empty() ? nullptr : get_timer(queue->tid_start);
@@ -72,7 +117,7 @@ class QueueArena {
       bool waits = false;
       for (auto& [character, guest] : guests_) {
         if (guest.proxy->bg_queue_id != queue->queue_id) continue;
-        call(guest, *queue);
+        if (!guest.awaited_until) call(guest, *queue);
         waits = true;
       }
       if (waits) settick_timer(queue->tid_start, now + poll_interval);
@@ -85,7 +130,9 @@ class QueueArena {
     if (!guests_.empty()) publish_members();
     for (auto entry = guests_.begin(); entry != guests_.end();) {
       const Writer echo = Echo::encode(entry->second.proxy.take_packets());
-      if (!echo.empty()) send(entry->first, Writer().message(queue_field::echo, echo));
+      if (!echo.empty() && !entry->second.awaited_until) {
+        send(entry->first, Writer().message(queue_field::echo, echo));
+      }
       entry = entry->second.proxy->bg_queue_id == 0 ? guests_.erase(entry) : std::next(entry);
     }
   }
@@ -103,6 +150,8 @@ class QueueArena {
   }
 
  private:
+  enum MemberField : std::uint32_t { identity = 1, is_in_arena, has_accepted, is_invited, is_called, called_from };
+
   static constexpr t_tick poll_interval = 20;
   static constexpr t_tick longest_journey = 15000;
   /// Each proxy takes a file descriptor.
@@ -115,11 +164,65 @@ class QueueArena {
     ~Guest() { pc_delete_bg_queue_timer(proxy.get()); }
 
     ProxyPlayer proxy;
-    bool has_accepted = false;
+    /// Set after a restore and during a change of doors, until the player is found.
+    std::optional<t_tick> awaited_until;
     /// Set when the player is called.
     std::optional<t_tick> deadline;
-    TeamExits::Place origin;
+    BattlePlace origin;
   };
+
+  /// Once the battle has begun, the seat in the team has the origin.
+  BattlePlace origin_of(const map_session_data& sd, const s_battleground_queue& queue) const {
+    return queue.state < QUEUE_STATE_ACTIVE ? exits_.origin_of(sd.status.char_id).value_or(BattlePlace())
+                                            : BattlePlace();
+  }
+
+  void restore(const Reader& value, int32 queue, uint16 arena, std::vector<map_session_data*>& team) {
+    const RemotePlayer player = decode_member(value.message(identity));
+    require(guests_.size() < most_guests, "500 players are queued");
+    const auto [entry, is_new] = guests_.try_emplace(player.character, player);
+    require(is_new, "a player is queued twice");
+    Guest& guest = entry->second;
+    guest.awaited_until = gettick() + longest_battle_pause;
+    guest.origin = BattlePlace::decode(value.message(called_from));
+    // With each newcomer, rAthena invites all members who are elsewhere.
+    if (value.flag(is_in_arena)) guest.proxy->mapindex = arena;
+    if (value.flag(is_called)) guest.deadline = guest.awaited_until;
+    if (value.flag(is_invited)) pc_set_bg_queue_timer(guest.proxy.get());
+    if (value.flag(has_accepted)) accepted_.insert(player.character);
+    guest.proxy->bg_queue_id = queue;
+    team.push_back(guest.proxy.get());
+  }
+
+  /// Whether the character's queue has invited its members, and the battle has not begun.
+  bool is_starting(std::uint32_t character) const {
+    const auto guest = guests_.find(character);
+    const map_session_data* sd = guest != guests_.end() ? guest->second.proxy.get() : map_charid2sd(character);
+    const auto queue = sd != nullptr ? bg_search_queue(sd->bg_queue_id) : nullptr;
+    return queue != nullptr && queue->state == QUEUE_STATE_SETUP_DELAY;
+  }
+
+  /// The invitation or its answer may have been lost, and a loading screen closes its window.
+  void invite_again(map_session_data& sd, const s_battleground_queue& queue) const {
+    const bool is_open = queue.tid_expire != INVALID_TIMER && accepted_.count(sd.status.char_id) == 0;
+    if (is_open) settick_timer(queue.tid_expire, gettick() + answer_time);
+    if (is_open || sd.tid_queue_active != INVALID_TIMER) {
+      clif_bg_queue_lobby_notify(battleground_db.find(queue.id)->name.c_str(), &sd);
+    }
+  }
+
+  /// For an awaited guest who is not on a map of this shard.
+  void await(std::uint32_t character, Guest& guest, const s_battleground_queue& queue, t_tick now) {
+    const RemotePlayer* remote = context.directory.find_character(character);
+    if (remote != nullptr && context.relay.is_ready() && remote_map_index(remote->map) != 0) {
+      guest.awaited_until.reset();
+      return invite_again(*guest.proxy, queue);
+    }
+    if (now >= *guest.awaited_until) return dismiss(*guest.proxy);
+    for (const int32 id : {queue.tid_expire, guest.proxy->tid_queue_active}) {
+      if (id != INVALID_TIMER && get_timer(id)->tick <= now) settick_timer(id, now + poll_interval);
+    }
+  }
 
   static void send(std::uint32_t character, const Writer& news) {
     context.relay.send(Topic::queue_news, Destination::character(character), news.bytes());
@@ -171,12 +274,14 @@ class QueueArena {
   void admit(std::uint32_t character, Guest& guest, t_tick now) {
     const auto queue = bg_search_queue(guest.proxy->bg_queue_id);
     if (queue == nullptr) return;
-    if (queue->state == QUEUE_STATE_SETUP) guest.has_accepted = false;
     map_session_data* sd = map_charid2sd(character);
     if (sd != nullptr && block(*sd).prev != nullptr) {
       replace(*guest.proxy, *sd);
       if (!guest.origin.map.empty()) exits_.note_origin(character, guest.origin);
+      if (guest.awaited_until) invite_again(*sd, *queue);
       if (guest.deadline && queue->state == QUEUE_STATE_ACTIVE) bg_queue_on_accept_invite(sd);
+    } else if (guest.awaited_until) {
+      await(character, guest, *queue, now);
     } else if ((guest.deadline && now >= *guest.deadline) ||
                (sd == nullptr && !context.directory.find_character(character))) {
       dismiss(*guest.proxy);
@@ -186,6 +291,8 @@ class QueueArena {
   TeamExits& exits_;
   /// By character.
   std::map<std::uint32_t, Guest> guests_;
+  /// The characters who have accepted an invitation to a battle that has not begun.
+  std::set<std::uint32_t> accepted_;
   bool has_had_members_ = false;
 };
 

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "../access/client_packets.hpp"
-#include "team_places.hpp"
+#include "../travel/departures.hpp"
+#include "battle_records.hpp"
 
 namespace mesh {
 
@@ -10,24 +11,31 @@ namespace mesh {
 /// given a local substitute, from which the player crosses before the client has heard of it.
 class TeamExits {
  public:
-  struct Place {
-    std::string map;
-    int16 x = 0;
-    int16 y = 0;
-  };
+  /// To where the player has come from, or else to the save point.
+  static void send_back(map_session_data& sd, const BattlePlace& origin) {
+    const BattlePlace place = destination(sd, origin);
+    move_player(sd, place.map, place.x, place.y);
+  }
 
   /// The player has been called here for a battle.
-  void note_origin(std::uint32_t character, const Place& place) { exits_[character] = {place, 0}; }
+  void note_origin(std::uint32_t character, const BattlePlace& place) { exits_[character] = {place, 0}; }
 
-  void end_round(const TeamPlaces& places) {
+  /// Nothing if rAthena's own entry point counts.
+  std::optional<BattlePlace> origin_of(std::uint32_t character) const {
+    const auto exit = exits_.find(character);
+    return exit != exits_.end() ? std::optional(exit->second.origin) : std::nullopt;
+  }
+
+  void end_round() {
     for (const auto& [id, team] : bg_team_db) {
-      for (s_battleground_member_data& member : team->members) divert(member);
+      for (s_battleground_member_data& member : team->members) {
+        if (member.sd->bg_id == id) divert(member);
+      }
     }
     for (auto entry = exits_.begin(); entry != exits_.end();) {
       map_session_data* sd = map_charid2sd(entry->first);
       const Exit& exit = entry->second;
-      if (places.is_held(entry->first) ||
-          (sd != nullptr && (sd->bg_id != 0 || (exit.substitute == 0 && sd->bg_queue_id != 0)))) {
+      if (sd != nullptr && (sd->bg_id != 0 || (exit.substitute == 0 && sd->bg_queue_id != 0))) {
         ++entry;
         continue;
       }
@@ -36,8 +44,7 @@ class TeamExits {
         if (exit.substitute != 0) {
           unsend_packet(sd->fd, map_change + std::string(mapindex_id2name(exit.substitute)), map_change_size);
         }
-        const Place place = destination(*sd, exit.origin);
-        move_player(*sd, place.map, place.x, place.y);
+        send_back(*sd, exit.origin);
       }
       entry = exits_.erase(entry);
     }
@@ -47,7 +54,7 @@ class TeamExits {
   void log_out(map_session_data& sd) {
     const auto exit = exits_.find(sd.status.char_id);
     if (exit == exits_.end() || !is_at_substitute(sd, exit->second)) return;
-    const Place place = destination(sd, exit->second.origin);
+    const BattlePlace place = destination(sd, exit->second.origin);
     sd.mapindex = mapindex_name2id(place.map.c_str());
     block(sd).x = place.x;
     block(sd).y = place.y;
@@ -58,7 +65,7 @@ class TeamExits {
   static constexpr std::size_t map_change_size = 22;
 
   struct Exit {
-    Place origin;
+    BattlePlace origin;
     /// A map's index, once the player has a team.
     uint16 substitute = 0;
   };
@@ -67,10 +74,13 @@ class TeamExits {
     return sd.state.warping && sd.mapindex == exit.substitute;
   }
 
-  static Place destination(const map_session_data& sd, const Place& origin) {
+  static BattlePlace destination(const map_session_data& sd, const BattlePlace& origin) {
     const auto& saved = sd.status.save_point;
+    if (const uint16 index = origin.local().map; index != 0 && allows_return(index)) {
+      return {mapindex_id2name(index), origin.x, origin.y};
+    }
     const bool is_usable = remote_map_index(origin.map) != 0 && !RemoteMaps::rules_of(origin.map).forbids_saving;
-    return is_usable ? origin : Place{saved.map, static_cast<int16>(saved.x), static_cast<int16>(saved.y)};
+    return is_usable ? origin : BattlePlace{saved.map, static_cast<int16>(saved.x), static_cast<int16>(saved.y)};
   }
 
   static bool allows_return(uint16 index) {

@@ -155,6 +155,8 @@ class Scripts : public Module {
   WaitingScripts& waiting() { return waiting_; }
   /// Whether the node has checked the restored state, or the record that would say so is missing.
   bool may_be_from_volunteer() const { return is_screened_ || !has_manifest_; }
+  /// Whether the earlier map-server has recorded battlegrounds. Older extensions do not.
+  bool has_kept_battles() const { return has_kept_battles_; }
   /// Call before changing an NPC outside a script.
   void touch(npc_data& npc) { npcs_.touch(&npc); }
 
@@ -177,6 +179,7 @@ class Scripts : public Module {
         earlier_startup_checksums_.insert(entry.number(1));
       }
       is_screened_ = value.flag(3);
+      has_kept_battles_ = value.flag(4);
       if (value.number(1) == world_checksum_) world_ = World::same;
     });
     if (has_manifest_ && !is_screened_ && world_ == World::different) {
@@ -186,7 +189,7 @@ class Scripts : public Module {
 
   void write_manifest() {
     Writer value;
-    value.number(1, world_checksum_);
+    value.number(1, world_checksum_).flag(4, true);
     std::size_t count = 0;
     for (const std::uint64_t checksum : waiting_.startup_checksums()) {
       if (count++ < most_startup_scripts) value.message(2, Writer().number(1, checksum));
@@ -246,6 +249,7 @@ class Scripts : public Module {
   /// The node has removed some of a volunteer's records, so a missing one does not mean a deleted variable.
   bool is_screened_ = false;
   bool has_manifest_ = false;
+  bool has_kept_battles_ = false;
   std::set<std::uint64_t> earlier_startup_checksums_;
 };
 
