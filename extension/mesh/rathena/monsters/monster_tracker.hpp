@@ -94,6 +94,11 @@ class MonsterTracker {
     if (const auto found = areas_.find(map); found != areas_.end()) disturb(found->second);
   }
 
+  /// A script changes this unit, and would not do so again after a crash.
+  void note_edit(int32 id) {
+    if (playing() && monsters_.count(id) > 0) unexamined_.push_back(id);
+  }
+
   /// A ground item has vanished here, perhaps into a looter.
   void note_pickup(int16 map, int16 x, int16 y) {
     if (const map_data* data = map_getmapdata(map); data != nullptr && data->cell != nullptr) note_nearby(map, x, y);
