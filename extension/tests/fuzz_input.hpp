@@ -57,6 +57,9 @@ inline void read_fields(const mesh::Reader& value, int depth) {
       const mesh::Writer again = mesh::Writer().integer(1, integer).number(2, number);
       expect(mesh::Reader(again.bytes()).integer(1) == integer && mesh::Reader(again.bytes()).number(2) == number);
       expect(value.time(field) >= 0 && value.integer<std::int16_t>(field, -9, 9) >= -9);
+      std::tuple<std::int8_t, std::uint16_t> pair;
+      value.integers(field, pair);
+      expect(std::get<0>(pair) == integer && std::get<1>(pair) == value.integer(field + 1));
     } catch (const mesh::BadRecord&) {
     }
     try {

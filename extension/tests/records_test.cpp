@@ -37,6 +37,15 @@ TEST(extreme_numbers_survive) {
   }
 }
 
+TEST(a_tuple_takes_consecutive_fields_and_checks_each_type) {
+  const Writer value = Writer().integers(3, std::make_tuple(-1, 0, 300));
+  CHECK(value.bytes() == Writer().integer(3, -1).integer(5, 300).bytes());
+  std::tuple<std::int8_t, int, std::uint16_t> wide{7, 7, 7};
+  Reader(value.bytes()).integers(3, wide);
+  CHECK(wide == std::make_tuple(-1, 0, 300));
+  CHECK_THROWS(Reader(value.bytes()).integers(5, std::tuple<std::uint8_t>()));
+}
+
 TEST(lists_keep_their_order_and_unknown_fields_are_skipped) {
   Writer value;
   value.message(1, Writer().number(1, 7)).text(999, "new").message(1, Writer()).message(1, Writer().number(1, 9));

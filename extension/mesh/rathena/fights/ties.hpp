@@ -30,7 +30,7 @@ class Ties : public Module {
   }
 
   void restore_for(const block_list& owner, std::string_view encoded) {
-    reporting([&] {
+    try_or_report(dropped, [&] {
       const Reader value(encoded);
       for (std::uint32_t kind = 0; kind < kind_count; ++kind) {
         for (const std::string_view tie : value.elements(kind + 1, most_per_kind)) await(owner, kind, std::string(tie));
@@ -64,7 +64,7 @@ class Ties : public Module {
         const Waiting& waiting = entry->second;
         bool is_done = true;
         if (owner != nullptr && owner->prev != nullptr && owner->m == waiting.map && now < waiting.deadline) {
-          reporting([&] { is_done = resume(*owner, kind, Reader(waiting.tie)); });
+          try_or_report(dropped, [&] { is_done = resume(*owner, kind, Reader(waiting.tie)); });
         }
         if (!is_done) continue;
         owners.insert(entry->first);
@@ -92,6 +92,8 @@ class Ties : public Module {
     t_tick deadline;
   };
 
+  /// A bad tie must not cost the monster or the session.
+  static constexpr const char* dropped = "Dropped a part of a fight";
   static constexpr t_tick longest_wait = 30000;
   static constexpr std::size_t most_per_kind = 500;
   static constexpr Handler handlers[kind_count] = {
@@ -128,16 +130,6 @@ class Ties : public Module {
     }
     handlers[kind].resume(owner, tie.message(content), ids);
     return true;
-  }
-
-  /// A bad tie must not cost the monster or the session.
-  template <typename Action>
-  static void reporting(Action action) {
-    try {
-      action();
-    } catch (const BadRecord& error) {
-      report(std::string("Dropped a part of a fight: ") + error.what());
-    }
   }
 
   References references_;

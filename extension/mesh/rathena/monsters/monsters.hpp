@@ -58,9 +58,9 @@ class Monsters : public Module {
 
   void seal() override {
     // The login may not outlast the stop, so a pet's loot goes to its owner, or to the ground if it does not fit.
-    map_foreachpc([](map_session_data* sd, va_list) -> int32 {
-      if (sd->pd != nullptr && sd->state.pc_loaded) pet_lootitem_drop(either(*sd->pd), sd);
-      return 0;
+    each_unit(BL_PET, [](block_list& unit) {
+      pet_data& pet = object_at<pet_data>(unit);
+      pet_lootitem_drop(either(pet), pet.master);
     });
     for (const char* timer : {"mob_delay_item_drop", "pet_delay_item_drop"}) GroundItems::drop_delayed(timer);
     items_.checkpoint();

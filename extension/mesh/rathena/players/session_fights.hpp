@@ -43,7 +43,7 @@ class SessionFights {
 
   /// When the player is on the map.
   void arrive(map_session_data& sd, std::string_view encoded, SessionSource source) {
-    try {
+    try_or_report(std::string("Dropped the summons or the pet's loot of ") + sd.status.name, [&] {
       const Reader value(encoded);
       const bool is_own_shards = source != SessionSource::volunteer_shard;
       const bool has_stayed = is_own_shards && value.bytes(place) == place_of(block(sd).m);
@@ -55,9 +55,7 @@ class SessionFights {
       for (const std::string_view entry : value.elements(summon, most_summons)) {
         bring(sd, std::string(entry), has_stayed, is_believed(source));
       }
-    } catch (const BadRecord& error) {
-      report(std::string("Dropped the summons or the pet's loot of ") + sd.status.name + ": " + error.what());
-    }
+    });
   }
 
  private:
