@@ -91,6 +91,8 @@ class MonsterBuilder {
 
   void apply_script_settings(int32 master) {
     monster_.master_id = master;
+    const map_session_data* leader = monster_.mob_id == MOBID_GUILD_SKILL_FLAG ? map_id2sd(master) : nullptr;
+    if (leader != nullptr && leader->guild != nullptr) leader->guild->chargeshout_flag_id = block(monster_).id;
     monster_.special_state.ai = record_.ai;
     monster_.level = record_.level;
     monster_.bg_id = record_.team;
