@@ -70,6 +70,7 @@ TABLE: list[Row] = [
     page("manual/quickstart.md manual/deploy.md manual/operate.md", "quickstart"),
     page("reference/player-fields.md", "bench"),
     page("reference/fights.md", "bench"),
+    page("reference/battlegrounds.md", "bench"),
     page("reference/handlers.md", "shards"),
     page("reference/monitoring.md", stages="dashboard"),
     page("reference/across-shards.md", modules="ScriptAnalysisTests"),

@@ -35,7 +35,7 @@ class Hook<Result (*)(Arguments...)> {
   }
 
  private:
-  static constexpr std::size_t capacity = 336;
+  static constexpr std::size_t capacity = 368;
 
   [[noreturn]] static void fail(const char* reason) {
     std::fprintf(stderr, "athena-mesh: %s\n", reason);

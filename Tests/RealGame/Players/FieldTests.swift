@@ -9,7 +9,12 @@ struct FieldTests {
       "mob": ["mob_data"], "unit": ["unit_data"], "status": ["status_change", "status_change_entry"],
       "skill": ["s_skill_unit_group", "skill_unit", "skill_timerskill"], "homunculus": ["homun_data"],
       "mercenary": ["s_mercenary_data"], "elemental": ["s_elemental_data"], "pet": ["pet_data"],
-    ]
+    ],
+    "battlegrounds": [
+      "battleground": [
+        "s_battleground_data", "s_battleground_member_data", "s_battleground_queue", "s_battleground_map",
+      ]
+    ],
   ]
 
   let game: Game
