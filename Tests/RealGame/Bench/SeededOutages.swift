@@ -47,7 +47,8 @@ final class SeededOutages {
       }
       for (disturbance, pause) in due {
         try attempt("\(disturbance.rawValue) \(pause) checkpoints after \"\(step.title)\"") {
-          for _ in 0..<pause { try game.loop.clock?.step() }
+          // A step's answer leaves before that round's batch, so only the next step proves the checkpoint.
+          for _ in 0...pause { try game.loop.clock?.step() }
           try requireNone(try bench.disturb(disturbance))
         }
       }
