@@ -13,11 +13,24 @@ struct GameTree {
 
   static let scriptPath: String = "npc/added.txt"
 
+  /// Scenes use these beside other things, and trees before 2024 lack them.
+  private static let newerCommands: [String] = [
+    "setdialogalign", "permission_add", "permission_remove", "permission_check",
+  ]
+
   let root: String
+  /// An empty script function for each of `newerCommands` that the tree lacks.
+  private let standIns: String
 
   init(copying tree: String, sources: Sources, to root: String) throws {
     self.root = root
     try Files.makeFolder(root + "/log")
+    let listed = try Command.run(
+      ["grep", "-aow"] + GameTree.newerCommands.flatMap { ["-e", $0] } + [tree + "/src/map/script.cpp"],
+      folder: root + "/log"
+    ).output
+    standIns = GameTree.newerCommands.filter { !listed.contains($0) }.map { "function\tscript\t\($0)\t{ return 0; }\n" }
+      .joined()
     let parts = Files.names(in: tree).filter {
       !$0.hasPrefix(".") && !(BuildCache.sources + ["log", "doc"]).contains($0)
     }
@@ -71,7 +84,7 @@ struct GameTree {
     }
   }
 
-  func replaceAddedScript(with text: String) throws { try replace(GameTree.scriptPath, with: text + "\n") }
+  func replaceAddedScript(with text: String) throws { try replace(GameTree.scriptPath, with: standIns + text + "\n") }
 
   /// Keeps the lines that an awk program prints. A tree may lack the file.
   func filter(_ path: String, through program: String) throws {

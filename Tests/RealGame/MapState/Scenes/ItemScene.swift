@@ -37,7 +37,9 @@ final class ItemScene: ParityScene {
       WeaponLevel: 1, Refineable: true, Locations: {Right_Hand: true}}
       """
     ] + [stack, taken, loot, contested].map(SceneContent.item),
-    monsters: [SceneContent.boss(boss, drops: [loot, contested])])
+    monsters: [SceneContent.boss(boss, drops: [loot, contested])],
+    // Older versions give an MVP's ordinary drops these times.
+    files: ["conf/import/battle_conf.txt": "\nitem_first_get_time: 10000\nitem_second_get_time: 10000\n"])
 
   private let stage: Stage
   private var owner: GameClient!

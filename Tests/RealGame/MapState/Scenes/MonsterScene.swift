@@ -24,7 +24,7 @@ final class MonsterScene: ParityScene {
       }
       """,
     verbs: [
-      "mirror": "sc_end SC_BOSSMAPINFO; sc_start SC_BOSSMAPINFO, 500, 0;",
+      "mirror": "sc_end SC_BOSSMAPINFO; sc_start SC_BOSSMAPINFO, 1500, 0;",
       "wound": """
       for (.@i = getmapunits(BL_MOB, "pay_fild10", .@id) - 1; .@i >= 0; .@i--) {
         getunitdata .@id[.@i], .@unit;
@@ -138,8 +138,8 @@ final class MonsterScene: ParityScene {
   private func respawnTime() throws -> Double {
     hunter.discardInbox()
     try stage.ask(hunter, "mirror")
-    let mirror = try hunter.receive(0x0293)
-    guard mirror.u8(at: 2) == 3 else { throw LabError("the boss is \(mirror.u8(at: 2) == 0 ? "missing" : "alive")") }
+    // Older versions first show every boss as alive.
+    let mirror = try hunter.receive(0x0293) { $0.u8(at: 2) == 3 }
     return Double(mirror.u16(at: 11) * 60 + mirror.u16(at: 13)) + stage.loop.gameTime / 60
   }
 

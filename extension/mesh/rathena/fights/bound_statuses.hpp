@@ -37,6 +37,7 @@ class BoundStatuses {
       if (roles[index] == 'u') other = map_id2bl(ids[index]);
     }
     require(status.type != SC_DEVOTION || (other != nullptr && other->type == BL_MER), "a protector is no mercenary");
+    if (status.type == SC_BOSSMAPINFO && map_id2boss(ids[0]) == nullptr) return;
     if (status.start(holder, other != nullptr ? *other : holder) && other != nullptr) tell(*other, status, holder);
   }
 
