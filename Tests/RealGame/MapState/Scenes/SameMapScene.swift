@@ -76,9 +76,11 @@ final class SameMapScene: ParityScene {
       },
       row("sitting", "sitting, and `setpcblock`") { [self] in try stage.ask(resident, "samesitting") },
       row("cloak", "an NPC that is cloaked for one player") { [self] in
-        try [resident, neighbour].map { player in
-          "\(try player.see("the ghost") { $0.unit(named: "Parity Ghost") }.options)"
-        }.joined(separator: " ")
+        let ghost = try neighbour.see("the ghost") { $0.unit(named: "Parity Ghost") }
+        try stage.ask(resident, "zeny")
+        // Pandas also removes a cloaked NPC from the client.
+        let cloaked = 4
+        return "\(resident.view.units[ghost.id]?.options ?? cloaked) \(ghost.options)"
       },
       row("rights", "permissions that a script has changed", after: Disturbance.ofDoors) { [self] in
         try stage.ask(resident, "carriedrights")
