@@ -52,7 +52,13 @@ final class CompanionScene: ParityScene {
       "team_loot": "petloot 10; return getpetinfo(PETINFO_CLASS);",
     ],
     items: [SceneContent.item(prize)],
-    entries: [SceneContent.skillDatabase: [SceneContent.lastingSkill(summonAgni)]])
+    entries: [
+      SceneContent.skillDatabase: [SceneContent.lastingSkill(summonAgni)],
+      // Pre-renewal has no elementals.
+      "db/import/elemental_db.yml": [
+        "{Id: 2114, AegisName: EL_AGNI_S, Name: Agni, Level: 100, Size: Small, Element: Fire, ElementLevel: 4}"
+      ],
+    ])
 
   private let stage: Stage
   private var owner: GameClient!

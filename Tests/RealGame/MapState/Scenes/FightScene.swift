@@ -12,6 +12,8 @@ final class FightScene: ParityScene {
   private static let groundSkills: [Int] = [
     18, 70, 79, 80, 87, 89, 92, 115, 116, 119, 122, 125, 140, 229, 404, 2_238, 2_239, 2_299, 2_453, 2_465, 2_479, 288,
   ]
+  /// A ground skill that follows its caster in pre-renewal, and a plain buff in renewal.
+  private static let whistle: Int = 319
   private static let trapItem: Int = 1_065
   private static let (x, y): (Int, Int) = (156, 130)
   /// Far from monsters, which would use the traps up.
@@ -41,6 +43,8 @@ final class FightScene: ParityScene {
       "fight_cell": #"getunitdata atoi(getarg(0)), .@unit; return .@unit[UMOB_X] + "," + .@unit[UMOB_Y];"#,
       "fight_wall": "return getstatus(SC_SAFETYWALL);",
       "fight_strings": "return getstatus(SC_MARIONETTE, 1) + getstatus(SC_MARIONETTE2, 1);",
+      "fight_sing": "unitskilluseid getcharid(3), \(whistle), 1, getcharid(3), -100;",
+      "fight_song": "percentheal 0, 100; return getstatus(SC_DANCING) || getstatus(SC_WHISTLE);",
       "fight_rest": "unitstopattack getcharid(3);",
     ],
     monsters: [SceneContent.monster(boss, ", Class: Boss"), SceneContent.monster(slowed, ", WalkSpeed: 200")]
@@ -49,7 +53,8 @@ final class FightScene: ParityScene {
           + "ChaseRange: 12, AttackDelay: 1000, WalkSpeed: 200, Ai: '\($1)'}"
       },
     entries: [
-      SceneContent.skillDatabase: (groundSkills + [safetyWall, pneuma, ankleSnare]).map(SceneContent.lastingSkill)
+      SceneContent.skillDatabase: (groundSkills + [safetyWall, pneuma, ankleSnare, whistle]).map(
+        SceneContent.lastingSkill)
         + ["{Id: \(flasher), Duration1: 25000}"]
     ],
     files: [
@@ -62,6 +67,7 @@ final class FightScene: ParityScene {
   /// Stands in the hunter's Safety Wall, and is the hunter's marionette.
   private var partner: GameClient!
   private var wizard: GameClient!
+  private var bard: GameClient!
   private var laid: String = ""
   private var trapSetAt: Double = 0
 
@@ -84,6 +90,7 @@ final class FightScene: ParityScene {
       },
       row("wall", "the protection of another player's Safety Wall", is: "1") { [self] in try partner.ask("fight_wall")
       },
+      ParityRow("song", "the cells of a song after its bard has taken a step", after: sessions, .text(song)),
       row("marionette", "Marionette Control", is: "both") { [self] in try strings() },
       row("provoked", "a provoked monster", is: "attacks the player") { [self] in
         try ask("fight_anger", about: FightScene.provoked)
@@ -140,6 +147,8 @@ final class FightScene: ParityScene {
     try stage.awaitText("5000") { try hunter.ask("hp \(boss)") }
     try hunter.ask("sethp \(boss) 2000")
     try layField()
+    bard = try stage.newPlayer(.init(place: .init("prontera", x, 280)))
+    for verb in ["fight_master", "fight_bare", "fight_sing"] { try bard.ask(verb) }
   }
 
   func startShortTimers() throws {
@@ -175,6 +184,15 @@ final class FightScene: ParityScene {
     let cells = wizard.view.groundSkills.values.filter { ($0.x, $0.y) != (FightScene.field.x + 3, FightScene.field.y) }
     return Dictionary(grouping: cells, by: \.look).sorted { $0.key < $1.key }
       .map { "\($0): \($1.count) at \($1.reduce(0) { $0 + $1.x * $1.y })" }.joined(separator: ", ")
+  }
+
+  private func song() throws -> String {
+    try stage.awaitText("1") { try bard.ask("fight_song") }
+    let y = 280 + stage.round % 2
+    bard.walk(x: FightScene.x, y: y)
+    try stage.awaitText("prontera \(FightScene.x),\(y)") { try bard.ask("place") }
+    let cells = bard.view.groundSkills.values
+    return "\(cells.count), off centre by \(cells.reduce(0) { $0 + $1.y - y })"
   }
 
   private func strings() throws -> String {
