@@ -12,8 +12,8 @@ final class FightScene: ParityScene {
   private static let groundSkills: [Int] = [
     18, 70, 79, 80, 87, 89, 92, 115, 116, 119, 122, 125, 140, 229, 404, 2_238, 2_239, 2_299, 2_453, 2_465, 2_479, 288,
   ]
-  /// A ground skill that follows its caster in pre-renewal, and a plain buff in renewal.
-  private static let whistle: Int = 319
+  /// Ground skills that follow their caster. A song is one only in pre-renewal.
+  private static let (whistle, warmth): (Int, Int) = (319, 428)
   private static let trapItem: Int = 1_065
   private static let (x, y): (Int, Int) = (156, 130)
   /// Far from monsters, which would use the traps up.
@@ -43,8 +43,8 @@ final class FightScene: ParityScene {
       "fight_cell": #"getunitdata atoi(getarg(0)), .@unit; return .@unit[UMOB_X] + "," + .@unit[UMOB_Y];"#,
       "fight_wall": "return getstatus(SC_SAFETYWALL);",
       "fight_strings": "return getstatus(SC_MARIONETTE, 1) + getstatus(SC_MARIONETTE2, 1);",
-      "fight_sing": "unitskilluseid getcharid(3), \(whistle), 1, getcharid(3), -100;",
-      "fight_song": "percentheal 0, 100; return getstatus(SC_DANCING) || getstatus(SC_WHISTLE);",
+      "fight_sing": "unitskilluseid getcharid(3), checkre(0) ? \(warmth) : \(whistle), 1, getcharid(3), -100;",
+      "fight_song": "percentheal 0, 100; return getstatus(SC_DANCING) || getstatus(SC_WARM);",
       "fight_rest": "unitstopattack getcharid(3);",
     ],
     monsters: [SceneContent.monster(boss, ", Class: Boss"), SceneContent.monster(slowed, ", WalkSpeed: 200")]
@@ -53,7 +53,7 @@ final class FightScene: ParityScene {
           + "ChaseRange: 12, AttackDelay: 1000, WalkSpeed: 200, Ai: '\($1)'}"
       },
     entries: [
-      SceneContent.skillDatabase: (groundSkills + [safetyWall, pneuma, ankleSnare, whistle]).map(
+      SceneContent.skillDatabase: (groundSkills + [safetyWall, pneuma, ankleSnare, whistle, warmth]).map(
         SceneContent.lastingSkill)
         + ["{Id: \(flasher), Duration1: 25000}"]
     ],
@@ -90,7 +90,7 @@ final class FightScene: ParityScene {
       },
       row("wall", "the protection of another player's Safety Wall", is: "1") { [self] in try partner.ask("fight_wall")
       },
-      ParityRow("song", "the cells of a song after its bard has taken a step", after: sessions, .text(song)),
+      ParityRow("song", "the cells of a song or an aura after its caster's step", after: sessions, .text(song)),
       row("marionette", "Marionette Control", is: "both") { [self] in try strings() },
       row("provoked", "a provoked monster", is: "attacks the player") { [self] in
         try ask("fight_anger", about: FightScene.provoked)
