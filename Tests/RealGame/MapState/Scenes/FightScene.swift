@@ -147,7 +147,7 @@ final class FightScene: ParityScene {
     try stage.awaitText("5000") { try hunter.ask("hp \(boss)") }
     try hunter.ask("sethp \(boss) 2000")
     try layField()
-    bard = try stage.newPlayer(.init(place: .init("prontera", x, 286)))
+    bard = try stage.newPlayer(.init(place: .init("prontera", x, 281)))
     for verb in ["fight_master", "fight_bare", "fight_sing"] { try bard.ask(verb) }
   }
 
@@ -188,7 +188,7 @@ final class FightScene: ParityScene {
 
   private func song() throws -> String {
     try stage.awaitText("1") { try bard.ask("fight_song") }
-    let y = 286 + stage.round % 2
+    let y = 281 + stage.round % 2
     bard.walk(x: FightScene.x, y: y)
     try stage.awaitText("prontera \(FightScene.x),\(y)") { try bard.ask("place") }
     let cells = bard.view.groundSkills.values

@@ -59,15 +59,16 @@ class Targets {
 };
 
 class DelayedHits {
+  /// Newer versions have a function of the same name.
+  using Hit = struct skill_timerskill;
+
   enum Field : std::uint32_t { due = 1, numbers };
 
-  static auto numbers_of(skill_timerskill& hit) {
-    return std::tie(hit.skill_id, hit.skill_lv, hit.x, hit.y, hit.type, hit.flag);
-  }
+  static auto numbers_of(Hit& hit) { return std::tie(hit.skill_id, hit.skill_lv, hit.x, hit.y, hit.type, hit.flag); }
 
  public:
   static void collect(block_list& unit, std::vector<Tie>& ties) {
-    for (skill_timerskill* hit : unit_bl2ud(&unit)->skilltimerskill) {
+    for (Hit* hit : unit_bl2ud(&unit)->skilltimerskill) {
       if (hit == nullptr) continue;
       const Writer target = References::to_unit(hit->target_id);
       if (target.empty() && hit->target_id != 0) continue;
@@ -77,7 +78,7 @@ class DelayedHits {
 
   /// An overdue hit may have landed before a crash. Throws `BadRecord`.
   static void resume(block_list& unit, const Reader& value, const Tie::Ids& ids) {
-    skill_timerskill hit{};
+    Hit hit{};
     value.integers(numbers, numbers_of(hit));
     require(skill_db.exists(hit.skill_id), "a skill is not in the skill database");
     const t_tick tick = to_tick(value.time(due));
