@@ -77,6 +77,10 @@ package struct GameServers {
       isWanted: !isPlain && [.login, .char].contains(server),
       keeping: preloads[server] ?? getenv("LD_PRELOAD").map { String(cString: $0) } ?? ""
     ) { setting throws(Fault) in try launch(server, with: setting) }
+    // While the process is still `env`, the next start would miss it. Two login-servers share the port and refuse logins.
+    _ = Polling.wait(upTo: .seconds(10), every: .milliseconds(5)) {
+      process.status != nil || RunningProcess(identifier: process.identifier).name == server.rawValue
+    }
     guard server == .char else { return }
     let address = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)["bind_ip"]?.value
     let port = try CharServerSettings(of: root).port
