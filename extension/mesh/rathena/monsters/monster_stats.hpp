@@ -90,8 +90,6 @@ inline MonsterLook look_of(const view_data& view) {
   return std::apply([](auto... parts) { return MonsterLook{static_cast<int32>(parts)...}; }, look_parts(view));
 }
 
-inline MonsterLook look_of(const mob_data& monster) { return look_of(*monster.vd); }
-
 inline Writer encode_monster_look(const MonsterLook& look) {
   Writer value;
   for (std::uint32_t part = 0; part < look.size(); ++part) value.integer(part + 1, look[part]);

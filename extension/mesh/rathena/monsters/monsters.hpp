@@ -18,12 +18,8 @@ class Monsters : public Module {
         return original(st);
       });
     }
-    for (const char* name : {"setunitdata", "setunitname", "setunittitle", "unitwalk", "bg_monster_set_team"}) {
-      wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
-        tracker_.note_edit(script_getnum(st, 2));
-        return original(st);
-      });
-    }
+    before_script_commands({"setunitdata", "setunitname", "setunittitle", "unitwalk", "bg_monster_set_team"},
+                           [this](script_state* st) { tracker_.note_edit(script_getnum(st, 2)); });
     wrap_script_command("unitkill", [this](ScriptCommand original, script_state* st) {
       if (const mob_data* monster = map_id2md(script_getnum(st, 2))) tracker_.note_activity(block(*monster).m);
       return original(st);
