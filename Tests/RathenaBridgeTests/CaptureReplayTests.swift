@@ -122,14 +122,9 @@ struct CaptureReplayTests {
     #expect(replay.rig.upstream.filter { ended.contains($0) } == ended)
 
     let own = replay.rig.upstream.filter { Self.ofTheBridge.contains($0.command) }
-    let union = [
-      Made.mapList(["prontera", "prt_in", "izlude", "geffen", "payon"]), Made.mapList(["geffen", "payon"]),
-      Made.mapList(["prontera", "prt_in", "izlude"]), Made.mapList([]),
-    ]
+    let union = Made.mapList(["prontera", "prt_in", "izlude", "geffen", "payon"])
     #expect(own.filter { $0.command == Command.login } == [Made.login(.virtual)])
-    // Both; A is killed; A is back; B stops; A stops.
-    #expect(
-      own.filter { $0.command == Command.mapList } == [union[0], union[1], union[0], union[2], union[3]])
+    #expect(own.filter { $0.command == Command.mapList } == [union])
     #expect(own.filter { $0.command == Command.userList } == [Made.users([])])
     // The sum whenever it changes.
     #expect(own.filter { $0.command == Command.userCount }.map { $0[2] } == [0, 1, 2, 3, 1, 0, 1, 0])
@@ -143,20 +138,22 @@ struct CaptureReplayTests {
   func downstream() throws {
     let replay = try Replay()
     for stream in Self.streams.values.sorted() {
-      // Variables of accounts that are on the other map-server were of no use there. 2b20 has its address in the order in
-      // which a map-server can use it.
+      // Variables of accounts that are on the other map-server were of no use there. The bridge keeps an absent shard's maps
+      // announced, so its 2b20 comes later than the real one, and it adds a 2b04 for a shard that has not started.
       var home: Set<UInt32> = []
       let expected = (replay.sawDown[stream] ?? []).compactMap { frame -> [UInt8]? in
         switch frame.command {
         case Command.authAccepted: home.insert(Self.account(frame, at: 4))
         case 0x3804 where !home.contains(Self.account(frame, at: 4)): return nil
         case Command.changeServerAnswer: home.remove(Self.account(frame, at: 2))
-        case Command.serverGone: return frame[..<4] + frame[4..<8].reversed() + frame[8..<10].reversed() + frame[10...]
+        case Command.serverGone: return nil
         default: break
         }
         return frame
       }
-      let got = replay.rig.downstream[stream] ?? []
+      let got = (replay.rig.downstream[stream] ?? []).filter {
+        $0.command != Command.serverGone && !($0.command == Command.othersMaps && $0[4] == 198)
+      }
       expectSame(got, expected, "stream \(stream)")
       #expect(got.count > 20)
     }

@@ -184,7 +184,7 @@ struct FenceTests {
     #expect(rig.multiplexer.presence.count == 1)
   }
 
-  @Test("a map-server that is gone for good: players offline, maps out of the union until another one is in")
+  @Test("a map-server that is gone for good: players offline, and its maps stay announced")
   func gone() {
     var rig = Rig.stage(serving: 2)
     rig.enter(player, at: 1)
@@ -192,12 +192,12 @@ struct FenceTests {
     #expect(rig.row(player) != nil)
     rig.forget()
     rig.handle(.gone(Rig.reign(1)))
-    #expect(rig.upstream == [Made.offline(player), Made.mapList(["map2", "in2"])])
-    #expect(rig.commandsDown(two) == [Command.serverGone])
+    #expect(rig.upstream == [Made.offline(player)])
+    #expect(rig.commandsDown(two).isEmpty)
     rig.forget()
     rig.start(1, stream: StreamID(11))
-    #expect(rig.upstream == [Made.mapList(["map1", "in1", "map2", "in2"])])
-    #expect(rig.commandsDown(two) == [Command.othersMaps])
+    #expect(rig.upstream.isEmpty)
+    #expect(rig.commandsDown(two) == [Command.othersMaps, Command.serverGone])
   }
 
   @Test("a broken link does not end a presence: late saves after the reconnect are checked by it")

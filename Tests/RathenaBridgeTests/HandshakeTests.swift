@@ -69,8 +69,7 @@ struct HandshakeTests {
     let next = Made.reign(1, host: 9, epoch: 2)
     rig.handle(.owner(next.shard, next))
     #expect(rig.commandsDown(standby) == [Command.welcome, Command.fameLists, Command.othersMaps])
-    // The old owner's routes go first, so that those of the new one stand.
-    #expect(rig.commandsDown(two) == [Command.serverGone, Command.othersMaps])
+    #expect(rig.commandsDown(two) == [Command.othersMaps, Command.serverGone])
     #expect(rig.events == [.fenced(one, Rig.reign(1)), .serving(standby, next)])
     // Same maps, same union: nothing for the char-server.
     #expect(rig.upstream.isEmpty)
@@ -88,39 +87,28 @@ struct HandshakeTests {
     }
     rig.forget()
     rig.handle(.streamClosed(two))
-    // Until then, warps wait for a successor.
-    pass(seconds: 29)
-    #expect(rig.downstream.isEmpty)
-    pass(seconds: 1)
+    rig.handle(.gone(Rig.reign(2)))
+    // Warps wait for a successor.
+    pass(seconds: 600)
+    #expect(rig.downstream.isEmpty && rig.upstream.isEmpty)
+    rig.start(2, stream: StreamID(12))
     let gone = written(42) { $0.serverGoneFrame(Made.door(2), ["map2", "in2"].map(Made.map)) }
     #expect(Array(gone[4..<10]) == [2, 0, 0, 10, 0x59, 0x1b])
-    #expect(rig.takeDownstream(one) == [gone])
-    #expect(rig.takeDownstream(StreamID(3)) == [gone])
-    // The register has not changed: its maps stay, for it may come back.
-    #expect(rig.upstream.isEmpty)
-    rig.handle(.streamClosed(StreamID(3)))
-    pass(seconds: 30)
-    // 1 has been told of two and of two that are gone: its counter of others stands at 0, as there are none.
-    #expect(rig.commandsDown(one) == [Command.serverGone])
-    rig.start(2, stream: StreamID(12))
-    #expect(rig.commandsDown(one) == [Command.serverGone, Command.othersMaps])
+    for stream in [one, StreamID(3)] {
+      #expect(rig.commandsDown(stream) == [Command.othersMaps, Command.serverGone])
+      #expect(rig.takeDownstream(stream).last == gone)
+    }
   }
 
-  @Test("the maps of a map-server that has ended stay known while a standby can take over")
-  func standbyKeepsMapsKnown() {
-    var rig = Rig.stage(serving: 2)
-    let (standby, waiting) = (StreamID(9), Made.reign(1, host: 7, epoch: 0))
-    rig.handle(.streamOpened(standby, waiting, process: ProcessNumber(standby.rawValue), door: Made.door(9)))
-    rig.up(standby, waiting, Made.login(LinkAddress(ipv4: 0x7f00_0001, port: 17_009)))
-    rig.up(standby, waiting, Made.mapList(Rig.shardMaps(1)))
+  @Test("the first map-server of a bridge can send players to a shard that is still loading")
+  func loadingShardIsKnown() {
+    var rig = Rig.stage(serving: 0)
+    rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2)))
+    rig.start(1, stream: one)
+    #expect(rig.commandsDown(one).last == Command.othersMaps)
     rig.forget()
-    rig.handle(.gone(Rig.reign(1)))
-    rig.pass(Nanoseconds.seconds(14))
-    #expect(!rig.commandsDown(two).contains(Command.serverGone))
-    #expect(!rig.commandsUp.contains(Command.mapList))
-    rig.pass(Nanoseconds.seconds(1))
-    #expect(rig.commandsDown(two).contains(Command.serverGone))
-    #expect(rig.commandsUp.contains(Command.mapList))
+    rig.start(2, stream: two)
+    #expect(rig.commandsDown(one) == [Command.othersMaps, Command.serverGone])
   }
 
   @Test("a map-server that begins during another shard's failover can send players there")
@@ -132,7 +120,7 @@ struct HandshakeTests {
     #expect(rig.commandsDown(StreamID(11)).last == Command.othersMaps)
     rig.forget()
     rig.start(2, stream: StreamID(12))
-    #expect(rig.commandsDown(StreamID(11)) == [Command.serverGone, Command.othersMaps])
+    #expect(rig.commandsDown(StreamID(11)) == [Command.othersMaps, Command.serverGone])
   }
 
   @Test("a map-server is never told its own address with maps that it has not loaded")
@@ -188,7 +176,7 @@ struct HandshakeTests {
     rig.forget()
     rig.start(1, stream: StreamID(11))
     #expect(rig.closedStreams == [one])
-    #expect(rig.commandsDown(two) == [Command.serverGone, Command.othersMaps])
+    #expect(rig.commandsDown(two) == [Command.othersMaps, Command.serverGone])
     rig.up(one, Rig.reign(1), [UInt8](hex: "fe2a 0700"))
     #expect(rig.multiplexer.counters.staleReign == 1)
   }
@@ -321,7 +309,7 @@ struct HandshakeTests {
       other.takeUpstream() == [
         Made.users([Made.player(5)]), Made.online(Made.player(5)), [UInt8](hex: "fe2a 0000"),
       ])
-    #expect(other.commandsDown(one) == [Command.welcome, Command.fameLists])
+    #expect(other.commandsDown(one) == [Command.welcome, Command.fameLists, Command.othersMaps])
     // The one before falls silent.
     rig.enter(Made.player(5), at: 1)
     rig.forget()

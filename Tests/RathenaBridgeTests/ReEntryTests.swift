@@ -316,7 +316,7 @@ struct ReEntryTests {
     rig.handle(.streamClosed(one))
     #expect(rig.row(player)?.state == .playing)
     rig.handle(.gone(Rig.reign(1)))
-    #expect(rig.row(player)?.state == .atDoor && rig.upstream.map(\.command) == [Command.mapList])
+    #expect(rig.row(player)?.state == .atDoor && rig.upstream.isEmpty)
     rig.forget()
     rig.start(1, stream: StreamID(11), owner: false)
     #expect(rig.upstream.last == Self.announcement())

@@ -89,7 +89,7 @@ struct UpstreamTests {
     rig.start(2)
     #expect(rig.downstream[two] == nil)
     rig.handle(.owner(waiting.shard, Made.reign(1, host: 9, epoch: 2)))
-    #expect(rig.commandsDown(standby) == [Command.welcome, Command.fameLists])
+    #expect(rig.commandsDown(standby) == [Command.welcome, Command.fameLists, Command.othersMaps])
     rig.connect()
     #expect(rig.commandsDown(two) == [Command.loginAnswer, Command.storageTable])
   }

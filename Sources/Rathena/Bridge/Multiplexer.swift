@@ -175,7 +175,7 @@ package struct Multiplexer {
     case .door, .doorsKnown, .crossing, .doorAway, .doorChange:
       parts.doorRequests.fire(kind, subject: timer.subject, &parts.sessions, &parts.backend, &step)
     case .parked: hosts.retryParked(&parts, &step)
-    case .absence, .round: step.wakesMapServers = true
+    case .round: step.wakesMapServers = true
     case _ where timer.token != parts.backend.upstream.link.connection: break
     case .flush: parts.flush(&step)
     case .keepalive, .proof, .leftovers:
@@ -225,12 +225,7 @@ package struct Multiplexer {
 
   private mutating func mapServerGone(_ reign: Reign, _ step: inout Step) {
     guard owner(of: reign.shard) == reign else { return }
-    // The maps stay announced, or warps would fail until the register names the standby's host.
-    let due = standbys(of: reign.shard).isEmpty ? nil : step.time &+ settings.endingWait
-    if due != nil { step.schedule(.absence, after: settings.endingWait) }
-    parts.backend.shards.change(reign.shard) {
-      ($0.isGone, $0.unresent, $0.ending, $0.successorDue) = (true, nil, nil, due)
-    }
+    parts.backend.shards.change(reign.shard) { ($0.isGone, $0.unresent, $0.ending) = (true, nil, nil) }
     step.wakesDoors = true
     step.effects.closedStreams += parts.backend.servers.all.filter { $0.reign == reign && $0.phase >= .serving }.map(
       \.id)
@@ -249,7 +244,6 @@ package struct Multiplexer {
   }
 
   private mutating func settleMapServers(_ step: inout Step) {
-    parts.backend.shards.endWaitsForSuccessors(at: step.time)
     parts.backend.servers.settle(
       shards: &parts.backend.shards, upstream: parts.backend.upstream, quarantined: firewall.quarantined, &step
     ) { stream, step in

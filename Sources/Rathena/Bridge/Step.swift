@@ -106,8 +106,6 @@ enum MultiplexerTimer: UInt8 {
   case doorChange
   /// A parked frame has waited long enough for its evidence.
   case parked
-  /// A shard has been without a map-server for as long as warps may wait for it.
-  case absence
   /// A shard's delayed saves are due.
   case round
 }

@@ -45,9 +45,6 @@ extension KnownLine {
   static let finalStateUnsent: Self = Self(
     #"\[Error\]: athena-mesh: the node did not get the final state\."#,
     because: "a host that has lost a shard while cut off stops that map-server, and must not take its state any more")
-  static let warpFailed: Self = Self(
-    #"\[Error\]: (buildin_warp: moving player '[^']+' to "\w+",\d+,\d+ failed|map server change failed)\."#,
-    because: "a warp fails while its shard has no map-server, and the wording depends on who notices that first")
 }
 
 // MARK: The database

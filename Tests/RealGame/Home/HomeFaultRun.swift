@@ -18,7 +18,7 @@ final class HomeFaultRun {
   }
 
   /// What map-servers and the char-server correctly report while home is away.
-  private static let symptoms: [KnownLine] = KnownLine.lostLinks + [.warpFailed, .finalStateUnsent, .doorStalled]
+  private static let symptoms: [KnownLine] = KnownLine.lostLinks + [.finalStateUnsent, .doorStalled]
 
   /// Seconds between a couple's actions, where commands need most of the processor.
   private static let slowPace: Double = 4

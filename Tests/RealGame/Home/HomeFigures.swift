@@ -19,7 +19,7 @@ enum HomeFigures {
     let longestPing = pings(of: watcher, in: game.loop)
     try game.loop.run(for: 15)
     let usual = longestPing()
-    game.test("destroy", tolerating: [.warpFailed, .bridgeLost]) {
+    game.test("destroy", tolerating: [.bridgeLost]) {
       let (survivors, start) = (homes.replicas, LabClock.now)
       _ = try homes.strike(.destroy)
       var crossedAt: Double?

@@ -9,13 +9,13 @@ struct LostShardTests {
   private var mesh: Mesh { game.mesh }
 
   func play() {
-    test("warp", expecting: .warpFailed, warpToLostShard)
-    test("link", expecting: .finalStateUnsent, stopWithoutLink)
+    test("warp", warpToLostShard)
+    test("link", expecting: [.finalStateUnsent], stopWithoutLink)
   }
 
   /// What the player has earned before must be there in Geffen afterwards.
-  private func test(_ name: String, expecting line: KnownLine, _ body: (GameClient) throws -> Void) {
-    game.test("lost." + name, expecting: [line]) {
+  private func test(_ name: String, expecting lines: [KnownLine] = [], _ body: (GameClient) throws -> Void) {
+    game.test("lost." + name, expecting: lines) {
       defer { game.meshed.dismissAll() }
       try mesh.settle()
       let player = try game.meshed.newPlayer(.init(place: .prontera))
@@ -33,19 +33,25 @@ struct LostShardTests {
 
   private func warpToLostShard(_ player: GameClient) throws {
     func signal(_ number: Int32) { for process in mesh.mapServers(of: LostShardTests.shard) { kill(process, number) } }
-    func removals() throws -> UInt64 { try mesh.hosts.reduce(0) { try $0 + $1.frameCount(of: "2b20") } }
-    let before = try removals()
     defer { signal(SIGCONT) }
     try mesh.killAllMapServers(of: LostShardTests.shard)
-    try game.loop.wait(for: "the other shards to lose Geffen's maps", every: 0.05) {
-      signal(SIGSTOP)
-      return try removals() > before
+    func keepStopped(for seconds: Double) throws {
+      let end = LabClock.now + seconds
+      while LabClock.now < end {
+        signal(SIGSTOP)
+        try game.loop.run(for: 0.05)
+      }
     }
-    // The first reply shows that the map-server has read the frame.
-    try player.ask("zeny")
-    player.say("@parity none warp \(Stage.Place.geffen.words)")
+    try keepStopped(for: 3)
+    try player.awaitMap {
+      player.say("@parity none warp \(Stage.Place.geffen.words)")
+      // Longer than the extension and the bridge wait for a crossing.
+      try keepStopped(for: 32)
+      signal(SIGCONT)
+      try mesh.settle()
+    }
     let place = try player.insist("place")
-    guard place.hasPrefix("prontera ") else { throw LabError("the player is at \(place)") }
+    guard place.hasPrefix("geffen ") else { throw LabError("the player is at \(place)") }
   }
 
   /// A host that was cut off closes the link of a map-server and stops it. The line needs the map-server to notice the

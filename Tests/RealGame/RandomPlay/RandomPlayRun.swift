@@ -100,8 +100,7 @@ final class RandomPlayRun {
     problems += try audit(atRisk: mailAtRisk(summary.deliveries, strikes))
     game.record(
       name,
-      problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" },
-      tolerating: faults.contains(where: \.isCrash) ? [.warpFailed] : [])
+      problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" })
   }
 
   /// The stated exception: the bridge's crash may lose an attachment that is being collected.

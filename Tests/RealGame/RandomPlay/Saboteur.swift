@@ -8,8 +8,6 @@ final class Saboteur {
     case move, kill, deploy
     case hostPower = "host-power"
     case homePower = "home-power"
-
-    var isCrash: Bool { self != .move && self != .deploy }
   }
 
   private static let path: String = "npc/edition.txt"

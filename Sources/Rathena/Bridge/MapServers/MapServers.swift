@@ -19,6 +19,8 @@ struct Downstream {
 
   fileprivate enum Peer: Hashable {
     case stream(StreamID)
+    /// A shard of which this bridge has admitted no map-server yet.
+    case shard(ShardID)
     case neighbour(LinkAddress)
   }
 
@@ -54,14 +56,17 @@ struct Downstream {
 
 /// The links of all map-servers: their handshakes, which one serves each shard, and what they know of each other's maps.
 struct MapServers {
-  /// A map-server that has stopped serving. The others still know its maps, so that a warp waits for the successor.
-  /// Otherwise a script's warp would fail during every move, after the player has paid for it.
+  /// A shard without a map-server. The others know its maps all the same, so that a warp waits at the door.
+  /// Otherwise a script's warp would fail after the player has paid for it.
   private struct Absence {
-    let stream: Downstream
-    let end: UInt64
+    let shard: ShardID
+    let peer: Downstream.Peer
+    let address: LinkAddress
+    let maps: [LinkMapName]
   }
 
-  private static let longestAbsence: UInt64 = Nanoseconds.seconds(30)
+  /// Unroutable, and unlike the address of any stream.
+  private static let unstartedAddress: LinkAddress = LinkAddress(ipv4: 0xc612_0000, port: 5122)
 
   private let settings: MultiplexerSettings
   private var streams: [StreamID: Downstream] = [:]
@@ -208,7 +213,7 @@ struct MapServers {
       step.report(.fenced(id, stream.reign))
     }
     // The char-server refuses a crossing to a map that the bridge has withdrawn, and the player would be disconnected.
-    endAbsences(&step) { [time = step.time, shards] in $0.end <= time || !shards[$0.stream.reign.shard].takesPlayers }
+    endAbsences(&step) { [shards] in !shards[$0.shard].takesPlayers }
     for id in order {
       guard let stream = streams[id] else { continue }
       switch stream.phase {
@@ -227,7 +232,7 @@ struct MapServers {
         }
         letIn(stream, shards: &shards, &step)
         beforeWelcome(stream, &step)
-        welcome(stream, neighbours: upstream.link.neighbours, &step)
+        welcome(stream, shards: shards, neighbours: upstream.link.neighbours, &step)
       case .fenced where shards.isCurrent(stream.reign) && !stream.isReplaced && !isOutdated(stream, shards):
         // It holds players that others have had since, so it must start over.
         streams[id]?.phase = .opened
@@ -259,15 +264,15 @@ struct MapServers {
         host: stream.reign.host, hasExtension: stream.hasExtension, isLogged: stream.hasExtension)
       $0.ending = nil
     }
-    let maps = Set(stream.maps)
-    endAbsences(&step) { $0.stream.reign.shard == stream.reign.shard || !maps.isDisjoint(with: $0.stream.maps) }
     step.wakesDoors = true
     streams[stream.id]?.phase = .serving
     assert(!serving.contains(stream.id), "a listed map-server does not serve")
     serving.insert(stream.id, at: serving.firstIndex { $0 > stream.id } ?? serving.count)
   }
 
-  private mutating func welcome(_ newcomer: Downstream, neighbours: [ServerMapsFrame], _ step: inout Step) {
+  private mutating func welcome(
+    _ newcomer: Downstream, shards: ShardTable, neighbours: [ServerMapsFrame], _ step: inout Step
+  ) {
     step.send(replay.welcome, to: newcomer.id)
     step.send(replay.fameLists, to: newcomer.id)
     for id in serving where id != newcomer.id {
@@ -275,7 +280,10 @@ struct MapServers {
       tell(newcomer.id, of: .stream(id), at: other.door, other.maps, &step)
       tell(id, of: .stream(newcomer.id), at: newcomer.door, newcomer.maps, &step)
     }
-    for other in absences.map(\.stream) { tell(newcomer.id, of: .stream(other.id), at: other.door, other.maps, &step) }
+    // A 2b20 removes only the maps that still have its address, so in this order no map is unknown for a moment.
+    let maps = Set(newcomer.maps)
+    endAbsences(&step) { $0.shard == newcomer.reign.shard || !maps.isDisjoint(with: $0.maps) }
+    announceAbsences(in: shards, &step)
     for neighbour in neighbours {
       tell(newcomer.id, of: .neighbour(neighbour.address), at: neighbour.address, neighbour.maps, &step)
     }
@@ -289,14 +297,23 @@ struct MapServers {
     streams[stream.id]?.told = []
     shards.update(stream.reign.shard) { if $0.serving == stream.id { $0.serving = nil } }
     step.wakesDoors = true
-    absences.append(Absence(stream: stream, end: step.time &+ MapServers.longestAbsence))
-    step.schedule(.absence, after: MapServers.longestAbsence)
+    absences.append(
+      Absence(shard: stream.reign.shard, peer: .stream(stream.id), address: stream.door, maps: stream.maps))
+  }
+
+  private mutating func announceAbsences(in shards: ShardTable, _ step: inout Step) {
+    let known = Set(absences.map(\.shard))
+    let unstarted = shards.entries.filter { $1.takesPlayers && $1.serving == nil && !known.contains($0) }
+    absences += unstarted.sorted { $0.key < $1.key }.map {
+      Absence(shard: $0, peer: .shard($0), address: MapServers.unstartedAddress, maps: $1.maps)
+    }
+    for absence in absences {
+      for id in serving { tell(id, of: absence.peer, at: absence.address, absence.maps, &step) }
+    }
   }
 
   private mutating func endAbsences(_ step: inout Step, where hasEnded: (Absence) -> Bool) {
-    for stream in absences.filter(hasEnded).map(\.stream) {
-      untell(.stream(stream.id), at: stream.door, stream.maps, &step)
-    }
+    for absence in absences.filter(hasEnded) { untell(absence.peer, at: absence.address, absence.maps, &step) }
     absences.removeAll(where: hasEnded)
   }
 

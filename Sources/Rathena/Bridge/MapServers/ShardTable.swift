@@ -16,10 +16,8 @@ struct ShardTable {
     var owner: Reign?
     /// The owner's map-server is gone; the reign counts for nothing until another one is let in.
     var isGone = false
-    /// Until when a standby may take the place of the map-server that is gone.
-    var successorDue: UInt64?
-    /// Its maps are in `union`.
-    var takesPlayers: Bool { owner != nil && (!isGone || successorDue != nil) }
+    /// Its maps are in `union`. Without a map-server, players wait at their doors.
+    var takesPlayers: Bool { owner != nil && !maps.isEmpty }
     /// This bridge knows of players of the shard, or has had a list of them: a further list adopts nobody.
     var isKnown = false
     /// Its players are those of another bridge's table, or of a process before (its host was away for a moment), and no
@@ -83,13 +81,6 @@ struct ShardTable {
   mutating func change(_ shard: ShardID, _ body: (inout Entry) -> Void) {
     version &+= 1
     update(shard, body)
-  }
-
-  mutating func endWaitsForSuccessors(at time: UInt64) {
-    for (shard, entry) in entries where entry.successorDue.map({ $0 <= time }) == true {
-      if entry.isGone { version &+= 1 }
-      entries[shard]?.successorDue = nil
-    }
   }
 
   /// The reign may speak for its shard now.
@@ -285,7 +276,7 @@ struct ShardTable {
 
   func owner(of map: LinkMapName) -> Reign? { shard(of: map).flatMap { entries[$0]?.owner } }
 
-  /// Maps that players can be sent to: those of all shards with an owner whose map-server is not gone for good.
+  /// Maps that players can be sent to: those of all shards with an owner.
   var union: [LinkMapName] {
     entries.sorted { $0.key < $1.key }.flatMap { $0.value.takesPlayers ? $0.value.maps : [] }
   }
