@@ -190,12 +190,13 @@ struct EnrolmentTests {
         listener.serve { _ in nil }
       }
       var received = [UInt8](repeating: 0, count: 8)
-      #expect(read(sockets[0], &received, 8) == 0, "the oldest connection is closed without a byte")
       for piece: [UInt8] in [[2], [0, 5], [6]] {
         write(sockets[100], piece, piece.count)
         listener.serve { $0.reversed() }
       }
       #expect(read(sockets[100], &received, 8) == 4 && received.prefix(4) == [2, 0, 6, 5])
+      // Last, because another test's child process may keep this connection open beyond the time for a request.
+      #expect(read(sockets[0], &received, 8) == 0, "the oldest connection is closed without a byte")
     }
   }
 }
