@@ -266,6 +266,8 @@ class QueueArena {
     const s_battleground_team& team =
         std::count(first.begin(), first.end(), guest.proxy.get()) ? queue.map->team1 : queue.map->team2;
     Writer news;
+    // A later message might find the player gone.
+    news.message(queue_field::echo, Echo::encode(guest.proxy.take_packets()));
     news.text(queue_field::map, mapindex_id2name(queue.map->mapindex));
     send(character, news.number(queue_field::x, team.warp_x).number(queue_field::y, team.warp_y));
   }
