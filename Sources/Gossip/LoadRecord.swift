@@ -22,6 +22,8 @@ package struct LoadRecord: Hashable, Sendable {
     package static let full = Flags(rawValue: 8)
     /// The host reads world format 2. Older nodes forward the bit and never set it.
     package static let readsWorldFormat2: Flags = Flags(rawValue: 16)
+    /// The host reads worlds with maps above 512 by 512 cells.
+    package static let readsLargeMaps: Flags = Flags(rawValue: 32)
   }
 
   package init(

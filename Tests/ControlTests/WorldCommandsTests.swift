@@ -101,6 +101,28 @@ struct WorldCommandsTests {
     #expect(other.code == 4 && other.errors.contains("PACKETVER is 20211103 in this build, 20220406 in the world"))
   }
 
+  @Test func largeMapsFollowTheLimitOfTheTree() async throws {
+    let large = [try map("geffen", 600, 600), try map("prt_in", 1_024, 1_024), try map("unlisted", 600, 600)]
+    try put("ra/db/import/map_cache.dat", MapCache.bytes(of: large))
+    try put("ra/db/map_cache.dat", MapCache.bytes(of: []))
+    func widths() throws -> [UInt16] {
+      try WorldBundle(content("izlude-1.world")).document.world.maps.map(\.size.width)
+    }
+    let unknown = try await build()
+    #expect(unknown.errors.contains("`geffen` needs a MAX_MAP_SIZE of at least 360000"), "\(unknown.errors)")
+
+    try put("ra/src/map/map.hpp", Array("#define MAX_MAP_SIZE 512*512 // cells\n".utf8))
+    let stock = try await build()
+    #expect(stock.errors.contains("`geffen` in ra/db/import/map_cache.dat has 600 x 600 cells"), "\(stock.errors)")
+    #expect(stock.errors.contains("`prt_in` is too large") && !stock.errors.contains("unlisted"))
+    #expect(try widths() == [12, 30], "geffen comes from the next cache")
+
+    try put("ra/src/map/map.hpp", Array("#define MAX_MAP_SIZE (1024 * 1024)\n".utf8))
+    let raised = try await build()
+    #expect(raised.code == 0 && !raised.errors.contains("MAX_MAP_SIZE"), "\(raised.errors)")
+    #expect(try widths() == [600, 30, 1_024])
+  }
+
   @Test func damageAndOtherTreesAreNamed() async throws {
     _ = try await build()
     _ = try await sign("izlude-1.world")
@@ -255,6 +277,11 @@ struct WorldCommandsTests {
     #expect(activated.code == 3 && activated.errors.contains("M079"))
     let second = try await ask("world", "build", "--rathena", "ra", "-o", "mine.world")
     #expect(second.code == 65 && second.errors.contains("version 1 is active"), "\(second.errors)")
+    try put("ra/db/import/map_cache.dat", MapCache.bytes(of: [try map("geffen", 600, 600)]))
+    _ = try await build("-o", "large.world")
+    _ = try await sign("large.world")
+    let large = try await ask("world", "publish", "large.world")
+    #expect(large.code == 5 && large.errors.contains("geffen"), "\(large.errors)")
     // The first voter of a first world is this machine's node.
     let built = try await ask("world", "build", "--rathena", "ra", "-o", "mine.world", "--number", "2")
     #expect(built.code == 0, "\(built.errors)")

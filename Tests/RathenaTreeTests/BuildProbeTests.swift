@@ -22,6 +22,15 @@ struct BuildProbeTests {
     #expect(profile.hasLinkLengths && profile.toCharServer.isEmpty && profile.toMapServer.isEmpty)
   }
 
+  @Test func readsTheLimitOfAMap() throws {
+    let toy = try ToyBuild()
+    try toy.tree.write("src/custom/side.hpp", "#define SIDE 800\n")
+    try toy.tree.write("src/map/map.hpp", "#include <custom/side.hpp>\n#define MAX_MAP_SIZE SIDE*SIDE\n")
+    let report = try toy.measure()
+    #expect(report.mapCellLimit == 640_000)
+    #expect(report.profile?.layout[BuildProfile.mapSizeKey] == 640_000)
+  }
+
   @Test func measuresTheLinkOfAPartialTree() throws {
     let toy = try ToyBuild()
     try toy.tree.remove("src/map/clif.cpp")

@@ -48,6 +48,17 @@ struct VersionFindingTests {
     #expect(finding.status == status && finding.sentence.contains(words), "\(finding)")
   }
 
+  @Test(arguments: [
+    ("", true), ("-DSOCKET_EPOLL", true), ("-DMAXCONN=16384", true), ("-DSOCKET_EPOLL -DMAXCONN=16384", false),
+  ])
+  func mentionsTheLimitOfPlayers(options: String, isLimited: Bool) throws {
+    try tree.write("src/common/socket.hpp", "#ifndef MAXCONN\n\t#define MAXCONN FD_SETSIZE\n#endif\n")
+    try tree.write("src/map/Makefile", "obj/%.o: %.cpp\n\tc++ \(options) -c x.cpp\n")
+    let finding = try finding()
+    #expect(finding.status == .ok)
+    #expect(finding.sentence.contains("about 1,000 players (for more, add --enable-epoll") == isLimited)
+  }
+
   @Test func needsLinuxPrograms() throws {
     try tree.remove("src")
     try tree.remove("map-server")

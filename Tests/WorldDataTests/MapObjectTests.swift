@@ -42,11 +42,13 @@ import WorldData
     ]
   }
 
-  @Test("sizes: 1 to 262,144 cells, whatever the shape")
+  @Test("sizes: 1 to 1,048,576 cells, whatever the shape")
   func sizes() {
-    #expect(MapSize(width: 512, height: 512) != nil)
+    #expect(MapSize(width: 512, height: 512)?.isLarge == false)
     #expect(MapSize(width: 32_767, height: 8) != nil)
-    #expect(MapSize(width: 513, height: 512) == nil)
+    #expect(MapSize(width: 513, height: 512)?.isLarge == true)
+    #expect(MapSize(width: 1_024, height: 1_024) != nil)
+    #expect(MapSize(width: 1_025, height: 1_024) == nil)
     #expect(MapSize(width: 0, height: 5) == nil)
     #expect(MapSize(width: -1, height: -1) == nil)
     #expect(MapSize(width: 32_768, height: 1) == nil)
@@ -108,8 +110,8 @@ import WorldData
     #expect(throws: MapObjectError.stream) {
       try MapObject(size: #require(MapSize(width: 1, height: 1)), stream: tight.stream)
     }
-    #expect(throws: MapObjectError.streamTooLong(MapObject.streamLimit + 1)) {
-      try MapObject(size: large, stream: [UInt8](repeating: 0, count: MapObject.streamLimit + 1))
+    #expect(throws: MapObjectError.streamTooLong(64_001)) {
+      try MapObject(size: large, stream: [UInt8](repeating: 0, count: 64_001))
     }
     // Cells that do not compress below the limit do not become an object.
     var chance = Chance(seed: 1)

@@ -66,7 +66,7 @@ static bool read_maps(World *world, Reader table) {
     map->height = (uint16_t)mc_read_number(&table, 2);
     mc_read_into(&table, map->address, HASH_SIZE);
     size_t cells = (size_t)map->width * map->height;
-    if (cells == 0 || cells > MESH_MAP_CELL_LIMIT) return false;
+    if (cells == 0 || cells > MESH_LARGE_MAP_CELL_LIMIT) return false;
   }
   return !table.failed;
 }

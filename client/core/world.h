@@ -4,7 +4,7 @@
 
 #include "core/frames.h"
 
-enum { WORLD_SIZE_LIMIT = 1 << 20, MAP_OBJECT_LIMIT = 64000 + 16 };
+enum { WORLD_SIZE_LIMIT = 1 << 20, MAP_OBJECT_LIMIT = 256000 + 16 };
 
 typedef struct {
   char name[16];

@@ -27,6 +27,7 @@ enum {
   MESH_DOOR_LIMIT = 9,
   MESH_FILE_PATH_SIZE = 256,
   MESH_MAP_CELL_LIMIT = 512 * 512,
+  MESH_LARGE_MAP_CELL_LIMIT = 1024 * 1024,
   MESH_TRANSFER_PACKET_LIMIT = 256
 };
 
@@ -72,8 +73,12 @@ MESH_API MeshClient *mesh_client_new(const MeshOptions *options);
 /* Free the client's connections first. */
 MESH_API void mesh_client_free(MeshClient *client);
 MESH_API void mesh_client_world(const MeshClient *client, MeshWorldStatus *status);
-/* Reads a verified map from the cache: one byte per cell at x + y * width, into MESH_MAP_CELL_LIMIT bytes.
- * If it returns false, call mesh_connection_request_map and try again later. */
+/* Reads a verified map from the cache: one byte per cell at x + y * width, into `capacity` bytes.
+ * Returns false if the map does not fit; MESH_LARGE_MAP_CELL_LIMIT bytes hold every map. Also returns false if it is
+ * not cached: call mesh_connection_request_map and try again later. */
+MESH_API bool mesh_client_read_map_into(MeshClient *client, const char *name, uint8_t *cells, size_t capacity,
+                                        uint16_t *width, uint16_t *height);
+/* The same with a capacity of MESH_MAP_CELL_LIMIT, which holds every map that stock rAthena loads. */
 MESH_API bool mesh_client_read_map(MeshClient *client, const char *name, uint8_t *cells, uint16_t *width,
                                    uint16_t *height);
 

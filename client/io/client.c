@@ -132,8 +132,14 @@ Acceptance mc_client_load_map(MeshClient *client, const WorldMap *map, uint8_t *
 }
 
 bool mesh_client_read_map(MeshClient *client, const char *name, uint8_t *cells, uint16_t *width, uint16_t *height) {
+  return mesh_client_read_map_into(client, name, cells, MESH_MAP_CELL_LIMIT, width, height);
+}
+
+bool mesh_client_read_map_into(MeshClient *client, const char *name, uint8_t *cells, size_t capacity, uint16_t *width,
+                               uint16_t *height) {
   const WorldMap *map = mc_world_find_map(&client->world, name);
-  if (!map || mc_client_load_map(client, map, cells) != OBJECT_ACCEPTED) return false;
+  if (!map || (size_t)map->width * map->height > capacity) return false;
+  if (mc_client_load_map(client, map, cells) != OBJECT_ACCEPTED) return false;
   *width = map->width;
   *height = map->height;
   return true;

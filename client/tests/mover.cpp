@@ -1,4 +1,4 @@
-// For installed.py: reads a map that is no neighbour, moves to a host and reports. Arguments: DOOR HOST CACHE
+// For installed.py: reads maps that are no neighbours, moves to a host and reports. Arguments: DOOR HOST CACHE
 #include <cstdio>
 #include <meshclient.hpp>
 
@@ -15,6 +15,12 @@ int main(int, char **arguments) {
 
   std::vector<uint8_t> cells(MESH_MAP_CELL_LIMIT);
   uint16_t width, height;
+  std::vector<uint8_t> large(MESH_LARGE_MAP_CELL_LIMIT);
+  while (!mesh_client_read_map_into(connection.client(), "large", large.data(), large.size(), &width, &height)) {
+    mesh_connection_request_map(connection.connection(), "large");
+    connection.monitorConnection(50);
+  }
+  if (width != 1024 || mesh_client_read_map(connection.client(), "large", cells.data(), &width, &height)) return 3;
   while (!mesh_client_read_map(connection.client(), "izlude", cells.data(), &width, &height)) {
     mesh_connection_request_map(connection.connection(), "izlude");
     connection.monitorConnection(50);

@@ -40,12 +40,14 @@ class Operator:
 
 OPERATOR = Operator(b"operator")
 NEIGHBOURS = {"prontera": ["prt_fild08", "prt_in"], "prt_fild08": ["prontera", "izlude"], "prt_in": [], "izlude": []}
+NEIGHBOURS["large"] = []
 
 
 def map_object(name):
     """Returns the map's address and its object."""
-    size = struct.pack("<HH", 200, 150)
-    cells = bytes(random.Random(name).choices(b"\0\0\0\1", k=200 * 150))
+    width, height = (1024, 1024) if name == "large" else (200, 150)
+    size = struct.pack("<HH", width, height)
+    cells = bytes(random.Random(name).choices(b"\0\0\0\1", k=width * height))
     stream = zlib.compress(cells)
     start = size + struct.pack("<I", len(stream)) + stream
     return blake(b"map/1" + size + cells), start + blake(b"map-object/1" + start)[:8]
@@ -61,8 +63,8 @@ class World:
         body = b"MW2\0" + struct.pack("<QQ", 99, version) + bytes(70)
         table = len(body)
         body += count(len(MAPS))
-        for name, (address, _) in MAPS.items():
-            body += text(name) + struct.pack("<HH", 200, 150) + address
+        for name, (address, data) in MAPS.items():
+            body += text(name) + data[:4] + address
         if catalogue:
             start = len(body)
             body += text(contact) + count(len(files or {}))

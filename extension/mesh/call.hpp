@@ -119,7 +119,7 @@ struct Call {
     std::int64_t high;
   };
 
-  static constexpr std::int64_t widest_map = 512;
+  static constexpr std::int64_t widest_map = 1024;
   static constexpr Limit limits[] = {
       {"monster", 1, 2, -1, widest_map}, {"monster", 5, 5, 0, 500},          {"areamonster", 1, 4, -1, widest_map},
       {"areamonster", 7, 7, 0, 500},     {"guardian", 1, 2, -1, widest_map}, {"guardian", 6, 6, 0, 7},

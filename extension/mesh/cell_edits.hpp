@@ -41,6 +41,8 @@ class CellEdits {
   static constexpr std::size_t most_edits = 4000;
   /// Bounds the time that a replay takes: about fifty times the largest stock map.
   static constexpr std::int64_t most_cells = 8'000'000;
+  /// A map above 512 by 512 cells may be covered as often as one of that size.
+  static constexpr std::int64_t most_layers = 30;
   static constexpr std::size_t longest_wall_name = 49;
 
   /// Drops earlier edits that this one overwrites. Returns false, and adds nothing, beyond `most_edits`.
@@ -102,7 +104,7 @@ class CellEdits {
       edit.wall_length = entry.number<int>(8, edit.is_wall ? 1 : 0, std::max(width, height));
       edit.wall_direction = entry.integer<std::int8_t>(9);
       cells += edit.area.size() + edit.wall_length;
-      require(cells <= most_cells, "it changes too many cells");
+      require(cells <= std::max(most_cells, most_layers * width * height), "it changes too many cells");
       result.edits_.push_back(std::move(edit));
     }
     return result;

@@ -52,6 +52,14 @@ TEST(volunteers_calls_have_limits) {
   CHECK(!Call{"getvar", {}, {{Argument::Kind::player_variable, 0, "#CASHPOINTS"}}}.is_within_limits());
 }
 
+TEST(volunteers_calls_reach_every_cell_of_the_largest_map) {
+  Call call = monsters(1);
+  call.arguments.at(1).number = 1023;
+  CHECK(call.is_within_limits());
+  call.arguments.at(1).number = 1025;
+  CHECK(!call.is_within_limits());
+}
+
 TEST(array_with_a_wrong_element_is_refused) {
   const std::string bytes = Argument{Argument::Kind::integer_array, 0, {}, {Argument::of("text")}}.encode().bytes();
   CHECK_THROWS(Argument::decode(Reader(bytes)));

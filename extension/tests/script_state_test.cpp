@@ -81,6 +81,7 @@ TEST(cell_edits_are_bounded) {
   mesh::CellEdits slow;
   for (int shift = 0; shift < 40; ++shift) slow.add({{shift, 0, 460 + shift, 499}, 0, true});
   CHECK_THROWS(decode(slow, 500));
+  CHECK(decode(slow, 1024).all().size() == 40);
   mesh::CellEdits many;
   for (int cell = 0; cell <= 4000; ++cell) CHECK(many.add({{cell, 0, cell, 0}, 0, true}) == (cell < 4000));
 }

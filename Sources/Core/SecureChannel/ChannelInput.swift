@@ -42,7 +42,7 @@ package enum TransferPurpose: UInt8, Sendable, CaseIterable {
     switch self {
     case .roster: 2 << 20
     case .worldManifest: 1 << 20
-    case .objectBatch: 64 << 10
+    case .objectBatch: 256 << 10
     case .snapshot: 64 << 20
     case .certificate: 320
     // Three seconds at 10 Mbit/s: long enough for TCP to find out what the line takes.

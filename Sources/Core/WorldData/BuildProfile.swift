@@ -3,6 +3,9 @@ package struct BuildProfile: Hashable, Sendable {
   /// Bytes of a packet or frame by its id; -1 when a 16-bit length follows the id.
   package typealias Lengths = [UInt16: Int16]
 
+  /// The macro that limits the cells of a map, and its key in `layout`.
+  package static let mapSizeKey: String = "MAX_MAP_SIZE"
+
   /// PACKETVER, such as 20211103.
   package var clientDate: Int
   package var isRenewal: Bool

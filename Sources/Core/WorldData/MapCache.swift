@@ -8,14 +8,14 @@ package enum MapCacheError: Error, Hashable, Sendable {
   /// The cells are not what the entry says.
   case stream(map: MapName, offset: Int)
   /// The stream does not fit an object even when it is compressed anew.
-  case tooLong(map: MapName)
+  case tooLong(map: MapName, limit: Int)
 
   package var cause: String {
     switch self {
     case .tooLarge: "it is larger than \(MapCache.sizeLimit >> 20) MiB"
     case .cut(let entry, let offset): "it ends inside map number \(entry), which begins at byte \(offset)"
     case .stream(let map, let offset): "the cells of \(map) at byte \(offset) are damaged"
-    case .tooLong(let map): "the cells of \(map) do not fit \(MapObject.streamLimit) bytes, even when compressed again"
+    case .tooLong(let map, let limit): "the cells of \(map) do not fit \(limit) bytes, even when compressed again"
     }
   }
 }
@@ -36,53 +36,73 @@ package struct MapCache: Sendable {
     let length: Int
   }
 
+  /// An entry with too many cells. rAthena passes it over and looks into the next cache.
+  package struct Oversized: Sendable {
+    package let name: MapName
+    package let width: Int
+    package let height: Int
+  }
+
+  private struct Contents {
+    var entries: [Entry] = []
+    var oversized: [Oversized] = []
+  }
+
   package let bytes: [UInt8]
   /// In the order of the file. A name that comes twice is here twice; the first one counts, as in rAthena.
   package let entries: [Entry]
+  package let oversized: [Oversized]
   private let index: [MapName: Int]
 
   /// Reads the list of maps; streams are inflated when they are asked for.
-  package init(_ bytes: [UInt8]) throws(MapCacheError) {
+  ///
+  /// - Parameter cellLimit: MAX_MAP_SIZE of the build that loads the cache.
+  package init(_ bytes: [UInt8], cellLimit: Int = MapSize.cellLimit) throws(MapCacheError) {
     guard bytes.count <= MapCache.sizeLimit else { throw .tooLarge }
-    entries = try MapCache.entries(of: bytes)
+    let contents = try MapCache.contents(of: bytes, cellLimit)
+    entries = contents.entries
+    oversized = contents.oversized
     self.bytes = bytes
     index = Dictionary(entries.enumerated().map { ($1.name, $0) }) { first, _ in first }
   }
 
-  private static func entries(of bytes: [UInt8]) throws(MapCacheError) -> [Entry] {
+  private static func contents(of bytes: [UInt8], _ cellLimit: Int) throws(MapCacheError) -> Contents {
     let result = bytes.withUnsafeBytes { bytes in
       Result { () throws(MapCacheError) in
         var reader = Reader(bytes)
-        return try entries(&reader)
+        return try contents(&reader, cellLimit)
       }
     }
     return try result.get()
   }
 
-  private static func entries(_ reader: inout Reader) throws(MapCacheError) -> [Entry] {
+  private static func contents(_ reader: inout Reader, _ cellLimit: Int) throws(MapCacheError) -> Contents {
     // rAthena ignores the size field, and some editors leave it wrong. The map count reveals a truncated file.
     guard (try? reader.u32()) != nil, let count = try? reader.u16(), (try? reader.u16()) != nil else {
       throw .cut(entry: 0, offset: 0)
     }
-    var entries: [Entry] = []
+    var contents = Contents()
     // rAthena ignores whatever follows the last map.
-    for number in 0..<Int(count) {
-      if let entry = try entry(&reader, number + 1) { entries.append(entry) }
-    }
-    return entries
+    for number in 0..<Int(count) { try readEntry(&reader, number + 1, cellLimit, into: &contents) }
+    return contents
   }
 
-  /// `nil` for an entry with an unusable name or size, which rAthena passes over too.
-  private static func entry(_ reader: inout Reader, _ number: Int) throws(MapCacheError) -> Entry? {
+  /// Passes over an entry with an unusable name or without cells, as rAthena does.
+  private static func readEntry(
+    _ reader: inout Reader, _ number: Int, _ cellLimit: Int, into contents: inout Contents
+  ) throws(MapCacheError) {
     let start = reader.offset
     guard let field = try? reader.take(nameSize), let width = try? reader.integer(as: Int16.self),
       let height = try? reader.integer(as: Int16.self), let length = try? reader.integer(as: Int32.self)
     else { throw .cut(entry: number, offset: start) }
     let offset = reader.offset
     guard length >= 0, (try? reader.take(Int(length))) != nil else { throw .cut(entry: number, offset: start) }
-    guard let name = MapName(field.prefix { $0 != 0 }), let size = MapSize(width: Int(width), height: Int(height))
-    else { return nil }
-    return Entry(name: name, size: size, offset: offset, length: Int(length))
+    guard let name = MapName(field.prefix { $0 != 0 }), width > 0, height > 0 else { return }
+    if let size = MapSize(width: Int(width), height: Int(height)), size.cells <= cellLimit {
+      contents.entries.append(Entry(name: name, size: size, offset: offset, length: Int(length)))
+    } else {
+      contents.oversized.append(Oversized(name: name, width: Int(width), height: Int(height)))
+    }
   }
 
   /// The entry that rAthena would find.
@@ -111,7 +131,7 @@ package struct MapCache: Sendable {
     do throws(MapObjectError) {
       return try result.get()
     } catch {
-      throw .tooLong(map: entry.name)
+      throw .tooLong(map: entry.name, limit: entry.size.streamLimit)
     }
   }
 

@@ -3,13 +3,15 @@ package import Wire
 
 /// Cells of a map in both directions.
 package struct MapSize: Hashable, Sendable, CustomStringConvertible {
-  /// rAthena's MAX_MAP_SIZE: cells of one map, whatever its shape.
-  package static let cellLimit = 512 * 512
+  /// Cells of one map, whatever its shape. The client's packets have 10 bits for a coordinate.
+  package static let cellLimit: Int = 1_024 * 1_024
+  /// Stock rAthena's MAX_MAP_SIZE, and the most that releases up to 0.2.0 read.
+  private static let stockCellLimit: Int = 512 * 512
 
   package let width: UInt16
   package let height: UInt16
 
-  /// `nil` unless there are 1 to 262,144 cells and both sides fit the 15 bits that a map cache has for them.
+  /// `nil` unless there are 1 to `cellLimit` cells and both sides fit the 15 bits that a map cache has for them.
   package init?(width: Int, height: Int) {
     guard (1...Int(Int16.max)).contains(width), (1...Int(Int16.max)).contains(height),
       width * height <= MapSize.cellLimit
@@ -19,6 +21,9 @@ package struct MapSize: Hashable, Sendable, CustomStringConvertible {
   }
 
   package var cells: Int { Int(width) * Int(height) }
+  package var isLarge: Bool { cells > MapSize.stockCellLimit }
+  /// Bytes of the compressed cells. Older releases read 64,000, and the largest stock map has 12,990.
+  package var streamLimit: Int { isLarge ? MapObject.streamLimit : 64_000 }
   package var description: String { "\(width) x \(height)" }
 }
 
@@ -36,8 +41,8 @@ package enum MapObjectError: Error, Hashable, Sendable {
 /// "map-object/1" ‖ all before it) is against accidents: bits of a stream that do not change its cells would go unnoticed
 /// otherwise. Against the ill-meaning there is the address.
 package struct MapObject: Hashable, Sendable {
-  /// So that every object fits a batch of 64 KiB. The largest stock map has 12,990 bytes.
-  package static let streamLimit = 64_000
+  /// So that every object fits a batch of 256 KiB. A map's own limit is `MapSize.streamLimit`.
+  package static let streamLimit: Int = 256_000
   package static let overhead = 16
 
   package let size: MapSize
@@ -47,7 +52,7 @@ package struct MapObject: Hashable, Sendable {
   package let address: Digest
 
   package init(size: MapSize, stream: [UInt8]) throws(MapObjectError) {
-    guard stream.count <= MapObject.streamLimit else { throw .streamTooLong(stream.count) }
+    guard stream.count <= size.streamLimit else { throw .streamTooLong(stream.count) }
     guard
       let address = MapObject.withCells(
         of: size, stream: stream, { cells in MapObject.address(of: size, cells: cells) })
@@ -60,7 +65,7 @@ package struct MapObject: Hashable, Sendable {
   /// Compresses cells, for maps that have no stream yet and for those whose stream is too long.
   package init(size: MapSize, cells: UnsafeRawBufferPointer) throws(MapObjectError) {
     guard cells.count == size.cells, let stream = Zlib.deflate(cells, level: 9) else { throw .stream }
-    guard stream.count <= MapObject.streamLimit else { throw .streamTooLong(stream.count) }
+    guard stream.count <= size.streamLimit else { throw .streamTooLong(stream.count) }
     self.size = size
     self.stream = stream
     address = MapObject.address(of: size, cells: cells)
@@ -79,7 +84,7 @@ package struct MapObject: Hashable, Sendable {
     MapObject.withCells(of: size, stream: stream, body)
   }
 
-  /// `nil` when the stream does not give exactly these cells. At most 256 KiB are used, whatever the stream says.
+  /// `nil` when the stream does not give exactly these cells. At most 1 MiB are used, whatever the stream says.
   static func withCells<Value>(
     of size: MapSize, stream: [UInt8], _ body: (UnsafeRawBufferPointer) -> Value
   ) -> Value? {
@@ -102,7 +107,7 @@ package struct MapObject: Hashable, Sendable {
 
   package var encoded: [UInt8] { written(encodedSize) { write(to: &$0) } }
 
-  /// Inflates the stream: costs up to about 1 ms for the largest map.
+  /// Inflates the stream: costs about 1 ms for 512 by 512 cells.
   package init(_ reader: inout Reader) throws(WireError) {
     let raw = try RawMapObject(&reader)
     do throws(MapObjectError) {
@@ -128,7 +133,7 @@ struct RawMapObject {
   init(_ reader: inout Reader) throws(WireError) {
     let start = reader.offset
     guard let size = MapSize(width: Int(try reader.u16()), height: Int(try reader.u16())) else { throw .invalid }
-    guard let length = Int(exactly: try reader.u32()), length <= MapObject.streamLimit else { throw .tooLarge }
+    guard let length = Int(exactly: try reader.u32()), length <= size.streamLimit else { throw .tooLarge }
     stream = try reader.take(length)
     let check = MapObject.check(reader.slice(from: start))
     guard try reader.u64() == check else { throw .invalid }

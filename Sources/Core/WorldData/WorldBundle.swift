@@ -7,7 +7,7 @@ package import Wire
 /// {magic "MESHWLD1" 8, length of the document 4, document, count of objects 4, objects, check 8}; objects in the order in
 /// which the world's maps need them first, each once. The check is the first 8 bytes of BLAKE2b-256 over all before it.
 package struct WorldBundle: Sendable {
-  /// 2,040 maps of 64 KB and a document.
+  /// 2,040 maps of 256 KB and a document.
   package static let sizeLimit = World.sizeLimit + World.mapLimit * (MapObject.streamLimit + MapObject.overhead) + 64
   private static let magic = [UInt8]("MESHWLD1".utf8)
 

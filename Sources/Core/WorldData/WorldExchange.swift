@@ -119,8 +119,9 @@ extension WorldSync {
         missing.removeFirst()
       }
       send(.wantObjects(world.mark, maps: maps), to: host, into: &effects)
-      asks.append(
-        Ask(host: host, wish: .objects(world.mark, maps), until: now.monotonic &+ settings.objectsTimeout))
+      let hasLargeMap = maps.contains { entries[$0].size.isLarge }
+      let timeout = hasLargeMap ? settings.largeObjectTimeout : settings.objectsTimeout
+      asks.append(Ask(host: host, wish: .objects(world.mark, maps), until: now.monotonic &+ timeout))
     }
   }
 

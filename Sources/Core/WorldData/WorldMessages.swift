@@ -76,10 +76,12 @@ extension WorldMark {
   static let present = WorldMark(version: 0, root: Digest(of: UnsafeRawBufferPointer(start: nil, count: 0)))
 }
 
-/// Objects on their way to another host, at most 64 KiB: {version 8, root 32, count (varint), each {index of the map
+/// Objects on their way to another host, at most 256 KiB: {version 8, root 32, count (varint), each {index of the map
 /// (varint), object}}, indices ascending.
 package struct ObjectBatch: Sendable {
-  package static let sizeLimit = 64 << 10
+  package static let sizeLimit: Int = 256 << 10
+  /// The most that older releases accept. Only the object of a large map can exceed it, and then travels alone.
+  private static let fillLimit: Int = 64 << 10
   private static let overhead = 40 + 1
 
   /// Encodes as many of the objects, in their order, as fit; objects that cannot be had are passed over. `nil` when none.
@@ -92,7 +94,7 @@ package struct ObjectBatch: Sendable {
     var size = overhead
     for index in maps.prefix(WorldMessage.objectLimit) where world.maps.indices.contains(index) {
       guard let bytes = object(world.maps[index].address) else { continue }
-      guard size + 2 + bytes.count <= sizeLimit else { break }
+      guard size + 2 + bytes.count <= (chosen.isEmpty ? sizeLimit : fillLimit) else { break }
       size += 2 + bytes.count
       chosen.append((index, bytes))
     }

@@ -14,6 +14,8 @@ package struct WorldSync {
     package var cellsPerAsk = 4 << 20
     /// A transfer runs at no less than 16 KiB/s: 4 s for a batch, and time to begin.
     package var objectsTimeout = Nanoseconds.seconds(8)
+    /// The same for a large map, which may take 16 s.
+    package var largeObjectTimeout: UInt64 = Nanoseconds.seconds(20)
     /// 61 KB in a stock world; up to 1 MiB comes slowly and is taken when it comes late.
     package var documentTimeout = Nanoseconds.seconds(20)
     /// How long a peer that did not answer is left alone: doubled each time, up to the second.

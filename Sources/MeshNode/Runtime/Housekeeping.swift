@@ -47,7 +47,7 @@ extension Shell {
     schedule(ShellTimer.tick, in: Shell.tickInterval)
     host.noteLateness(loop.takeWorstLateness(), at: now.monotonic)
     host.sample(at: now.monotonic)
-    var flags: LoadRecord.Flags = [.readsWorldFormat2]
+    var flags: LoadRecord.Flags = [.readsWorldFormat2, .readsLargeMaps]
     if identity.certificate.roles.contains(.bridge) { flags.insert(.bridge) }
     if joining.state == .leaving { flags.insert(.draining) }
     if isImpaired { flags.insert(.impaired) }

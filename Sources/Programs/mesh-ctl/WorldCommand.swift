@@ -67,6 +67,10 @@ struct WorldPublishCommand: ParsableCommand {
     }
     let path = try PrivateFile.whole(file)
     let before: WorldReply = try console.connect().ask(.world(.show))
+    let largeMaps: [String] = document.world.largeMaps.map(\.text)
+    guard largeMaps.isEmpty || before.readsLargeMaps == true else {
+      throw Fault.largeMaps(largeMaps, version: document.world.version, hosts: ["this host"])
+    }
     guard document.world.format <= before.newestFormat ?? 1 else {
       throw Fault.worldFormat(document.world.format, version: document.world.version, hosts: ["this host"])
     }

@@ -10,33 +10,66 @@ struct WorldInputs {
   let caches: [(path: String, cache: MapCache)]
   let list: MapList
   let tree: WorldTree?
+  /// One for each wanted map that is too large, or may be.
+  let sizeWarnings: [String]
 
   var search: MapCacheSearch { MapCacheSearch(caches.map(\.cache)) }
 
   /// - Parameters:
   ///   - caches: in rAthena's order; empty with a tree: those of the tree.
   ///   - maps: the list; `nil`: that of the tree, or else every map of the caches.
+  ///   - cellLimit: MAX_MAP_SIZE of the tree, if it is known.
   init(
-    caches: [String], rathena: String?, isRenewal: Bool, maps: String?, interConfiguration: String
+    caches: [String], rathena: String?, isRenewal: Bool, maps: String?, interConfiguration: String, cellLimit: Int?
   ) throws(Fault) {
     let paths = caches.isEmpty ? rathena.map { WorldInputs.cachePaths($0, isRenewal) } ?? [] : caches
-    self.caches = try paths.map { path throws(Fault) in (path, try WorldInputs.cache(path)) }
+    self.caches = try paths.map { path throws(Fault) in (path, try WorldInputs.cache(path, cellLimit)) }
     let first = maps ?? rathena.map { _ in "conf/map_athena.conf" }
     if let first {
       // What the list imports counts from rAthena's root, also when the list is somewhere else.
       var listed = try WorldInputs.list(first, root: maps == nil ? rathena : nil, imports: rathena)
+      sizeWarnings = WorldInputs.warnings(self.caches, wanted: Set(listed.entries.map(\.name)), cellLimit)
       if let rathena, maps == nil, caches.isEmpty {
         let (index, search) = (try MapIndex(of: rathena), MapCacheSearch(self.caches.map(\.cache)))
         listed.leaveOut("is not in the map index") { !index.has($0.text) }
         // The mesh's map-servers use the caches, so they would lack a map that plain rAthena loads from its archive.
-        if !index.usesArchive { listed.leaveOut("is in no map cache") { search[$0] == nil } }
+        if !index.usesArchive {
+          let oversized: Set<MapName> = Set(search.caches.flatMap { $0.oversized.map(\.name) })
+          listed.leaveOut("is too large") { search[$0] == nil && oversized.contains($0) }
+          listed.leaveOut("is in no map cache") { search[$0] == nil }
+        }
       }
       list = listed
     } else {
+      sizeWarnings = WorldInputs.warnings(self.caches, wanted: nil, cellLimit)
       list = MapList(names: MapCacheSearch(self.caches.map(\.cache)).names)
     }
     tree = try rathena.map { root throws(Fault) in try WorldTree(reading: root, interConfiguration: interConfiguration)
     }
+  }
+
+  /// - Parameter wanted: `nil` for all maps.
+  private static func warnings(
+    _ caches: [(path: String, cache: MapCache)], wanted: Set<MapName>?, _ cellLimit: Int?
+  ) -> [String] {
+    var lines: [String] = []
+    var found: Set<MapName> = []
+    func isSought(_ name: MapName) -> Bool { wanted?.contains(name) != false && !found.contains(name) }
+    for (path, cache) in caches {
+      for map in cache.oversized where isSought(map.name) {
+        let cells = map.width * map.height
+        let remedy =
+          cells > MapSize.cellLimit
+          ? "no map can have more than 1024 x 1024"
+          : "raise MAX_MAP_SIZE in src/map/map.hpp to at least \(cells) and rebuild"
+        lines.append("`\(map.name)` in \(path) has \(map.width) x \(map.height) cells and is skipped; \(remedy)")
+      }
+      for map in cache.entries where cellLimit == nil && map.size.isLarge && isSought(map.name) {
+        lines.append("`\(map.name)` needs a MAX_MAP_SIZE of at least \(map.size.cells), and the build's is unknown")
+      }
+      found.formUnion(cache.entries.map(\.name))
+    }
+    return lines
   }
 
   /// A map-server goes on without a missing cache.
@@ -46,10 +79,10 @@ struct WorldInputs {
     return present.isEmpty ? Array(paths.dropFirst()) : present
   }
 
-  private static func cache(_ path: String) throws(Fault) -> MapCache {
+  private static func cache(_ path: String, _ cellLimit: Int?) throws(Fault) -> MapCache {
     let bytes = try WorldFile.content(path, limit: MapCache.sizeLimit)
     do throws(MapCacheError) {
-      return try MapCache(bytes)
+      return try MapCache(bytes, cellLimit: cellLimit ?? MapSize.cellLimit)
     } catch {
       throw Fault(.worldInput, ["reason": "\(path) is no map cache: \(error.cause)"], at: path)
     }
@@ -78,7 +111,7 @@ struct WorldInputs {
 
 extension Console {
   /// Measures the build of a tree and prints its problems.
-  func measureBuild(of root: String) throws(Fault) -> BuildProfile? {
+  func measureBuild(of root: String) throws(Fault) -> BuildReport? {
     // A missing tree is reported when its files are read.
     guard PrivateFile.exists(root) else { return nil }
     let report = try BuildProbe(root: root).measure()
@@ -86,7 +119,7 @@ extension Console {
       say("\(problem.severity == .note ? "note" : "warning"): \(problem.sentence.printable(limit: 200))")
       for line in problem.explanation { say("  " + line.printable(limit: 300)) }
     }
-    return report.profile
+    return report
   }
 }
 

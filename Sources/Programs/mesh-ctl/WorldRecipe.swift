@@ -34,11 +34,13 @@ struct WorldRecipe {
     let catalogue =
       hasCatalogue
       ? try catalogueOptions?.apply(to: before?.catalogue, console) ?? before?.catalogue ?? ClientCatalogue() : nil
-    let profile = try measureBuild(console)
+    let measured = try measureBuild(console)
+    let profile = measured?.profile
     let isRenewal = !preRenewal && profile?.isRenewal != false
     let inputs = try WorldInputs(
       caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
-      interConfiguration: console.setup().settings.supervisor.interConfiguration)
+      interConfiguration: console.setup().settings.supervisor.interConfiguration, cellLimit: measured?.mapCellLimit)
+    console.say(inputs.sizeWarnings, as: "warning", limit: World.mapLimit)
     console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)
     let voters = try chooseVoters(before, console)
     let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
@@ -64,6 +66,12 @@ struct WorldRecipe {
       .subtracting(world.templates(revokedSQL))
     let report = scripts?.report(on: world)
     world.tree?.profile = profile
+    if world.largeMaps.isEmpty {
+      // Hosts need not agree on a limit that no map reaches.
+      world.tree?.profile?.layout[BuildProfile.mapSizeKey] = nil
+    } else if before?.largeMaps.isEmpty != false {
+      console.say("note: maps above 512 x 512 cells need mesh-node and mesh-connect newer than release 0.2.0")
+    }
     world.catalogue = catalogue
     world.catalogue?.neighbours = scripts?.neighbours ?? [:]
     if world.format > worldFormat {
@@ -82,14 +90,15 @@ struct WorldRecipe {
     return tree
   }
 
-  private func measureBuild(_ console: Console) throws(Fault) -> BuildProfile? {
+  private func measureBuild(_ console: Console) throws(Fault) -> BuildReport? {
     guard let rathena else { return nil }
-    let profile = try console.measureBuild(of: rathena)
+    let report = try console.measureBuild(of: rathena)
+    let profile = report?.profile
     if let profile { console.say("build: \(profile.summary)") }
     if preRenewal, profile?.isRenewal == true {
       console.say("warning: --pre-renewal selects db/pre-re, but the tree is configured for renewal")
     }
-    return profile
+    return report
   }
 
   private func told<Value>(

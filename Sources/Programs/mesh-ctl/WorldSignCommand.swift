@@ -149,7 +149,7 @@ struct WorldVerifyCommand: ParsableCommand {
       throw Fault(.worldTree, ["reason": "the world was built without --rathena and names no tree"], at: file)
     }
     var tree = try WorldTree(reading: root, interConfiguration: console.setup().settings.supervisor.interConfiguration)
-    if wanted.profile != nil { tree.profile = try console.measureBuild(of: root) }
+    if wanted.profile != nil { tree.profile = try console.measureBuild(of: root)?.profile }
     let differences = tree.mismatches(with: wanted, limit: 10)
     guard let first = differences.first else { return }
     throw Fault(

@@ -43,7 +43,7 @@ extension TreeCheck {
         .sockets, .warn, "no allow line for \(playerSources.text): \(shared)",
         evidence: ["conf/packet_athena.conf and its imports"], fix: write(), check: self)
     case .allowed:
-      return Finding(.sockets, .ok, "rAthena accepts any number of connections from \(playerSources.text)", check: self)
+      return Finding(.sockets, .ok, "the IP rules do not limit connections from \(playerSources.text)", check: self)
     }
   }
 }

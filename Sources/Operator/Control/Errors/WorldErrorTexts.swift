@@ -7,6 +7,15 @@ extension Fault {
       evidence: hosts.prefix(20).map { "\($0) runs an older mesh-node" },
       notes: ["Upgrade or stop these hosts, or build the world with `mesh-ctl world build --world-format 1`."])
   }
+
+  /// Refuses a world with maps that are too large for running hosts.
+  package static func largeMaps(_ maps: [String], version: UInt64, hosts: [String]) -> Fault {
+    let reason = "\(Plural.of(hosts.count, "host")) cannot read maps above 512 x 512 cells"
+    return Fault(
+      .worldRefused, ["version": "\(version)", "reason": reason],
+      evidence: hosts.prefix(20).map { "\($0) runs an older mesh-node" },
+      notes: ["Upgrade or stop these hosts, or leave out these maps: \(maps.joined(separator: ", "))"])
+  }
 }
 
 /// Worlds: building, signing, publishing, activating.

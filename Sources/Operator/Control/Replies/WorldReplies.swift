@@ -15,6 +15,8 @@ package struct WorldReply: Reply, Hashable {
   package var download: Download?
   /// The newest world format that this node reads; `nil` from nodes that read only format 1.
   package var newestFormat: Int?
+  /// `nil` from nodes that read no maps above 512 by 512 cells.
+  package var readsLargeMaps: Bool?
   /// Running hosts that cannot read the newest version.
   package var outdatedHosts: [String]?
   /// Three voters for a first world, this host first; `nil` until two more class 0 hosts have reported.

@@ -11,6 +11,10 @@ package struct BuildReport: Sendable {
   package private(set) var problems: [BuildProblem] = []
   /// A source was changed after the map-server was linked.
   package private(set) var isMapServerStale: Bool = false
+  /// MAX_MAP_SIZE, which is known even without a compiler. `nil` if it cannot be read.
+  package let mapCellLimit: Int?
+  /// The sockets of one map-server, if they are known.
+  let connectionLimit: Int?
 
   private static let oldestClient: Int = 2018_06_20
   /// Shields hook into the socket layer or the packet parser; these are prefixes of their identifiers.
@@ -21,6 +25,8 @@ package struct BuildReport: Sendable {
   init(
     _ tree: SourceTree, _ command: CompileCommand, _ measurement: BuildProbe.Measurement, _ overrides: LengthOverrides
   ) throws(Fault) {
+    mapCellLimit = MapServerLimits.mapCells(tree, command)
+    connectionLimit = MapServerLimits.connections(tree, command)
     let measured = measurement.layout.map { BuildProfile(clientDate: $0.clientDate, isRenewal: $0.isRenewal) }
     guard var profile = measured ?? BuildReport.readConfiguration(tree, command) else {
       guard LengthOverrides.Direction.allCases.allSatisfy({ overrides[$0].isEmpty }) else {

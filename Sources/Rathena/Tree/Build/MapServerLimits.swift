@@ -1,14 +1,18 @@
 import RathenaProtocol
+import WorldData
 
-/// Reads what the field checks need from the map-server's own files, which the layout probe does not compile.
+/// Reads limits from the map-server's own files, which the layout probe does not compile.
 enum MapServerLimits {
   private static let parameterLimit: Int = 32
   private static let lastOrdinaryHomunculus: Int = 6_016
+  /// FD_SETSIZE on Linux: the sockets that `select` can watch, and rAthena's default MAXCONN.
+  static let selectLimit: Int = 1_024
 
   /// Entries for the profile.
   static func read(_ tree: SourceTree, _ command: CompileCommand, isRenewal: Bool) -> [String: Int] {
     var entries: [String: Int] = [:]
     entries["MAX_LEVEL"] = maximumLevel(tree, command)
+    entries[BuildProfile.mapSizeKey] = mapCells(tree, command)
     for name in addedParameters(tree).prefix(parameterLimit) { entries[FieldProfile.parameterPrefix + name] = 1 }
     // Upstream's pre-renewal database has the first eight kinds only.
     let kinds = ["pre-re", "import"].flatMap { lines(tree, "db/\($0)/homunculus_db.yml") }.count {
@@ -16,6 +20,32 @@ enum MapServerLimits {
     }
     if !isRenewal, kinds == 8 { entries[FieldProfile.lastHomunculus] = lastOrdinaryHomunculus }
     return entries
+  }
+
+  /// MAX_MAP_SIZE; `nil` if it cannot be read.
+  static func mapCells(_ tree: SourceTree, _ command: CompileCommand) -> Int? {
+    guard let cells = macros(after: "map/map.hpp", tree, command).number(BuildProfile.mapSizeKey), cells > 0 else {
+      return nil
+    }
+    return min(cells, BuildProfile.layoutValues.upperBound)
+  }
+
+  /// The sockets of one server; `nil` if MAXCONN cannot be read.
+  static func connections(_ tree: SourceTree, _ command: CompileCommand) -> Int? {
+    let reader = macros(after: "common/socket.hpp", tree, command)
+    guard let count = reader.number("MAXCONN"), count > 0 else { return nil }
+    return reader.isDefined("SOCKET_EPOLL") ? count : min(count, selectLimit)
+  }
+
+  /// Of the header's includes, only the configuration and the operator's own files are read.
+  private static func macros(after header: String, _ tree: SourceTree, _ command: CompileCommand) -> MacroReader {
+    var reader = MacroReader(options: command.options + ["-DFD_SETSIZE=\(selectLimit)"])
+    for file in ["config/core.hpp", header] {
+      reader.read(tree.bytes("src/" + file) ?? []) { name in
+        tree.bytes(name.hasPrefix("custom/") ? "src/\(name)" : "src/config/\(name)")
+      }
+    }
+    return reader
   }
 
   private static func lines(_ tree: SourceTree, _ path: String) -> [ArraySlice<UInt8>] {

@@ -21,16 +21,32 @@ extension TreeCheck {
       problems.insert(problem, at: 0)
     }
     let evidence = problems.flatMap { [$0.sentence + ":"] + $0.explanation.map { "  " + $0 } }
+    let notes: [String] = capacityNotes(report)
     guard let worst = problems.first, worst.severity > .note else {
-      return Finding(.version, .ok, "built, for \(profile.summary)", evidence: evidence, check: self)
+      // The screen shows no evidence for a check that has passed.
+      let parts: [String] = ["built, for \(profile.summary)"] + notes
+      return Finding(.version, .ok, parts.joined(separator: "; "), evidence: evidence, check: self)
     }
     // Map hosts are at a revision, not at a branch.
     let update =
       "cd \(Quoting.shell(root)) && git \(machine == .home ? "pull" : "fetch && git checkout REVISION") && make clean server"
+    let others: [String] = Array(evidence.dropFirst(1 + worst.explanation.count))
     return Finding(
       .version, worst.severity == .failure ? .fail : .warn, "clients of \(profile.clientDate); \(worst.sentence)",
-      evidence: worst.explanation + evidence.dropFirst(1 + worst.explanation.count),
+      evidence: worst.explanation + others + notes,
       fix: worst == .tooOld ? update : nil, check: self)
+  }
+
+  /// Not a `BuildProblem`, because every stock build has this limit and each deploy would repeat it.
+  private func capacityNotes(_ report: BuildReport) -> [String] {
+    guard let limit = report.connectionLimit, limit <= MapServerLimits.selectLimit else { return [] }
+    let players = limit >= 1_000 ? "1,000" : "\(limit)"
+    let usesCMake = CompileCommand(SourceTree(root: root)).origin?.hasSuffix("Makefile") == false
+    let options =
+      usesCMake
+      ? "-DENABLE_EXTRA_SOCKET_POLL=ON -DCMAKE_CXX_FLAGS=-DMAXCONN=16384 to cmake"
+      : "--enable-epoll --with-maxconn=16384 to ./configure"
+    return ["one map-server takes about \(players) players (for more, add \(options) and rebuild from clean)"]
   }
 
   private func missingPrograms() -> Finding? {

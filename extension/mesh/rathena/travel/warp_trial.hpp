@@ -46,9 +46,9 @@ class StandInMaps {
   static bool is_random(const block_list& place) { return place.y == random_row; }
 
  private:
-  /// The client's packets have 10 bits for a coordinate.
-  static constexpr int16 side = 1024;
-  static constexpr int16 random_row = side - 2;
+  /// The client's packets have 10 bits for a coordinate, so no real map has this row.
+  static constexpr int16 random_row = 1024;
+  static constexpr int16 side = random_row + 2;
 
   /// If the world has more maps than a process can hold, the rest share the last slot, without a name.
   void add(uint16 index) {
