@@ -27,8 +27,11 @@ private struct DoorsRig {
     .redirect(LinkAddress(ipv4: 0x0a00_0000 | host, port: 7_001), place)
   }
 
-  mutating func offer(_ host: UInt64, _ state: DoorOffer.State = .open, milliseconds: UInt16? = nil) {
+  mutating func offer(
+    _ host: UInt64, _ state: DoorOffer.State = .open, milliseconds: UInt16? = nil, upload: DoorOffer.Upload? = nil
+  ) {
     var offer = DoorOffer()
+    offer.upload = upload
     (offer.state, offer.roundTrips[BridgeRig.owner]) = (state, milliseconds)
     rig.receive(.offer(offer), from: HostID(rawValue: host))
   }
@@ -100,6 +103,23 @@ private struct DoorsRig {
 }
 
 @Suite struct DoorChangeTests {
+  @Test func doorsShareACrowdByTheirUploadUntilTheyAreBusy() throws {
+    var doors = DoorsRig()
+    doors.offer(3, milliseconds: 1, upload: .init(megabits: 10, isBusy: false))
+    doors.offer(4, milliseconds: 1, upload: .init(megabits: 30, isBusy: false))
+    var counts: [UInt32: Int] = [:]
+    for number in 1...80 {
+      let player = Made.doorPlayer(numericCast(number))
+      let chosen = doors.rig.choice(for: player.key).host
+      let host = try #require(chosen)
+      doors.rig.receive(.door(number: UInt64(number), .holds(player)), from: HostID(rawValue: UInt64(host)))
+      counts[host, default: 0] += 1
+    }
+    #expect(counts == [3: 20, 4: 60])
+    for host: UInt64 in [3, 4] { doors.offer(host, milliseconds: 1, upload: .init(megabits: 30, isBusy: true)) }
+    #expect(doors.loginDoors() == [2])
+  }
+
   @Test func aLoginUsesTheOwnersDoorUnlessAnotherIsWithinFiveMilliseconds() {
     var doors = DoorsRig()
     doors.offer(3, milliseconds: 40)

@@ -52,6 +52,20 @@ private struct DoorRig {
   private let characterSelect: [UInt8] = [0xb2, 0, 1]
   private let unknownPacket: [UInt8] = [0xff, 0xff]
 
+  @Test(arguments: [true, false])
+  func aBundleUsesOnlyThePacketsOfItsOwnLink(isSameHost: Bool) {
+    var rig = DoorRig()
+    rig.effects.removeAll()
+    let forAnother = [UInt8](hex: "46 0900000000000000 0540 72") + Made.walk(1) + [0, 0]
+    forAnother.withUnsafeBytes { rig.handle(.bundle($0, from: isSameHost ? DoorRig.owner : HostID(rawValue: 3))) }
+    [UInt8](hex: "46 0100000000000000 0580 0580 0000").withUnsafeBytes { rig.handle(.bundle($0, from: DoorRig.owner)) }
+    let writes: [[UInt8]] = rig.effects.actions.compactMap {
+      if case .write(DoorRig.client, let message) = $0 { [UInt8](rig.effects.bytes(of: message)) } else { nil }
+    }
+    #expect(writes == (isSameHost ? [Made.walk(1) + Made.walk(1)] : []))
+    #expect(rig.door.guests.map(\.isServed) == [isSameHost])
+  }
+
   @Test func anIntentIsReportedWhenItsPacketIsForwarded() {
     var rig = DoorRig()
     rig.client(MapDoorRig.askTick + characterSelect.prefix(2))
@@ -148,6 +162,23 @@ private struct DoorRig {
 }
 
 @Suite struct DoorOfferTests {
+  @Test func onlyACurrentBridgeHearsThatTheDoorIsBusy() {
+    var (mesh, offers, effects, site) = (FakeMesh(), DoorOffers(), RathenaEffects(), DoorSite())
+    mesh.admit(2, .bridge, class: 0)
+    mesh.admit(3, .bridge, class: 0, revision: .homes)
+    site.uplink = 10_000_000
+    for megabytes: UInt64 in [0, 5, 12] {
+      offers.publish(site, bytesSent: megabytes * 1_000_000, in: mesh, into: &effects)
+      mesh.now.monotonic += Nanoseconds.seconds(8)
+    }
+    let expected = [false, nil, true].map { (isBusy: Bool?) in
+      var offer = DoorOffer()
+      offer.upload = isBusy.map { DoorOffer.Upload(megabits: 10, isBusy: $0) }
+      return CharLinkMessage.FromHost.offer(offer).encoded()
+    }
+    #expect(effects.takeToHosts() == expected)
+  }
+
   @Test func eachBridgeThatReadsOffersGetsEachChangeOnce() {
     var (mesh, offers, effects) = (FakeMesh(), DoorOffers(), RathenaEffects())
     let bridge = mesh.admit(2, .bridge, class: 0)

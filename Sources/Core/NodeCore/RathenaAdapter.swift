@@ -498,6 +498,9 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   func roundTrip(to host: HostID) -> UInt64? { node.pointee.membership.shortRoundTrip(to: host) }
   func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.revision(of: host) != nil }
   func isCongested(_ host: HostID) -> Bool { node.pointee.linkQueues.isCongested(host) }
+  func playUnderWay(to host: HostID) -> Int {
+    LinkChannel.players.credit - node.pointee.channel.linkRoom(.players, to: host)
+  }
   func placement(of shard: ShardID) -> ShardPlacement? {
     node.pointee.stewardship.directory[shard].map(ShardPlacement.init)
   }

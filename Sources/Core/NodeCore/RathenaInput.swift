@@ -32,6 +32,7 @@ package struct RathenaDuties: Sendable {
 /// Who has connected to a listener of this node.
 package enum RathenaGuest: Hashable, Sendable {
   case mapServer(ShardID, ProcessNumber)
+  case playLink(ShardID, ProcessNumber)
   case charClient
   case player
 }

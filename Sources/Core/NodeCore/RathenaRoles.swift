@@ -54,6 +54,7 @@ package struct RathenaRoles {
   package var links: [LinkSight] { mapHost.links.sights }
   /// Players who must leave this host's map-servers before those are stopped.
   package var playersToEvacuate: Int { mapHost.links.playersToEvacuate() }
+  package func outputWaits(now: Now) -> [HostID: UInt64] { mapHost.outputWaits(now: now) }
   package var guests: [DoorGuest] { door.guests }
   var unsortedGuests: [DoorGuest] { door.unsortedGuests }
 
@@ -116,6 +117,7 @@ package struct RathenaRoles {
       let alias = peer.map { AddressAlias(of: $0, key: aliasKey) }
       switch guest {
       case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
+      case .playLink(let shard, let process): tell(.playLink(id, shard, process), mesh, &effects)
       case .player:
         let address = peer.flatMap(LinkAddress.init)?.ipv4
         door.handle(.player(id, from: alias, address: address, side: site.side(of: peer)), in: mesh, into: &effects)
@@ -198,7 +200,7 @@ package struct RathenaRoles {
     _ id: PlainConnectionID, _ guest: RathenaGuest, from peer: Endpoint?, _ mesh: any MeshView,
     _ effects: inout RathenaEffects
   ) -> Bool {
-    if case .mapServer = guest { return true }
+    guard guest == .player || guest == .charClient else { return true }
     let isRelay = peer.flatMap(LinkAddress.init).map { site.gateways.contains($0.ipv4) } ?? false
     return door.admits(id, to: guest == .player ? .map : .char, from: peer, isRelay: isRelay, in: mesh, into: &effects)
   }
@@ -211,7 +213,7 @@ package struct RathenaRoles {
     guard duties.isDoor else { return }
     let state: DoorOffer.State =
       isStopping ? .stopping : site.drained.contains(mesh.ownHost) ? .draining : door.isFull ? .full : .open
-    offers.publish(site, state: state, in: mesh, into: &effects)
+    offers.publish(site, state: state, bytesSent: door.bytesSent, in: mesh, into: &effects)
   }
 
   func clearance(ofDoor host: HostID, _ mesh: any MeshView) -> DoorClearance? {
@@ -320,6 +322,7 @@ package struct RathenaRoles {
     isClientTableMeasured = protocols.isClientMeasured
     applyClientRules(mesh, &effects)
     aliasKey = world?.salt ?? []
+    tell(.clientPackets(protocols.client?.sent), mesh, &effects)
     tell(.dialect(protocols.link), mesh, &effects)
     tellBridge(.dialect(protocols.link), mesh, &effects)
     let templates = Set((world?.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
@@ -418,6 +421,7 @@ package struct RathenaRoles {
   mutating func receivePlayerMessage(
     _ bytes: UnsafeRawBufferPointer, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
+    if bytes.first == OutputBundle.kind { return door.handle(.bundle(bytes, from: host), in: mesh, into: &effects) }
     switch try? PlayerMessage(bytes) {
     case nil: effects.commands.append(.report(host))
     case let message? where message.isFromDoor: tell(.stream(message, from: host), mesh, &effects)

@@ -63,7 +63,7 @@ package enum LinkChannel: UInt8, Sendable, CaseIterable {
   case relayedStreams = 7
 
   static let byPriority: [LinkChannel] = [
-    .keepalive, .register, .relayedDatagrams, .charLink, .players, .replication, .relayedStreams, .catchUp,
+    .keepalive, .register, .relayedDatagrams, .charLink, .replication, .players, .relayedStreams, .catchUp,
   ]
 
   /// The secure channel consumes these itself.

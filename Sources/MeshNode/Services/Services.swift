@@ -51,7 +51,8 @@ final class Services {
     // map-servers are outdated, so `mapServers` must have seen a new world before it.
     all = [
       AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
-      waits, shards, voters, worlds, bridge, SiteService(shell, orders: orders, mapServers: mapServers), mapServers,
+      waits, shards, voters, worlds, bridge,
+      SiteService(shell, orders: orders, mapServers: mapServers, machine: machine), mapServers,
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,

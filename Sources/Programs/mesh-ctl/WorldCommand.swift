@@ -59,7 +59,8 @@ struct WorldPublishCommand: ParsableCommand {
   }
 
   /// For a file that this process has just written, whose maps need no second check.
-  static func publish(_ file: String, with document: SignedWorld, _ console: Console) throws(Fault) -> WorldChangeReply {
+  static func publish(_ file: String, with document: SignedWorld, _ console: Console) throws(Fault) -> WorldChangeReply
+  {
     guard document.isSigned else {
       throw Fault(
         .worldUntrusted, ["version": "\(document.world.version)", "network": document.world.network.description],

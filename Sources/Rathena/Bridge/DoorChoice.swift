@@ -7,6 +7,8 @@ struct DoorChoice {
   /// In milliseconds of round trip: what a player pays for a door that outlives the map's owner, and the least gain for
   /// which a player changes doors.
   private static let allowance: Int = 5
+  /// In Mbit/s, for a door that has not said. Beyond `greatestUpload` the processor is the limit, and a claim gains nothing.
+  private static let (usualUpload, greatestUpload): (UInt16, UInt16) = (100, 250)
 
   let directory: DoorDirectory
   let multiplexer: Multiplexer
@@ -59,8 +61,15 @@ struct DoorChoice {
     doors.filter { multiplexer.firewall.quarantined[$0.host] == nil }
   }
 
+  /// Whole players per Mbit/s of upload.
+  private func load(of door: DoorAddress) -> Int {
+    let upload = min(directory.upload(of: door.host)?.megabits ?? DoorChoice.usualUpload, DoorChoice.greatestUpload)
+    return multiplexer.parts.sessions.doors.count(at: door.host) / max(1, Int(upload))
+  }
+
   private func best(of candidates: [DoorAddress], for account: UInt32, owner: HostID?) -> DoorAddress? {
     var doors = candidates
+    doors.prefer { directory.upload(of: $0.host)?.isBusy != true }
     if multiplexer.settings.prefersNearDoors, let owner,
       let least = doors.compactMap({ directory.roundTrip(from: $0.host, to: owner) }).min()
     {
@@ -68,6 +77,8 @@ struct DoorChoice {
     }
     // A door on another host survives the failure of the map's owner.
     doors.prefer { $0.host != owner }
+    let leastLoad = doors.map(load).min()
+    doors.prefer { load(of: $0) == leastLoad }
     func rank(_ door: DoorAddress) -> (UInt64, HostID) {
       (mix64(door.host.rawValue ^ UInt64(account) << 16), door.host)
     }

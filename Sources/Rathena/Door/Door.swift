@@ -33,6 +33,8 @@ package struct Door {
   package var settings: Settings = Settings()
   /// The owner of this role empties the list.
   package var events: [DoorEvent] = []
+  /// To players, since the start.
+  package private(set) var bytesSent: UInt64 = 0
 
   private var connections: [PlainConnectionID: Connection] = [:]
   private var clients: ClientGuard = ClientGuard()
@@ -40,6 +42,7 @@ package struct Door {
   private var sessions: [UInt64: DoorSession] = [:]
   /// The session of each open stream, and the only host that may answer on it.
   private var streams: [UInt64: (session: UInt64, host: HostID)] = [:]
+  private var decoders: [HostID: BundleDecoder] = [:]
   private var tunnels: Tunnels = Tunnels()
   private var isWatchingTunnels: Bool = false
   /// Reused, so that a packet allocates nothing.
@@ -104,6 +107,7 @@ package struct Door {
       charDoors.run(.door(address), client, checks: &clients, now: mesh.now, &effects)
       noteRejections()
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
+    case .bundle(let bytes, let host): receive(bundle: bytes, from: host, mesh, &effects)
     case .verdict(let number, let verdict): run(.verdict(verdict), number, mesh, &effects)
     case .reignBegan(let new):
       // A host that keeps the shard in the next epoch keeps its map-server.
@@ -152,7 +156,9 @@ package struct Door {
         guard let stream = sessions[number]?.stream else { continue }
         effects.send(.open(stream.number, stream.reign.shard, stream.reign.epoch), to: host)
       }
-    case .linkDown(let host): loseStreams(mesh, &effects) { $0.reign.host == host && !$0.isWaiting }
+    case .linkDown(let host):
+      decoders[host] = nil
+      loseStreams(mesh, &effects) { $0.reign.host == host && !$0.isWaiting }
     case .placementChanged:
       if settings.isOpen { links.update(owners: sessions.values.compactMap(\.stream?.reign.host), mesh, &effects) }
       abandonTakeovers(mesh, &effects)
@@ -267,6 +273,7 @@ package struct Door {
     } else if !wasMovable {
       reportMovable(number, &effects)
     }
+    for message in output.toClient { bytesSent &+= UInt64(message.count) }
     if isTunnelled {
       sessions.values[index].sendThroughTunnel(output, keys: tunnels.keys, now: mesh.now, &effects)
     } else {
@@ -447,6 +454,19 @@ package struct Door {
     for number in sessions(where: { $0.stream.map(isLost) ?? false }) {
       closeStream(of: number, &effects)
       run(.serverClosed, number, mesh, &effects)
+    }
+  }
+
+  private mutating func receive(
+    bundle: UnsafeRawBufferPointer, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    var decoder = decoders.removeValue(forKey: host) ?? BundleDecoder()
+    if decoder.expand(bundle, { receive(.toClient($0, $1), from: host, mesh, &effects) }) {
+      decoders[host] = decoder
+    } else {
+      // The streams would go on with a gap.
+      loseStreams(mesh, &effects) { $0.reign.host == host }
+      effects.commands += [.report(host), .breakLink(host)]
     }
   }
 

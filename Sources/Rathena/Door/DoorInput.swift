@@ -13,6 +13,8 @@ package enum DoorInput {
   case chosen(PlainConnectionID, LinkAddress?)
   /// A map host's message about a player stream.
   case stream(PlayerMessage, from: HostID)
+  /// An `OutputBundle`, valid during the call only.
+  case bundle(UnsafeRawBufferPointer, from: HostID)
   case verdict(door: UInt64, DoorVerdict)
   /// This reign has begun, so earlier reigns of other hosts have ended.
   case reignBegan(Reign)

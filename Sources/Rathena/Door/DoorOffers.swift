@@ -12,6 +12,7 @@ package struct DoorOffers {
   private var state: DoorOffer.State = .open
   private var roundTrips: [HostID: UInt16] = [:]
   private var probes: [LinkAddress: Bool] = [:]
+  private var meter: UploadMeter = UploadMeter()
   private var sent: [HostID: DoorOffer] = [:]
 
   package init() {}
@@ -33,15 +34,19 @@ package struct DoorOffers {
 
   /// Sends the offer to each bridge that does not have it.
   package mutating func publish(
-    _ site: DoorSite, state: DoorOffer.State = .open, in mesh: any MeshView, into effects: inout RathenaEffects
+    _ site: DoorSite, state: DoorOffer.State = .open, bytesSent: UInt64 = 0, in mesh: any MeshView,
+    into effects: inout RathenaEffects
   ) {
     if state != self.state { (self.state, clearance) = (state, nil) }
     measure(mesh)
+    meter.note(bytesSent, at: mesh.now.monotonic)
     var offer = DoorOffer(
       publicPort: site.publicPort, local: Array(site.local.prefix(DoorOffer.addressLimit)),
       checks: addressesToProbe.compactMap { address in probes[address].map { DoorOffer.Check(address, isOpen: $0) } })
     (offer.state, offer.roundTrips) = (state, roundTrips)
-    for bridge in mesh.hosts(withRole: .bridge) where bridge.revision >= .doors && sent[bridge.id] != offer {
+    for bridge in mesh.hosts(withRole: .bridge) where bridge.revision >= .doors {
+      offer.upload = bridge.revision >= .crowds ? site.uplink.map(meter.upload) : nil
+      guard sent[bridge.id] != offer else { continue }
       sent[bridge.id] = offer
       effects.send(.offer(offer), toPeer: bridge.id)
     }

@@ -12,11 +12,14 @@ package enum MapHostInput {
   /// Asks the serving map-servers for a sign of life.
   case probe
   case dialect(LinkDialect)
+  /// The lengths of the packets for clients, if they are known.
+  case clientPackets(FrameTable?)
   /// Maps that are copied into instances.
   case templates(Set<LinkMapName>)
   case permits(PermitTable?)
   /// A map-server that the shell has started has opened its char-link.
   case mapServer(PlainConnectionID, ShardID, ProcessNumber)
+  case playLink(PlainConnectionID, ShardID, ProcessNumber)
   /// The shard's map-server has ended, and this host is not starting another one.
   case mapServerGone(ShardID, hasCrashed: Bool = false)
   /// The shard's map-server is to be emptied of players, stopped and replaced.
@@ -66,25 +69,22 @@ package enum MapHostEvent: Sendable {
   case outboxFull
   /// A host without the door role has tried to open a player stream.
   case notADoor(HostID)
+  /// A player re-enters, because too much output waited for the link to this door.
+  case outputOverrun(HostID)
 }
 
 /// The map host role: the char-links and player connections of this host's map-servers, their saves, and the handover of
 /// their shards.
 package struct MapHost {
-  private enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry }
+  enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry, batch }
 
-  /// Of the output that a new door gets in one message.
-  private static let replayPart: Int = 32 << 10
   /// At least `ShardSettings.moveLimit`. By then a move has been cancelled, or the shard is held until its outcome is known.
   private static let moveLimit: UInt64 = Nanoseconds.seconds(2)
 
   package private(set) var links: MapServerLinks
   private var isRunning: Bool = false
   private var bridge: HostID?
-  private var players: PlayerServers = PlayerServers()
-  private var kept: KeptStreams = KeptStreams()
-  /// Shards whose players wait until the map-server has admitted the players before them.
-  private var crowded: Set<ShardID> = []
+  private var players: PlayerStreams = PlayerStreams()
   private var handovers: PlannedHandovers = PlannedHandovers()
   /// Shards that admit nobody before this time, because they may move at any moment.
   private var closedUntil: [ShardID: UInt64] = [:]
@@ -92,7 +92,6 @@ package struct MapHost {
   /// Reigns for which another host was asked to load a map-server, because this host's is being replaced.
   private var successors: [ShardID: Epoch] = [:]
   private var emptying: [ShardID: FinalSaves] = [:]
-  private var lastConnection: UInt64 = RathenaRole.mapHost.connectionBase
 
   package init(host: HostID) { links = MapServerLinks(host: host) }
 
@@ -101,6 +100,9 @@ package struct MapHost {
     get { links.events }
     _modify { yield &links.events }
   }
+
+  /// For each door with a full link, how long its players' output has waited lately, in nanoseconds.
+  package func outputWaits(now: Now) -> [HostID: UInt64] { players.waits(at: now.monotonic) }
 
   /// The shards that need a map-server here: all that this host owns or is about to get, and up to `count` others.
   ///
@@ -115,6 +117,7 @@ package struct MapHost {
   }
 
   package mutating func handle(_ input: MapHostInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
+    defer { advancePlayers(mesh, &effects) }
     switch input {
     case .begin:
       isRunning = true
@@ -123,9 +126,11 @@ package struct MapHost {
     case .privateDatabase: links.hasPrivateDatabase = true
     case .freshStart(let game): links.startFresh(from: game)
     case .dialect(let dialect): links.use(dialect)
+    case .clientPackets(let table): players.use(table)
     case .permits(let permits): links.permits = permits
     case .templates(let templates): links.use(templates: templates)
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
+    case .playLink(let id, let shard, let process): players.addPlayLink(id, shard, process, &effects)
     case .mapServerGone(let shard, let hasCrashed): links.mapServerEnded(shard, hasCrashed: hasCrashed, mesh, &effects)
     case .replace(let shard): replace(shard, mesh, &effects)
     case .reload(let shard, let request): links.send(request, to: shard, &effects)
@@ -159,12 +164,8 @@ package struct MapHost {
       links.bridgeClosed(mesh, &effects)
     case .bridge(let message): receive(message, mesh, &effects)
     case .stream(let message, let host): receive(message, from: host, mesh, &effects)
-    // A door that has only lost its link re-enters its players, and waits for their final saves.
-    case .linkUp(let host): for stream in kept.parked(of: host) { close(stream, mesh, &effects) }
-    case .linkDown(let host):
-      for stream in players.streams where stream.door == host && !park(stream, mesh, &effects) {
-        close(stream, mesh, &effects)
-      }
+    case .linkUp(let host): players.linkUp(host, &effects)
+    case .linkDown(let host): players.linkDown(host, now: mesh.now, &effects)
     case .deadline(let timer): fire(timer, mesh, &effects)
     }
   }
@@ -173,31 +174,12 @@ package struct MapHost {
   package mutating func handle(
     _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
   ) -> Bool {
-    guard let stream = players.stream(on: id) else { return links.handle(input, on: id, mesh, &effects) }
-    switch input {
-    case .opened: effects.send(.opened(stream.number), to: stream.door)
-    case .received(let bytes):
-      if kept.record(bytes, of: stream, now: mesh.now) {
-        effects.send(.toClient(stream.number, bytes), to: stream.door)
-      }
-      if let shard = players.answered(stream) { admitPlayers(to: shard, mesh, &effects) }
-    case .closed:
-      effects.send(.ended(stream.number), to: stream.door)
-      // The door may be dead, and the last output may be a kick.
-      _ = park(stream, mesh, &effects)
-      if let shard = players.remove(stream)?.shard { admitPlayers(to: shard, mesh, &effects) }
-    }
-    return true
+    defer { advancePlayers(mesh, &effects) }
+    return players.handle(input, on: id, now: mesh.now, &effects) || links.handle(input, on: id, mesh, &effects)
   }
 
   /// Called when no message between local roles is left.
   package mutating func settle(in mesh: any MeshView, into effects: inout RathenaEffects) {
-    if !crowded.isEmpty {
-      for shard in crowded.sorted() where !links.isCrowded(shard) {
-        crowded.remove(shard)
-        admitPlayers(to: shard, mesh, &effects)
-      }
-    }
     if links.takeWishToSendMore() {
       effects.schedule(TimerKind.moreSaves.rawValue, for: .mapHost, at: mesh.now.monotonic)
     }
@@ -215,9 +197,10 @@ package struct MapHost {
       guard links.isBridgeThere, let (epoch, next) = handovers.plan(of: shard, token: timer.token) else { return }
       effects.sendToBridge(.moving(shard, epoch, to: next))
     case .ping: ping(mesh, &effects)
-    case .entrance: admitPlayers(to: shard, mesh, &effects)
+    case .entrance: players.lookAtEntrance(of: shard)
+    case .batch: players.endBatch(mesh, &effects)
     case .emptying: stopWhenEmpty(shard, mesh, &effects)
-    case .parked: for stream in kept.expired(now: mesh.now) { close(stream, mesh, &effects) }
+    case .parked: players.closeExpired(now: mesh.now, &effects)
     case .cut: links.endCut(timer.subject, mesh, &effects)
     case nil: assertionFailure("unknown timer \(timer.kind)")
     }
@@ -261,75 +244,23 @@ package struct MapHost {
       let isDoor = mesh.host(host).roles.contains(.door)
       if !isDoor { events.append(.notADoor(host)) }
       let isOpen = links.serves(shard) && mesh.now.monotonic >= closedUntil[shard] ?? 0
-      // A map-server counts its users in 16 bits.
-      guard isDoor, isOpen, !players.contains(stream), players.count < LinkLimits.players else {
-        return effects.send(.ended(number), to: host)
-      }
-      players.add(stream, to: shard)
-      admitPlayers(to: shard, mesh, &effects)
-    case .toServer(_, let bytes):
-      if let connection = players.connection(of: stream) { effects.write(bytes, to: connection) }
-      kept.noteDelivery(on: stream)
-    case .keep(_, let token): if players.contains(stream) { kept.keep(stream, token: token, now: mesh.now) }
-    case .mark(_, let offset): kept.announce(offset, on: stream)
+      if !(isDoor && isOpen && players.open(stream, to: shard)) { effects.send(.ended(number), to: host) }
+    case .toServer(_, let bytes): players.deliver(bytes, of: stream, mesh, &effects)
+    case .keep(_, let token): players.keep(stream, token: token, now: mesh.now)
+    case .mark(_, let offset): players.announce(offset, on: stream)
     case .takeOver(_, let old, let token, let offset):
-      handOver(old, to: stream, token: token, offset: offset, mesh, &effects)
+      players.handOver(old, to: stream, token: token, offset: offset, mesh, &effects)
     case .address(let number, let address):
       guard let shard = players.shard(of: stream), let alias = AddressAlias(stream: number) else { return }
       links.tell(address: address, of: alias, to: shard, &effects)
-    case .leave: close(stream, mesh, &effects)
+    case .leave: players.close(stream, &effects)
     case .opened, .toClient, .ended, .takenOver, .passedOn:
       assertionFailure("a map host's message was routed to a map host")
     }
   }
 
-  /// False unless another door may take the stream over.
-  private mutating func park(_ stream: PlayerStream, _ mesh: any MeshView, _ effects: inout RathenaEffects) -> Bool {
-    guard let expiry = kept.park(stream, now: mesh.now) else { return false }
-    effects.schedule(TimerKind.parked.rawValue, for: .mapHost, at: expiry)
-    return true
-  }
-
-  private mutating func handOver(
-    _ old: PlayerStream, to new: PlayerStream, token: UInt64, offset: UInt64, _ mesh: any MeshView,
-    _ effects: inout RathenaEffects
-  ) {
-    let door = mesh.host(new.door)
-    guard door.roles.contains(.door), door.trustClass <= mesh.host(old.door).trustClass, !players.contains(new),
-      let handover = kept.handOver(old, to: new, token: token, offset: offset)
-    else { return effects.send(.ended(new.number), to: new.door) }
-    effects.send(.passedOn(old.number), to: old.door)
-    effects.send(.takenOver(new.number, delivered: handover.delivered), to: new.door)
-    for start in stride(from: 0, to: handover.output.count, by: MapHost.replayPart) {
-      handover.output[start...].prefix(MapHost.replayPart).withUnsafeBytes {
-        effects.send(.toClient(new.number, $0), to: new.door)
-      }
-    }
-    guard !players.rename(old, to: new) else { return }
-    kept.remove(new)
-    effects.send(.ended(new.number), to: new.door)
-  }
-
-  private mutating func admitPlayers(to shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    guard !links.isCrowded(shard) else {
-      crowded.insert(shard)
-      return
-    }
-    while let stream = players.next(of: shard, now: mesh.now.monotonic) {
-      lastConnection += 1
-      let connection = PlainConnectionID(lastConnection)
-      effects.actions.append(.open(connection, .mapServer(shard, from: AddressAlias(stream: stream.number))))
-      players.opened(stream, connection, now: mesh.now.monotonic)
-    }
-    guard let moment = players.nextLook(at: shard) else { return }
-    effects.schedule(TimerKind.entrance.rawValue, for: .mapHost, subject: shard.rawValue, at: moment)
-  }
-
-  private mutating func close(_ stream: PlayerStream, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    kept.remove(stream)
-    guard let (connection, shard) = players.remove(stream) else { return }
-    if let connection { effects.actions.append(.close(connection)) }
-    admitPlayers(to: shard, mesh, &effects)
+  private mutating func advancePlayers(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for door in players.advance(links, mesh, &effects) { events.append(.outputOverrun(door)) }
   }
 
   // MARK: Handovers

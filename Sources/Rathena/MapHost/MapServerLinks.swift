@@ -306,8 +306,11 @@ package struct MapServerLinks {
 
   /// Its map-server is in, and may act.
   func serves(_ shard: ShardID) -> Bool {
-    seats[shard]?.mayAct ?? false
-      && entries.values.contains { $0.link.reign.shard == shard && $0.link.state == .serving }
+    seats[shard]?.mayAct ?? false && servingProcess(of: shard) != nil
+  }
+
+  func servingProcess(of shard: ShardID) -> ProcessNumber? {
+    entries.values.lazy.filter { $0.link.reign.shard == shard && $0.link.state == .serving }.map(\.process).max()
   }
 
   func isCrowded(_ shard: ShardID) -> Bool {

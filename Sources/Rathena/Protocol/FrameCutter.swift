@@ -80,7 +80,7 @@ package struct FrameCutter: Sendable {
   }
 
   /// Length of the frame that begins `bytes`, or of the part of its header that must come before it is known.
-  private static func wholeLength(
+  static func wholeLength(
     of bytes: UnsafeRawBufferPointer, table: FrameTable
   ) -> Result<Int, FrameFault> {
     var reader = Reader(bytes)

@@ -29,7 +29,8 @@ extension TreeCheck {
     }
     if machine == .home, !rules.forDoors.isWithinLimit {
       return Finding(
-        .sockets, .warn, "doors do not apply these IP rules: they take \(AddressRules.limit) allow or deny lines at most",
+        .sockets, .warn,
+        "doors do not apply these IP rules: they take \(AddressRules.limit) allow or deny lines at most",
         evidence: ["Join addresses into networks, or move the list into the hosts' firewalls."], check: self)
     }
     let shared = "all players share the address \(door.text) in scripts and logs"

@@ -105,7 +105,8 @@ enum FuzzPlayers {
     let fromBridge = frame.withUnsafeBytes { frame in
       [
         .frame(stream: 1, frame), .taken(home, sequence: 1),
-        .taken(home, sequence: 1, except: [SaveTarget(Command.saveCharacter, of: 1)]), .close(stream: 1, isOutdated: true),
+        .taken(home, sequence: 1, except: [SaveTarget(Command.saveCharacter, of: 1)]),
+        .close(stream: 1, isOutdated: true),
         .verdict(door: 1, .route(home, map: map)), .verdict(door: 1, .notYet),
         .verdict(door: 1, .resume(from: home, place, isDead: true)),
         .order(.check([.virtual])), .order(.clearance(DoorClearance(moving: 1))),
@@ -118,12 +119,15 @@ enum FuzzPlayers {
       ].map { (message: CharLinkMessage.FromBridge) in message.encoded() }
     }
     let players = frame.withUnsafeBytes { frame in
-      [PlayerMessage.open(1, home.shard, home.epoch), .toServer(1, frame), .leave(1), .opened(1), .toClient(1, frame),
-      .keep(1, token: 2), .mark(1, offset: 2), .takenOver(1, delivered: 2), .passedOn(1),
-      .takeOver(2, from: PlayerStream(door: home.host, number: 1), token: 2, offset: 0)]
-        .map { $0.encoded() }
+      [
+        PlayerMessage.open(1, home.shard, home.epoch), .toServer(1, frame), .leave(1), .opened(1), .toClient(1, frame),
+        .keep(1, token: 2), .mark(1, offset: 2), .takenOver(1, delivered: 2), .passedOn(1),
+        .takeOver(2, from: PlayerStream(door: home.host, number: 1), token: 2, offset: 0),
+      ]
+      .map { $0.encoded() }
     }
-    return fromHost + fromBridge + players
+    let bundle: [UInt8] = [OutputBundle.kind, 1, 0, 0, 0, 0, 0, 0, 0, 5, 0x40, 2, 0x80, 0, 5, 0x80, 1, 0, 9, 0, 0]
+    return fromHost + fromBridge + players + [bundle, PlayFrame.open(PlainConnectionID(1), address: 2).encoded()]
   }
 }
 

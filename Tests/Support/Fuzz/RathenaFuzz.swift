@@ -13,6 +13,12 @@ func fuzzLinkMessage(_ bytes: UnsafeRawBufferPointer) {
   if let message = try? PlayerMessage(bytes) {
     precondition(message.encoded().elementsEqual(bytes), "a player's message has two encodings")
   }
+  if let frame = try? PlayFrame(bytes) {
+    precondition(frame.encoded().elementsEqual(bytes), "a play frame has two encodings")
+  }
+  var (decoder, expanded) = (BundleDecoder(), 0)
+  _ = decoder.expand(bytes) { expanded += $1.count }
+  precondition(expanded <= 64 * bytes.count, "a bundle has expanded too far")
 }
 
 /// Frames of a hostile host at a bridge that serves a player elsewhere; a second passes at each empty one. The first byte:

@@ -14,6 +14,7 @@ struct FakeMesh: MeshView {
   /// In place of the usual ones.
   var endpoints: [HostID: Endpoint] = [:]
   var roundTrips: [HostID: UInt64] = [:]
+  var underWay: [HostID: Int] = [:]
   var placements: [ShardPlacement] = []
   /// Of every shard. Empty: no record is known.
   var members: [HostID] = []
@@ -43,6 +44,7 @@ struct FakeMesh: MeshView {
   func roundTrip(to host: HostID) -> UInt64? { roundTrips[host] }
   func isLinked(to host: HostID) -> Bool { true }
   func isCongested(_ host: HostID) -> Bool { false }
+  func playUnderWay(to host: HostID) -> Int { underWay[host] ?? 0 }
   func placement(of shard: ShardID) -> ShardPlacement? { placements.first { $0.shard == shard } }
   func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? {
     members.first.map { (Reign(shard: shard, host: $0, epoch: Epoch(1)), members) }

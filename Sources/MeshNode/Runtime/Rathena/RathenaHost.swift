@@ -91,8 +91,9 @@ final class RathenaHost {
       try RathenaHost.listen(sockets, on: Endpoint(address: listen, port: port), .mapDoor, limit: doorLimit)
     }
     if runsMapServers {
+      // Each map-server may have a play link too.
       let own = try RathenaHost.listen(
-        sockets, on: Endpoint(ipv4: 0x7f00_0001, port: 0), .charLink, limit: MapServerLinks.limit)
+        sockets, on: Endpoint(ipv4: 0x7f00_0001, port: 0), .charLink, limit: 2 * MapServerLinks.limit)
       charLinkPort = own.port
     } else {
       charLinkPort = nil

@@ -71,6 +71,9 @@ extension Shell {
 
 extension Shell: PlainSocketsClient {
   func guest(_ connection: PlainConnectionID, saying login: UnsafeRawBufferPointer) -> RathenaGuest? {
+    if PlayFrame.isAnnounced(in: login) {
+      return services?.mapServers.server(with: login).map { .playLink($0.shard, $0.process) }
+    }
     guard let server = services?.mapServers.identify(login, on: connection) else { return nil }
     rathena?.sources.noteLinked(server.shard)
     return .mapServer(server.shard, server.process)

@@ -81,6 +81,10 @@ struct RathenaAnnouncer {
       Announcement(
         name: .bridgeLimit, level: .error, health: .unhealthy, subject: own,
         text: "the outbox is full: saves of this host's map-servers are not kept while the bridge is away")
+    case .mapHost(.outputOverrun(let door)):
+      Announcement(
+        name: .bridgeLimit, level: .warning, subject: door,
+        text: "the link to \(names(door)) is too slow: 2 MiB waited for one player, who now sees a loading screen")
     case .notKept(let count):
       Announcement(
         name: .bridgeLimit, level: .warning, subject: own,

@@ -13,14 +13,16 @@ final class SiteService: Service {
   unowned let shell: Shell
   private let orders: OrderFile
   private let mapServers: MapServerService
+  private let machine: MachineService
   private var home: HomeSettingsHost?
   private var doorPorts: DoorPorts?
   private var survey: SiteSurvey = SiteSurvey()
 
-  init(_ shell: Shell, orders: OrderFile, mapServers: MapServerService) {
+  init(_ shell: Shell, orders: OrderFile, mapServers: MapServerService, machine: MachineService) {
     self.shell = shell
     self.orders = orders
     self.mapServers = mapServers
+    self.machine = machine
   }
 
   func start() {
@@ -49,6 +51,7 @@ final class SiteService: Service {
     }
     var site = survey.site(shell.settings.network, at: now.monotonic)
     (site.stockPort, site.home) = (rathena.stockPort?.publicPort, home?.current)
+    site.uplink = machine.uplink.bitsPerSecond
     if shell.node.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.book.drained }
     if orders.book.drainsHere { site.drained.insert(identity.host) }
     gather(.rathena(.site(site)))

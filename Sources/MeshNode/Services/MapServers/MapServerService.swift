@@ -166,6 +166,8 @@ final class MapServerService: Service {
     return server
   }
 
+  func server(with login: UnsafeRawBufferPointer) -> MapServer? { supervisor?.identify(login) }
+
   func note(_ news: MapServerNews, on connection: PlainConnectionID) {
     if let server = servers[connection] { supervisor?.note(news, of: server) }
   }

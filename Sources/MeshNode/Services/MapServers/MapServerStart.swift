@@ -68,7 +68,8 @@ struct MapServerStart: Sendable {
     return (environment ?? own.map { String(cString: $0) }).filter {
       !$0.hasPrefix(version) && !$0.hasPrefix(otherShards)
     }
-      + [version + String(ExtensionState.version)] + (otherMaps.isEmpty ? [] : [otherShards + "1"])
+      + [version + String(ExtensionState.version), PlayFrame.variable + "=1"]
+      + (otherMaps.isEmpty ? [] : [otherShards + "1"])
   }
 
   private var otherMaps: [String] {
@@ -164,7 +165,9 @@ struct MapServerStart: Sendable {
 
   /// Empty if the program may have the extension, which keeps the variables itself.
   private func variableScript(_ inter: ServerConfiguration) throws(Fault) -> String {
-    guard let database = VariableDatabase(inter), let built = try tree.builtExtension.read(in: tree.root), built != .active else {
+    guard let database = VariableDatabase(inter), let built = try tree.builtExtension.read(in: tree.root),
+      built != .active
+    else {
       return ""
     }
     return VariableScript(mapreg: database.tableName, startTime: SystemClock.wall / 1_000_000_000).text

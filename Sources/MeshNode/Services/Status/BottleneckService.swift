@@ -22,6 +22,7 @@ final class BottleneckService: Service {
   func tick(_ count: UInt64) {
     disk.note(shell.storeDisk.takeLongestWrite())
     let (earlier, roundTrips) = (hosts, shell.links.takeRoundTrips())
+    let outputWaits = shell.node.rathena.outputWaits(now: loop.now)
     hosts = [:]
     for view in memberViews where view.status <= .dead {
       let isOwn = view.host == identity.host
@@ -30,7 +31,7 @@ final class BottleneckService: Service {
       let lag = isOwn ? shell.host.loopLag : LoadScale.value(reported, from: LoadScale.lagUnit)
       var delays = earlier[view.host] ?? HostDelays()
       delays.loop.note(lag)
-      delays.roundTrip.note(isOwn ? 0 : roundTrips[view.endpoint.withPort(0)] ?? 0)
+      delays.roundTrip.note(isOwn ? 0 : max(roundTrips[view.endpoint.withPort(0)] ?? 0, outputWaits[view.host] ?? 0))
       if !delays.loop.isCalm || !delays.roundTrip.isCalm { hosts[view.host] = delays }
     }
   }

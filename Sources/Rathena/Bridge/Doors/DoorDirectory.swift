@@ -62,6 +62,8 @@ struct DoorDirectory {
     offers[host]?.state = .open
   }
 
+  func upload(of host: HostID) -> DoorOffer.Upload? { offers[host]?.upload }
+
   func state(of host: HostID) -> DoorOffer.State {
     let offered = offers[host]?.state ?? .open
     return offered != .stopping && site.drained.contains(host) ? .draining : offered

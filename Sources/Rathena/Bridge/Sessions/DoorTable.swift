@@ -46,6 +46,8 @@ struct DoorTable {
 
   var isEmpty: Bool { sessions.isEmpty }
 
+  func count(at host: HostID) -> Int { counts[host] ?? 0 }
+
   subscript(door: DoorID) -> Session? { sessions[door] }
 
   /// The door that has this player's socket; of two the later one.

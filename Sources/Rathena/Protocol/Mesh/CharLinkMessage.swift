@@ -200,7 +200,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let homes: LinkRevision = LinkRevision(rawValue: 13)
   /// Adds exceptions to acknowledgements.
   package static let keptSaves: LinkRevision = LinkRevision(rawValue: 14)
-  package static let current: LinkRevision = keptSaves
+  /// Adds output bundles, and the upload of doors.
+  package static let crowds: LinkRevision = LinkRevision(rawValue: 15)
+  package static let current: LinkRevision = crowds
 
   package let rawValue: UInt16
 

@@ -3,7 +3,7 @@ package import Wire
 /// What a door tells every bridge about itself. Needs `LinkRevision.doors`.
 ///
 /// Layout: {state 1, public port 2 (0: none), addresses {6}, checks {address 6, open 1}, round trips {host 8, ms 2}}. Each
-/// list starts with its count as a varint.
+/// list starts with its count as a varint. With `LinkRevision.crowds`, {Mbit/s 2, busy 1} may follow.
 package struct DoorOffer: Hashable, Sendable {
   package enum State: UInt8, Sendable {
     case open
@@ -28,6 +28,14 @@ package struct DoorOffer: Hashable, Sendable {
     }
   }
 
+  package struct Upload: Hashable, Sendable {
+    package let megabits: UInt16
+    /// The door's players use most of it.
+    package let isBusy: Bool
+
+    package init(megabits: UInt16, isBusy: Bool) { (self.megabits, self.isBusy) = (megabits, isBusy) }
+  }
+
   /// Of `local`, of `checks`, and of the addresses in `DoorOrder.check`.
   package static let addressLimit: Int = 16
 
@@ -40,6 +48,7 @@ package struct DoorOffer: Hashable, Sendable {
   package var publicPort: UInt16?
   package var local: [LinkAddress]
   package var checks: [Check]
+  package var upload: Upload?
 
   package init(publicPort: UInt16? = nil, local: [LinkAddress] = [], checks: [Check] = []) {
     precondition(local.count <= DoorOffer.addressLimit && checks.count <= DoorOffer.addressLimit)
@@ -61,9 +70,10 @@ package struct DoorOffer: Hashable, Sendable {
       let host = try reader.hostID()
       roundTrips[host] = try reader.u16()
     }
+    if !reader.isAtEnd { upload = try Upload(megabits: reader.u16(), isBusy: reader.u8() != 0) }
   }
 
-  var size: Int { 7 + 6 * local.count + 7 * checks.count + 10 * roundTrips.count }
+  var size: Int { 10 + 6 * local.count + 7 * checks.count + 10 * roundTrips.count }
 
   func write(into writer: inout Writer) {
     assert(roundTrips.count <= DoorOffer.roundTripLimit)
@@ -80,6 +90,9 @@ package struct DoorOffer: Hashable, Sendable {
       writer.hostID(host)
       writer.u16(milliseconds)
     }
+    guard let upload else { return }
+    writer.u16(upload.megabits)
+    writer.u8(upload.isBusy ? 1 : 0)
   }
 }
 

@@ -11,6 +11,8 @@ package struct DoorSite: Hashable, Sendable {
   package var drained: Set<HostID> = []
   /// rAthena's own map port, while it is a second port of this host's door.
   package var stockPort: UInt16?
+  /// In bits per second, once it has been measured.
+  package var uplink: UInt64?
   package var home: HomeSettings?
 
   package init(publicPort: UInt16? = nil, local: [LinkAddress] = [], gateways: [UInt32] = []) {

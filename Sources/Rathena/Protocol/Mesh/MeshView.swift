@@ -21,6 +21,8 @@ package protocol MeshView {
   func isLinked(to host: HostID) -> Bool
   /// Whether char-link messages for this host are waiting for room on its link.
   func isCongested(_ host: HostID) -> Bool
+  /// Bytes of player messages for which this host has not returned the credit yet.
+  func playUnderWay(to host: HostID) -> Int
 
   /// The steward's plan for every shard, in ascending order. It grants nothing.
   var placements: [ShardPlacement] { get }

@@ -134,7 +134,7 @@ package struct RathenaEffects {
     if let message = buffer.append(bytes) { actions.append(.write(connection, message)) }
   }
 
-  package mutating func write(_ message: ExtensionMessage, to connection: PlainConnectionID) {
+  package mutating func write(_ message: some MeshMessage, to connection: PlainConnectionID) {
     actions.append(.write(connection, encode(message)))
   }
 

@@ -170,7 +170,9 @@ extension Simulation {
 
   /// What he owns may only grow, but for what died with a map-server.
   func watch(_ index: Int, _ part: GamePart, _ game: Game) {
-    guard !game.settings.isEconomy, let zeny = (part.part as? Players)?.zeny(of: 0), zeny != game.ledger.players[index].zeny else { return }
+    guard !game.settings.isEconomy, let zeny = (part.part as? Players)?.zeny(of: 0),
+      zeny != game.ledger.players[index].zeny
+    else { return }
     let before = game.ledger.players[index].zeny
     game.ledger.players[index].zeny = zeny
     if zeny > before {
@@ -227,11 +229,12 @@ extension Simulation {
       game.saves.note(save)
       let stamp = GameCharacter.stamp(ofSave: save.frame).map { " with stamp \($0)" } ?? ""
       return game.ledger.note(
-        "node \(machine): save of \(save.account ?? 0)\(stamp) from \(save.reign) is refused: \(save.refusal)", at: time)
+        "node \(machine): save of \(save.account ?? 0)\(stamp) from \(save.reign) is refused: \(save.refusal)", at: time
+      )
     }
     game.ledger.note("node \(machine): \(event)", at: time)
     switch event {
-    case .hostTooSlow, .notKept, .mapHost(.outboxFull):
+    case .hostTooSlow, .notKept, .mapHost(.outboxFull), .mapHost(.outputOverrun):
       if game.settings.kind == .crowd { fail(.roomForSaves, "\(event)", machine: machine) }
     case .bridge(.multiplexer(.refused(_, let refusal, let command))):
       checkRefusal(refusal, of: "frame \(String(command, radix: 16))", machine)

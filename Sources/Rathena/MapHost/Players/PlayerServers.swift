@@ -38,10 +38,10 @@ package struct PlayerServers: Sendable {
   }
 
   /// Who may be opened now; `opened` follows.
-  package mutating func next(of shard: ShardID, now: UInt64) -> PlayerStream? {
+  package mutating func next(of shard: ShardID, now: UInt64, limit: Int = enteringLimit) -> PlayerStream? {
     guard var entrance = entrances.removeValue(forKey: shard) else { return nil }
     entrance.entering.removeAll { now &- $0.since >= PlayerServers.enteringTime }
-    let next = entrance.entering.count < PlayerServers.enteringLimit ? entrance.waiting.popFirst() : nil
+    let next = entrance.entering.count < limit ? entrance.waiting.popFirst() : nil
     if !entrance.waiting.isEmpty || !entrance.entering.isEmpty { entrances[shard] = entrance }
     return next
   }

@@ -1,0 +1,122 @@
+import DequeModule
+import RathenaProtocol
+import Wire
+
+/// The map-servers' output that waits for one door, with a queue for each player.
+struct DoorFeed {
+  private struct Queue {
+    var bytes: [UInt8] = []
+    var sent: Int = 0
+    /// For `BundleEncoder`.
+    var unfinished: Int = 0
+    /// How many more turns skip the batch, because they may hold the answer to the player's last packet.
+    var promptTurns: Int = 0
+    var isDue: Bool = false
+    var hasEnded: Bool = false
+
+    var count: Int { bytes.count - sent }
+
+    /// Returns whether the queue has become due.
+    mutating func append(_ output: UnsafeRawBufferPointer, mayWait: Bool) -> Bool {
+      bytes.append(contentsOf: output)
+      guard !isDue, !mayWait || promptTurns > 0 || count >= OutputBundle.sectionLimit else { return false }
+      (isDue, promptTurns) = (true, max(0, promptTurns - 1))
+      return true
+    }
+
+    /// `body` returns how many bytes it has taken.
+    mutating func take(_ body: (UnsafeRawBufferPointer, inout Int) -> Int) {
+      sent += bytes.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[sent...]), &unfinished) }
+      isDue = count > 0
+      guard sent >= count else { return }
+      if isDue { bytes.removeFirst(sent) } else { bytes.removeAll(keepingCapacity: sent < DoorFeed.keptCapacity) }
+      sent = 0
+    }
+  }
+
+  /// Of one queue. rAthena lets 1 MiB wait for a client, besides the kernel's buffers.
+  private static let backlogLimit: Int = 2 << 20
+  private static let keptCapacity: Int = 8 << 10
+  /// The map-server may be in the middle of a round when a packet arrives, and that round's output may come in two reads.
+  private static let promptTurns: Int = 3
+  private static let bundleSize: Int = 16 << 10
+
+  let door: HostID
+  private var queues: [UInt64: Queue] = [:]
+  /// They take turns, so that on a full link all players fall behind alike and still share their packets.
+  private var due: Deque<UInt64> = []
+  private var encoder: BundleEncoder = BundleEncoder()
+
+  init(door: HostID) { self.door = door }
+
+  var hasDueOutput: Bool { !due.isEmpty }
+
+  /// False when the stream has more output than may wait.
+  mutating func append(_ output: UnsafeRawBufferPointer, to stream: UInt64, mayWait: Bool) -> Bool {
+    func append(to queue: inout Queue) -> (Bool, Int) { (queue.append(output, mayWait: mayWait), queue.count) }
+    let (isNewlyDue, count) = append(to: &queues[stream, default: Queue()])
+    if isNewlyDue { due.append(stream) }
+    return count <= DoorFeed.backlogLimit
+  }
+
+  mutating func noteInput(on stream: UInt64) { queues[stream, default: Queue()].promptTurns = DoorFeed.promptTurns }
+
+  /// Makes all waiting output due.
+  mutating func endBatch() {
+    var streams: [UInt64] = []
+    for (stream, queue) in queues where queue.count > 0 && !queue.isDue { streams.append(stream) }
+    for stream in streams.sorted() { makeDue(stream) }
+  }
+
+  /// The door hears of the end after the stream's last output.
+  mutating func end(_ stream: UInt64, _ effects: inout RathenaEffects) {
+    guard queues[stream]?.count ?? 0 > 0 else {
+      remove(stream)
+      return effects.send(.ended(stream), to: door)
+    }
+    queues[stream]?.hasEnded = true
+    if queues[stream]?.isDue == false { makeDue(stream) }
+  }
+
+  mutating func remove(_ stream: UInt64) {
+    if queues.removeValue(forKey: stream)?.isDue == true { due.removeAll { $0 == stream } }
+  }
+
+  /// Sends due output until about `room` bytes are used. With a packet table, it goes in bundles.
+  mutating func send(room: Int, table: FrameTable?, _ effects: inout RathenaEffects) {
+    var (room, ended): (Int, [UInt64]) = (room, [])
+    while room > 0, hasDueOutput {
+      let message = effects.buffer.store(maximum: DoorFeed.bundleSize + OutputBundle.encodedSectionLimit) { writer in
+        guard table != nil else { return writeNext(table: nil, into: &writer, ended: &ended) }
+        writer.u8(OutputBundle.kind)
+        while hasDueOutput, writer.count < DoorFeed.bundleSize { writeNext(table: table, into: &writer, ended: &ended) }
+      }
+      effects.toPlayerLinks.append((door, message))
+      room -= message.count
+    }
+    for stream in ended { end(stream, &effects) }
+  }
+
+  private mutating func writeNext(table: FrameTable?, into writer: inout Writer, ended: inout [UInt64]) {
+    let stream = due.removeFirst()
+    guard let index = queues.index(forKey: stream) else { preconditionFailure("a due stream has no queue") }
+    queues.values[index].take { output, unfinished in
+      if let table {
+        return encoder.writeSection(output, of: stream, unfinished: &unfinished, table: table, into: &writer)
+      }
+      let part = UnsafeRawBufferPointer(rebasing: output.prefix(OutputBundle.sectionLimit))
+      PlayerMessage.toClient(stream, part).write(into: &writer)
+      return part.count
+    }
+    if queues.values[index].isDue {
+      due.append(stream)
+    } else if queues.values[index].hasEnded {
+      ended.append(stream)
+    }
+  }
+
+  private mutating func makeDue(_ stream: UInt64) {
+    queues[stream]?.isDue = true
+    due.append(stream)
+  }
+}

@@ -1,0 +1,61 @@
+package import Wire
+
+/// A frame of the play link, which carries all players' connections between a node and one map-server's extension.
+///
+/// Layout: {kind 2, length of the whole frame 2, connection 8, payload}. The link starts with the map-server's login frame.
+package enum PlayFrame: MeshMessage {
+  /// From the node, with the IPv4 address that rAthena sees.
+  case open(PlainConnectionID, address: UInt32)
+  case data(PlainConnectionID, UnsafeRawBufferPointer)
+  case close(PlainConnectionID)
+
+  /// The environment variable by which a node offers the link.
+  package static let variable: String = "ATHENA_MESH_PLAY_LINK"
+  /// At `ExtensionState.place` in the login frame.
+  package static let announcement: [UInt8] = [UInt8(ascii: "M"), UInt8(ascii: "P"), 1, 1]
+  package static let table: FrameTable = FrameTable(
+    lengths: [Command.login: Int16(ExtensionState.loginSize), 1: -1, 2: -1, 3: -1])
+  package static let payloadLimit: Int = FrameTable.largest - headerSize
+
+  private static let headerSize: Int = 12
+
+  package static func isAnnounced(in login: UnsafeRawBufferPointer) -> Bool {
+    login.dropFirst(ExtensionState.place.lowerBound).starts(with: announcement)
+  }
+
+  /// - Parameter bytes: one whole frame of `table`.
+  package init(_ bytes: UnsafeRawBufferPointer) throws(WireError) {
+    var reader = Reader(bytes)
+    let kind = try reader.u16()
+    guard Int(try reader.u16()) == bytes.count else { throw .invalid }
+    let connection = PlainConnectionID(try reader.u64())
+    switch kind {
+    case 1: self = .open(connection, address: try reader.u32())
+    case 2: self = .data(connection, try reader.take(reader.remaining))
+    case 3: self = .close(connection)
+    default: throw .invalid
+    }
+    try reader.expectEnd()
+  }
+
+  package var sizeLimit: Int { PlayFrame.headerSize + header.payloadSize }
+
+  package func write(into writer: inout Writer) {
+    writer.u16(header.kind)
+    writer.u16(UInt16(sizeLimit))
+    writer.u64(header.connection.rawValue)
+    switch self {
+    case .open(_, let address): writer.u32(address)
+    case .data(_, let bytes): writer.append(bytes)
+    case .close: break
+    }
+  }
+
+  private var header: (kind: UInt16, connection: PlainConnectionID, payloadSize: Int) {
+    switch self {
+    case .open(let connection, _): (1, connection, 4)
+    case .data(let connection, let bytes): (2, connection, bytes.count)
+    case .close(let connection): (3, connection, 0)
+    }
+  }
+}
