@@ -84,7 +84,7 @@ TABLE: list[Row] = [
     Row("extension/tests/sql_examples.inc", "", stages="extension", modules="GameSQLTests"),
     extension("", ALL, "ControlTests", folder="extension/hooks/"),
     extension("version.hpp", ALL, "ControlTests"),
-    extension("codec.hpp containers.hpp frame.hpp hook.hpp key.hpp message.hpp module "
+    extension("codec.hpp containers.hpp frame.hpp hook.hpp key.hpp message.hpp module play_frames.hpp "
               "scoped_value.hpp store.hpp text.hpp", ALL),
     layer("", "", ALL),
     # Its pure headers
@@ -213,6 +213,7 @@ TABLE: list[Row] = [
     scenes("Fields/", "generated-frames"),
     scenes("Figures/", "quickstart bad-days database overload"),
     scenes("Home/", "home home-faults home-changes home-large home-lost"),
+    scenes("Crowd/", "crowd"),
     scenes("Hunt/", "overload"),
     scenes("MapState/", PARITY),
     scenes("MapState/Scenes/CompanionScene.swift", f"{PARITY} shards"),

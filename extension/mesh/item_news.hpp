@@ -6,6 +6,18 @@
 
 namespace mesh {
 
+/// The size of the descriptions of units with which these packets begin. They are nearly all of a crowd's output.
+inline std::size_t leading_unit_packets(const std::uint8_t* bytes, std::size_t size) {
+  std::size_t offset = 0;
+  // 09fd, 09fe and 09ff state their length.
+  while (offset + 4 <= size && bytes[offset] >= 0xfd && bytes[offset + 1] == 0x09) {
+    const std::size_t length = bytes[offset + 2] | bytes[offset + 3] << 8;
+    if (length < 4 || length > size - offset) break;
+    offset += length;
+  }
+  return offset;
+}
+
 /// Looks at every offset instead of splitting packets, whose lengths depend on the client's version. A false match
 /// only costs a comparison of the items. These ids are the same in all versions that have the packet.
 inline bool has_item_news(const std::uint8_t* bytes, std::size_t size) {

@@ -86,8 +86,8 @@ class Outbox {
     batch_size_ = kind == MessageKind::commit ? 0 : batch_size_ + message_header_size + length;
   }
 
-  /// The login frame is the only thing on the link that is not a message.
-  void add_login(std::string_view frame) { bytes_.append(frame); }
+  /// A login frame, or a frame of the play link.
+  void add_bytes(std::string_view bytes) { bytes_.append(bytes); }
 
   std::string_view waiting() const { return std::string_view(bytes_).substr(sent_); }
 

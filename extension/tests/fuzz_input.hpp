@@ -21,6 +21,7 @@
 #include "../mesh/message.hpp"
 #include "../mesh/module.hpp"
 #include "../mesh/npc_index.hpp"
+#include "../mesh/play_frames.hpp"
 #include "../mesh/relay_message.hpp"
 #include "../mesh/reload_request.hpp"
 #include "../mesh/renames.hpp"
@@ -185,7 +186,18 @@ inline void parse_sql(std::string_view bytes) {
   expect(answer.kind != mesh::SqlAnswer::Kind::rows || cells.empty());
 }
 
+inline void parse_play(std::string_view bytes) {
+  std::string_view rest = bytes;
+  mesh::Outbox again;
+  try {
+    while (const auto frame = mesh::PlayFrame::take(rest)) frame->add_to(again);
+  } catch (const mesh::BadMessage&) {
+  }
+  expect(again.waiting() == bytes.substr(0, bytes.size() - rest.size()));
+}
+
 inline void parse(std::string_view bytes) {
+  parse_play(bytes);
   parse_sql(bytes);
   parse_relay(bytes);
   parse_answer(bytes);

@@ -58,7 +58,7 @@ TEST(a_message_may_hold_two_guild_storages_of_an_older_node) {
 TEST(the_outbox_keeps_its_order_through_partial_writes) {
   Outbox outbox;
   std::string expected = "login", written;
-  outbox.add_login(expected);
+  outbox.add_bytes(expected);
   for (std::size_t round = 0; round < 200; ++round) {
     const std::string payload(round, static_cast<char>(round));
     outbox.add(MessageKind::link, payload, "!");
@@ -94,6 +94,12 @@ TEST(a_weight_packet_is_item_news_and_an_hp_packet_is_not) {
   const std::uint8_t packets[] = {0xb0, 0, 5, 0, 40, 0, 0, 0, 0xb0, 0, 24, 0, 0, 0, 0, 0};
   CHECK(has_item_news(packets, sizeof packets));
   for (std::size_t size = 0; size <= 8; ++size) CHECK(!has_item_news(packets, size));
+}
+
+TEST(only_whole_descriptions_of_units_are_skipped) {
+  const std::uint8_t packets[] = {0xfd, 9, 6, 0, 0xaf, 0, 0xff, 9, 5, 0, 1, 0xaf, 0, 4, 0, 1, 0};
+  CHECK(leading_unit_packets(packets, sizeof packets) == 11);
+  CHECK(leading_unit_packets(packets, 10) == 6);
 }
 
 TEST(a_roster_holds_one_value_per_account) {

@@ -9,6 +9,7 @@
 #include "../start_up.hpp"
 #include "access/client_holds.hpp"
 #include "access/link.hpp"
+#include "access/play_link.hpp"
 #include "access/wrap.hpp"
 #include "modules.hpp"
 
@@ -43,11 +44,15 @@ class Runtime : private Link::Listener {
     while ((!should_stop_ || plays_on()) && global_core->is_running()) {
       t_tick pause = playing() ? run_timers() : stand_by();
       if (!link_.is_open() && Link::has_new_connection()) attach();
+      if (link_.is_open()) play_link_.connect(link_.login());
       serve_relay();
-      const bool has_more = before_commit();
+      bool has_more = before_commit();
       send_to_clients();
       commit();
       link_.flush();
+      // What a checkpoint writes would otherwise wait for the next round.
+      send_to_clients();
+      has_more |= play_link_.begin_round();
       if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
       context.client_holds.serve(link_.outbox().waiting().empty() && !has_more ? pause : 1);
     }
@@ -102,12 +107,13 @@ class Runtime : private Link::Listener {
   }
 
   /// rAthena would do this next. Doing it first lets a checkpoint see which clients were told of changes.
-  static void send_to_clients() {
+  void send_to_clients() {
 #ifdef SEND_SHORTLIST
     send_shortlist_do_sends();
 #else
     flush_fifos();
 #endif
+    play_link_.flush();
   }
 
   t_tick run_timers() {
@@ -374,6 +380,7 @@ class Runtime : private Link::Listener {
       if (!can_checkpoint() || !link_.drain(budget)) ShowError("athena-mesh: the node did not get the final state.\n");
       if (const TimerFunc save_variables = timer_function("script_autosave_mapreg")) save_variables(0, gettick(), 0, 0);
       flush_fifos();
+      play_link_.drain(budget);
       link_.finish(budget);
     }
     ShowStatus("athena-mesh: stopped without logging players out.\n");
@@ -405,6 +412,7 @@ class Runtime : private Link::Listener {
   static inline volatile std::sig_atomic_t should_stop_ = 0;
 
   Link link_;
+  PlayLink play_link_;
   Modules modules_;
   TimerFunc connect_ = nullptr;
   t_tick frozen_at_ = 0;

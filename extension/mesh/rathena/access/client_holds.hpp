@@ -70,7 +70,7 @@ class ClientHolds {
     socket_data& socket = *session[fd];
     socket.func_parse = next_parse_;
     const bool is_client = next_parse_ == stock_parse_;
-    if (is_client && socket.func_recv != receive_) stock_receive_ = std::exchange(socket.func_recv, receive_);
+    if (is_client && socket.func_recv != receive_) own_receive_[fd] = std::exchange(socket.func_recv, receive_);
     guard_logout(socket);
     const int32 result = is_client ? parse(fd) : next_parse_(fd);
     intercept_after(fd);
@@ -78,7 +78,7 @@ class ClientHolds {
   }
 
   int32 receive(int32 fd) {
-    const int32 result = stock_receive_(fd);
+    const int32 result = own_receive_[fd](fd);
     guard_logout(*session[fd]);
     return result;
   }
@@ -123,7 +123,8 @@ class ClientHolds {
   const RecvFunc receive_ = Hook<RecvFunc>::bind([this](int32 fd) { return receive(fd); });
   std::vector<std::function<bool(const map_session_data&)>> reasons_;
   ParseFunc stock_parse_ = nullptr;
-  RecvFunc stock_receive_ = nullptr;
+  /// By session, because those of the play link have another one than sockets.
+  std::array<RecvFunc, MAXCONN> own_receive_{};
   /// The session that has `intercept`, and its own parser.
   int32 next_ = 0;
   ParseFunc next_parse_ = nullptr;

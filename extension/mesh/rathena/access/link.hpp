@@ -24,6 +24,9 @@ class Link {
     virtual void on_sent_frame(Frame&) = 0;
   };
 
+  /// The place of the extension's mark in a login frame.
+  static constexpr std::size_t announcement = 50;
+
   explicit Link(Listener& listener) : listener_(listener) {}
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
@@ -46,7 +49,8 @@ class Link {
     socket_data& socket = *session[char_fd];
     std::string written(reinterpret_cast<const char*>(socket.wdata), socket.wdata_size);
     outbox_ = {};
-    outbox_.add_login(std::string_view(written).substr(0, login_size));
+    login_ = written.substr(0, login_size);
+    outbox_.add_bytes(login_);
     for (std::size_t start = login_size; start < written.size(); start += longest_payload) {
       outbox_.add(MessageKind::link, std::string_view(written).substr(start, longest_payload));
     }
@@ -60,6 +64,7 @@ class Link {
 
   bool is_open() const { return session_isActive(char_fd) && session[char_fd]->func_send == send_; }
   Outbox& outbox() { return outbox_; }
+  const std::string& login() const { return login_; }
 
   void close(const std::string& reason) {
     ShowError("athena-mesh: closing the link to the node: %s.\n", reason.c_str());
@@ -87,16 +92,21 @@ class Link {
   /// Writes what the socket takes without blocking.
   void flush() {
     if (!is_open()) outbox_ = {};
-    if (outbox_.waiting().empty()) return;
-    const std::string_view waiting = outbox_.waiting();
-    const ssize_t count = send(char_fd, waiting.data(), waiting.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+    if (!send_waiting(outbox_, char_fd)) close("it has not read 256 MiB");
+  }
+
+  /// Returns false if too much is left.
+  static bool send_waiting(Outbox& outbox, int32 fd) {
+    const std::string_view waiting = outbox.waiting();
+    if (waiting.empty()) return true;
+    const ssize_t count = send(fd, waiting.data(), waiting.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     if (count > 0) {
-      outbox_.mark_sent(count);
-      session[char_fd]->wdata_tick = last_tick;
+      outbox.mark_sent(count);
+      session[fd]->wdata_tick = last_tick;
     } else if (errno != EAGAIN && errno != EINTR) {
-      set_eof(char_fd);
+      set_eof(fd);
     }
-    if (outbox_.waiting().size() > most_waiting) close("it has not read 256 MiB");
+    return outbox.waiting().size() <= most_waiting;
   }
 
   /// Waits a moment for messages from the node and handles them, without serving any other socket.
@@ -128,7 +138,6 @@ class Link {
 
  private:
   static constexpr std::size_t login_size = 60;
-  static constexpr std::size_t announcement = 50;
   static constexpr std::size_t most_waiting = 256 << 20;
   /// rAthena flushes a server's write buffer after any frame that fills it this far. Keeping that many unused bytes at
   /// its front shows the extension each frame as it is written, without a table of frame lengths.
@@ -184,6 +193,7 @@ class Link {
   const SendFunc send_ = Hook<SendFunc>::bind([this](int32 fd) { return on_send(fd); });
   const ParseFunc parse_ = Hook<ParseFunc>::bind([this](int32 fd) { return on_parse(fd); });
   Listener& listener_;
+  std::string login_;
   Outbox outbox_;
   ParseFunc stock_parse_ = nullptr;
   bool is_probing_ = false;

@@ -102,6 +102,13 @@ class CharacterSaves : public Module {
   }
 
  private:
+  struct Client {
+    SendFunc send;
+    bool has_item_news;
+    /// False while the write buffer may begin with the rest of a packet.
+    bool starts_with_packet;
+  };
+
   static constexpr std::uint32_t turns = 50;
   static constexpr std::size_t prefetch_distance = 3;
   /// A client that returns to character selection disconnects within this time.
@@ -194,19 +201,23 @@ class CharacterSaves : public Module {
   /// of each change, so items are compared only after such a packet, or when the summary differs.
   void watch_client(int32 fd) {
     if (fd <= 0 || !session_isValid(fd) || session[fd]->func_send == send_) return;
-    stock_send_ = std::exchange(session[fd]->func_send, send_);
-    has_item_news_[fd] = true;
+    clients_[fd] = {std::exchange(session[fd]->func_send, send_), true, false};
   }
 
   int32 send_to_client(int32 fd) {
-    if (!has_item_news_[fd]) has_item_news_[fd] = has_item_news(session[fd]->wdata, session[fd]->wdata_size);
-    return stock_send_(fd);
+    Client& client = clients_[fd];
+    const socket_data& socket = *session[fd];
+    const std::size_t units = client.starts_with_packet ? leading_unit_packets(socket.wdata, socket.wdata_size) : 0;
+    if (!client.has_item_news) client.has_item_news = has_item_news(socket.wdata + units, socket.wdata_size - units);
+    const int32 result = client.send(fd);
+    client.starts_with_packet = socket.wdata_size == 0;
+    return result;
   }
 
   /// Without a client there are no packets. The stock of an `@autotrade` shop is part of the summary.
   bool take_item_news(const map_session_data& sd) {
     if (sd.fd <= 0) return !sd.state.autotrade;
-    return std::exchange(has_item_news_[sd.fd], false);
+    return std::exchange(clients_[sd.fd].has_item_news, false);
   }
 
   static int changed_containers(const map_session_data& sd, const Saved& saved) {
@@ -332,9 +343,8 @@ class CharacterSaves : public Module {
   }
 
   const SendFunc send_ = Hook<SendFunc>::bind([this](int32 fd) { return send_to_client(fd); });
-  SendFunc stock_send_ = nullptr;
   /// By socket.
-  std::array<bool, MAXCONN> has_item_news_{};
+  std::array<Client, MAXCONN> clients_{};
 
   Roster<Saved> saved_;
   std::vector<std::pair<map_session_data*, Saved*>> loaded_;

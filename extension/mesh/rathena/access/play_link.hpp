@@ -1,0 +1,98 @@
+// One connection to the node for all players' packets, with one write per round.
+#pragma once
+
+#include "link.hpp"
+#include "play_sessions.hpp"
+
+namespace mesh {
+
+/// It is separate from the char-link, so that play never waits behind saves. While it is down, the node opens sockets.
+class PlayLink {
+ public:
+  PlayLink() {
+    if (is_offered_ && !PlaySessions::suit_this_tree) {
+      ShowStatus("athena-mesh: this tree has changed socket_data, so each player keeps a socket.\n");
+    }
+  }
+
+  /// Call once per round, while the char-link is open. `login` is that link's first frame, with the password.
+  void connect(std::string_view login) {
+    if (fd_ >= 0 || !is_offered_ || !PlaySessions::suit_this_tree || gettick_nocache() < next_connect_) return;
+    next_connect_ = gettick_nocache() + connect_interval;
+    sockaddr_in node{};
+    socklen_t size = sizeof node;
+    if (getpeername(char_fd, reinterpret_cast<sockaddr*>(&node), &size) != 0) return;
+    fd_ = make_connection(ntohl(node.sin_addr.s_addr), ntohs(node.sin_port), true, 1);
+    if (fd_ < 0) return;
+    socket_data& socket = *session[fd_];
+    socket.flag.server = 1;
+    socket.rdata_tick = 0;
+    socket.func_recv = receive_;
+    socket.func_parse = parse_;
+    unread_.clear();
+    outbox_ = {};
+    outbox_.add_bytes(std::string(login).replace(Link::announcement, 4, "MP\1\1"));
+  }
+
+  /// Call once per round, before rAthena waits for packets. Returns whether that wait must be short.
+  bool begin_round() { return sessions_.catch_up() || !outbox_.waiting().empty(); }
+
+  /// Writes what the socket takes without blocking.
+  void flush() {
+    sessions_.report_closed();
+    if (!session_isActive(fd_)) outbox_ = {};
+    if (!Link::send_waiting(outbox_, fd_)) close("it has not read 256 MiB");
+  }
+
+  /// Blocks until everything is written, the link fails or the time runs out.
+  void drain(const Budget& budget) {
+    for (flush(); !outbox_.waiting().empty() && !budget.spent(); flush()) {
+      pollfd descriptor{fd_, POLLOUT, 0};
+      poll(&descriptor, 1, 20);
+    }
+  }
+
+ private:
+  static constexpr t_tick connect_interval = 1000;
+
+  void close(const char* reason) const {
+    ShowError("athena-mesh: closing the players' link to the node: %s.\n", reason);
+    set_eof(fd_);
+  }
+
+  int32 receive(int32 fd) {
+    if (!session_isActive(fd)) return 0;
+    char buffer[65536];
+    const ssize_t count = recv(fd, buffer, sizeof buffer, MSG_DONTWAIT);
+    if (count <= 0) {
+      if (count == 0 || (errno != EAGAIN && errno != EINTR)) set_eof(fd);
+      return 0;
+    }
+    std::string_view bytes = unread_.append(buffer, count);
+    try {
+      while (const std::optional<PlayFrame> frame = PlayFrame::take(bytes)) sessions_.handle(*frame);
+    } catch (const BadMessage& error) {
+      close(error.what());
+    }
+    unread_.erase(0, unread_.size() - bytes.size());
+    return 0;
+  }
+
+  int32 parse(int32 fd) {
+    if (!session[fd]->flag.eof) return 0;
+    do_close(std::exchange(fd_, -1));
+    sessions_.close_all();
+    return 0;
+  }
+
+  const RecvFunc receive_ = Hook<RecvFunc>::bind([this](int32 fd) { return receive(fd); });
+  const ParseFunc parse_ = Hook<ParseFunc>::bind([this](int32 fd) { return parse(fd); });
+  const bool is_offered_ = getenv("ATHENA_MESH_PLAY_LINK") != nullptr;
+  Outbox outbox_;
+  PlaySessions sessions_{outbox_};
+  std::string unread_;
+  int32 fd_ = -1;
+  t_tick next_connect_ = 0;
+};
+
+}  // namespace mesh
