@@ -161,6 +161,7 @@ struct Suite {
       } play: { game in
         try OverloadTests(game).play()
       },
+      Suite("crowd", .quick, plan: { _ in Street.plan }, play: CrowdSuite.playQuick),
       Suite("wars", .quick, plan: { _ in WarSuite.plan }, play: WarSuite.play),
       Suite("battlegrounds", .quick, plan: { _ in BattlegroundSuite.plan }, play: BattlegroundSuite.play),
       Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
@@ -169,6 +170,7 @@ struct Suite {
 
   private static var long: [Suite] {
     [
+      Suite("crowd-links", .full, plan: { _ in Street.plan }, play: CrowdSuite.playLong),
       Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
       Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),
       Suite("home-changes", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playInterruptions),
@@ -261,6 +263,7 @@ struct Suite {
       } play: { game in
         try HuntFigures(game).measure()
       },
+      Suite("crowd-figures", .benchmark, plan: { _ in Street.plan }, play: { try CrowdFigures($0).measure() }),
       Suite("home-figures", .benchmark, plan: { _ in Hunters.plan }, play: HomeFigures.measure),
       Suite("war-figures", .benchmark, plan: { _ in WarFigures.plan }, play: WarFigures.measure),
       Suite("shard-figures", .benchmark) { _ in

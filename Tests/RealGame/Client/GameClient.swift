@@ -30,6 +30,9 @@ final class GameClient {
   private(set) var heardAt: Double = 0
   /// Gives the local IPv4 address for a login; 0 leaves the choice to the kernel.
   var sourceAddress: (() -> UInt32)?
+  /// Makes a client in a crowd cheap: most packets about units reach neither `view` nor any wait.
+  var ignoresOthers: Bool = false
+  var recordsMapOutput: ((UnsafeRawBufferPointer) -> Void)?
 
   private let server: GameServer
   private let user: String
@@ -260,7 +263,10 @@ final class GameClient {
   func serve(isReadable: Bool) throws {
     guard let current = connection, current.isOpen else { return }
     current.flush()
-    for packet in isReadable ? try current.receive() : [] where connection === current { try handle(packet) }
+    if isReadable {
+      let packets = try current.receive(ignoringOthers: ignoresOthers, record: isOnMapServer ? recordsMapOutput : nil)
+      for packet in packets where connection === current { try handle(packet) }
+    }
     if isOnMapServer, LabClock.now > lastSent + GameClient.keepalive { send(GamePacket(0x0360, .u32(0))) }
   }
 

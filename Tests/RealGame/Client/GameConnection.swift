@@ -52,8 +52,8 @@ final class GameConnection {
   }
 
   /// Returns the packets that have arrived, without waiting.
-  func receive() throws -> [GamePacket] {
-    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 << 10, alignment: 8)
+  func receive(ignoringOthers: Bool = false, record: ((UnsafeRawBufferPointer) -> Void)? = nil) throws -> [GamePacket] {
+    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 120 << 10, alignment: 8)
     defer { buffer.deallocate() }
     let count = recv(descriptor, buffer.baseAddress, buffer.count, Int32(MSG_DONTWAIT))
     guard count > 0 else {
@@ -64,7 +64,18 @@ final class GameConnection {
     unframed -= skipped
     var packets: [GamePacket] = []
     let bytes = UnsafeRawBufferPointer(rebasing: buffer[skipped..<count])
-    try cutter.cut(bytes) { packets.append(GamePacket(bytes: Array($0))) }
+    record?(bytes)
+    try cutter.cut(bytes) {
+      if !ignoringOthers || !GameConnection.showsUnit($0) { packets.append(GamePacket(bytes: Array($0))) }
+    }
     return packets
+  }
+
+  /// The frequent packets of a street and a war. A `switch` would be slow in a build without optimisation.
+  private static func showsUnit(_ packet: UnsafeRawBufferPointer) -> Bool {
+    let id = Int(packet[0]) | Int(packet[1]) << 8
+    return id >= 0x09fd && id <= 0x09ff || id == 0x0080 || id == 0x0088 || id == 0x01de || id == 0x08c8 || id == 0x0117
+      || id == 0x0b1a || id == 0x07fb || id == 0x01d7 || id == 0x0229 || id == 0x0196 || id == 0x0983 || id == 0x09ca
+      || id == 0x0120
   }
 }

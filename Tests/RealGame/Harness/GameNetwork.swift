@@ -42,11 +42,14 @@ final class GameNetwork {
 
   /// What all hosts on a switch have sent, less what has reached the players. Gossip and Ethernet headers count too.
   static func bytes(between mesh: Mesh) -> Int {
+    received(by: mesh.hosts.map { port(of: $0.name) }) - bytesToPlayers
+  }
+
+  static var bytesToPlayers: Int { received(by: [switchName]) }
+
+  private static func received(by devices: [String]) -> Int {
     let rows = Files.text("/proc/net/dev").split(separator: "\n").map { $0.split { $0 == " " || $0 == ":" } }
-    func received(by devices: [String]) -> Int {
-      rows.filter { devices.contains(String($0[0])) }.compactMap { Int($0[1]) }.reduce(0, +)
-    }
-    return received(by: mesh.hosts.map { port(of: $0.name) }) - received(by: [switchName])
+    return rows.filter { devices.contains(String($0[0])) }.compactMap { Int($0[1]) }.reduce(0, +)
   }
 
   /// Each login comes from another address, as real players do. The servers limit how often one address may connect.

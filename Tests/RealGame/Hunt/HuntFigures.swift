@@ -22,8 +22,6 @@ final class HuntFigures {
   /// rAthena's default event loop takes 1,024 descriptors.
   private static let mostSelected: Int = 1_000
   private static let warmUp: Double = 8
-  /// Loads below this share of a core get no line of their own.
-  private static let smallLoad: Double = 0.005
 
   private let game: Game
   private let counts: [Int]
@@ -32,17 +30,8 @@ final class HuntFigures {
 
   init(_ game: Game) throws {
     self.game = game
-    counts = Set(try HuntFigures.numbers(in: "MESH_HUNT_PLAYERS") ?? HuntFigures.standardCounts).sorted()
-    seconds = Double(try HuntFigures.numbers(in: "MESH_HUNT_SECONDS")?.first ?? 60)
-  }
-
-  private static func numbers(in variable: String) throws -> [Int]? {
-    try getenv(variable).map { String(cString: $0) }?.split(separator: ",").map { word in
-      guard let number = Int(word), (1...5_000).contains(number) else {
-        throw LabError("\(variable) takes numbers from 1 to 5000, and has '\(word)'")
-      }
-      return number
-    }
+    counts = Set(try Figure.numbers(in: "MESH_HUNT_PLAYERS") ?? HuntFigures.standardCounts).sorted()
+    seconds = Double(try Figure.numbers(in: "MESH_HUNT_SECONDS")?.first ?? 60)
   }
 
   func measure() throws {
@@ -145,9 +134,6 @@ final class HuntFigures {
         what: "\(title): \(what)", measured: figure(mesh), unit: unit, reference: "single map-server",
         referenceMeasured: single.map(figure))
     }
-    func milliseconds(_ values: [Double], at percent: Int) -> Double {
-      values.isEmpty ? .nan : 1_000 * values.sorted()[values.count * percent / 100]
-    }
     let programs = Set((mesh.loads + (single?.loads ?? [])).map(\.program)).sorted().flatMap { program in
       func total(_ sample: Sample, _ value: (ProcessLoads.Load) -> Double) -> Double {
         sample.loads.filter { $0.program == program }.map(value).reduce(0, +)
@@ -163,15 +149,13 @@ final class HuntFigures {
         row("CPU time of the busiest process", "% of a core") { 100 * ($0.loads.first?.share ?? 0) },
         row("SQL statements at home", "/s", \.statements),
         Figure(what: "\(title): between hosts, per player", measured: mesh.bytes / Double(mesh.players), unit: "B/s"),
-        row("median ping", "ms") { milliseconds($0.pings, at: 50) },
-        row("99th percentile of pings", "ms") { milliseconds($0.pings, at: 99) },
-        row("median login", "ms") { milliseconds($0.logins, at: 50) },
+        row("median ping", "ms") { Figure.milliseconds($0.pings, at: 50) },
+        row("99th percentile of pings", "ms") { Figure.milliseconds($0.pings, at: 99) },
+        row("median login", "ms") { Figure.milliseconds($0.logins, at: 50) },
       ] + programs)
     if let single {
       Report.write("figure: \(title): the mesh takes \((mesh.share / single.share).shown) × the CPU time")
     }
-    for load in mesh.loads where load.share >= smallLoad {
-      Report.write("figure: \(title): \(load.name): \((100 * load.share).shown) % of a core, \(Int(load.megabytes)) MB")
-    }
+    Figure.note(mesh.loads, title: title)
   }
 }

@@ -1,0 +1,119 @@
+import Control
+import MeshLab
+import RathenaProtocol
+
+/// Every player of a crowd gets exactly the packets that the map-servers have written for that player, in order.
+final class StreamTests {
+  private final class Recording {
+    var bytes: [UInt8] = []
+  }
+
+  /// Enough for batches.
+  private static let crowd: Int = 70
+  /// What a door drops, adds or delays to hide a re-entry.
+  private static let editedByDoors: Set<Int> = [0x0283, 0x0b18, 0x02eb, 0x0091, 0x007f, 0x0ae2]
+
+  private let game: Game
+  private let tap: OutputTap
+  private let street: Street
+  private var recordings: [(player: GameClient, recording: Recording)] = []
+  private var mesh: Mesh { game.mesh }
+
+  init(_ game: Game) throws { (self.game, tap, street) = (game, try OutputTap(game), Street(game.meshed)) }
+
+  func play() throws {
+    defer { for (player, _) in recordings { game.meshed.dismiss(player) } }
+    try street.grow(to: StreamTests.crowd, prepare: record)
+    let machine = try game.network.addMachine("player")
+    let guest = try logInThroughConnect(on: machine)
+    street.workload = .street
+    for player in street.players.suffix(5) {
+      for place in [.geffen, street.randomPlace()] { try game.meshed.warp(player, to: place) }
+    }
+    try resume(guest, on: machine)
+    try mesh.unpin(Street.shard)
+    try awaitReturn { try mesh.killMapServer(of: Street.shard) }
+    try awaitReturn { try mesh.move(Street.shard) }
+    street.workload = nil
+    try game.meshed.awaitAnswers()
+    try compare()
+  }
+
+  private func record(_ player: GameClient) {
+    let recording = Recording()
+    player.recordsMapOutput = { recording.bytes.append(contentsOf: $0) }
+    recordings.append((player, recording))
+  }
+
+  private func logInThroughConnect(on machine: Machine) throws -> GameClient {
+    try NetworkPlayers.startConnect(on: [machine], game)
+    var server = GameServer(host: "127.0.0.1", port: Rathena.loginPort, packets: game.meshed.server.packets)
+    server.sourceAddress = 0
+    let guest = game.loop.addClient(
+      user: try game.meshed.newAccount(.init(place: street.randomPlace())), server: server)
+    record(guest)
+    try machine.visit(guest.logIn)
+    return guest
+  }
+
+  /// Breaks the tunnel to the guest's door.
+  private func resume(_ guest: GameClient, on machine: Machine) throws {
+    func door() throws -> Host? {
+      let name = try mesh.players().first { $0.account == guest.account }?.door?.name
+      return mesh.hosts.first { $0.name == name }
+    }
+    func run(_ words: String...) throws {
+      try Command.demand(machine.command(words, in: machine.folder), folder: machine.folder)
+    }
+    // Spare tunnels and a ticket for one of them take a few seconds.
+    try game.loop.run(for: 5)
+    guard let first = try door() else { throw LabError("the guest has no door") }
+    let loads = guest.loads
+    try run("ip", "route", "add", "unreachable", first.machine.address)
+    try run("ss", "-Kt", "dst", first.machine.address)
+    try game.loop.wait(for: "the guest to resume", every: 0.2) { try door().map { $0 !== first } == true }
+    try guest.ask("zeny")
+    guard guest.loads == loads else { throw LabError("the guest has seen a loading screen") }
+  }
+
+  private func awaitReturn(after outage: () throws -> Void) throws {
+    let loads = recordings.map(\.player.loads)
+    try outage()
+    try game.loop.wait(for: "the crowd's return") { zip(recordings, loads).allSatisfy { $0.player.loads > $1 } }
+    try mesh.settle()
+  }
+
+  /// All that was written before the call must arrive.
+  private func compare() throws {
+    guard !tap.stays.isEmpty else { throw LabError("nothing was captured") }
+    var written: [Int: [UInt8]] = [:]
+    for stay in tap.stays { written[GamePacket(bytes: stay.bytes).u32(at: 2), default: []] += try unedited(stay.bytes) }
+    for (player, recording) in recordings {
+      guard let expected = written[player.account] else { throw LabError("no output for \(player.name) was captured") }
+      try player.ask("zeny")
+      let received = try unedited(recording.bytes)
+      guard Array(received.prefix(expected.count)) != expected else { continue }
+      let offset = zip(received, expected).prefix { $0 == $1 }.count
+      throw LabError(
+        "at byte \(offset) of \(expected.count), \(player.name) has \(Array(received.dropFirst(offset).prefix(16))) "
+          + "instead of \(Array(expected.dropFirst(offset).prefix(16)))")
+    }
+    let size = written.values.map(\.count).reduce(0, +)
+    Report.note(
+      "\(size) bytes of \(tap.stays.count) stays are equal; \(tap.stays.count(where: \.isOnPlayLink)) used a play link")
+  }
+
+  /// A door hides a refused entry, and all that follows an order to cross.
+  private func unedited(_ stream: [UInt8]) throws -> [UInt8] {
+    var (cutter, kept, hasCrossed) = (FrameCutter(table: game.meshed.server.packets), [UInt8](), false)
+    var hasEntered = false
+    try stream.withUnsafeBytes { bytes in
+      try cutter.cut(bytes) { packet in
+        let id = Int(packet[0]) | Int(packet[1]) << 8
+        (hasEntered, hasCrossed) = (hasEntered || id == 0x02eb, hasCrossed || id == 0x0ac7)
+        if !hasCrossed, !StreamTests.editedByDoors.contains(id) { kept.append(contentsOf: packet) }
+      }
+    }
+    return hasEntered ? kept : []
+  }
+}
