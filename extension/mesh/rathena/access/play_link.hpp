@@ -22,13 +22,8 @@ class PlayLink {
     sockaddr_in node{};
     socklen_t size = sizeof node;
     if (getpeername(char_fd, reinterpret_cast<sockaddr*>(&node), &size) != 0) return;
-    fd_ = make_connection(ntohl(node.sin_addr.s_addr), ntohs(node.sin_port), true, 1);
+    fd_ = connect_session(ntohl(node.sin_addr.s_addr), ntohs(node.sin_port), receive_, parse_);
     if (fd_ < 0) return;
-    socket_data& socket = *session[fd_];
-    socket.flag.server = 1;
-    socket.rdata_tick = 0;
-    socket.func_recv = receive_;
-    socket.func_parse = parse_;
     unread_.clear();
     outbox_ = {};
     outbox_.add_bytes(std::string(login).replace(Link::announcement, 4, "MP\1\1"));

@@ -1,12 +1,9 @@
 // rAthena's sessions for the players of the play link, who have no socket of their own.
 #pragma once
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "../../hook.hpp"
 #include "../../play_frames.hpp"
-#include "context.hpp"
+#include "session_numbers.hpp"
 
 extern ParseFunc default_func_parse;
 
@@ -82,12 +79,10 @@ class PlaySessions {
 
   bool is_open(int32 fd) const { return players_[fd] && session[fd] != nullptr && session[fd] == players_[fd]->socket; }
 
-  /// rAthena numbers its sessions by descriptor, so an open file reserves a number. Nothing polls that file.
   void open(std::uint64_t connection, std::uint32_t address) {
     if (descriptors_.count(connection) > 0) throw BadMessage("a connection was opened twice");
-    const int32 fd = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-    if (fd <= 0 || fd >= MAXCONN) {
-      if (fd >= 0) close(fd);
+    const int32 fd = reserve_session_number();
+    if (fd == 0) {
       report("Refused a player: no file descriptor below MAXCONN (" + std::to_string(MAXCONN) + ") is free");
       return PlayFrame{PlayFrame::Kind::close, connection, {}}.add_to(outbox_);
     }

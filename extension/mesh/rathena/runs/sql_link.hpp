@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "../../sql_channel.hpp"
+#include "../access/session_numbers.hpp"
 #include "../scripts/other_shards.hpp"
 
 namespace mesh {
@@ -99,15 +100,10 @@ class SqlLink {
   void connect() {
     const std::optional<SqlProxy> proxy = SqlProxy::parse(getenv("MESH_SQL"));
     if (!proxy) return;
-    while ((fd_ = make_connection(INADDR_LOOPBACK, proxy->port, true, 1)) < 0) {
+    while ((fd_ = connect_session(INADDR_LOOPBACK, proxy->port, receive_, parse_)) < 0) {
       if (context.stage != Stage::loading) return;
       serve(200);
     }
-    socket_data& socket = *session[fd_];
-    socket.flag.server = 1;
-    socket.rdata_tick = 0;
-    socket.func_recv = receive_;
-    socket.func_parse = parse_;
     channel_.open(proxy->token);
   }
 

@@ -1,10 +1,8 @@
 // Represents a player of another shard, so that rAthena's own checks and answers apply to that player.
 #pragma once
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "../access/client_packets.hpp"
+#include "../access/session_numbers.hpp"
 #include "remote_maps.hpp"
 
 namespace mesh {
@@ -142,14 +140,9 @@ class ProxyPlayer {
   Packets take_packets() { return tap_ ? tap_->take() : Packets{}; }
 
  private:
-  /// rAthena numbers its sessions by descriptor, so an open file reserves a number.
   void connect() {
-    fd_ = open("/dev/null", O_RDONLY | O_CLOEXEC);
-    if (fd_ <= 0 || fd_ >= MAXCONN) {
-      if (fd_ >= 0) close(fd_);
-      fd_ = 0;
-      return report("Could not answer a player on another shard: no file descriptor is free");
-    }
+    fd_ = reserve_session_number();
+    if (fd_ == 0) return report("Could not answer a player on another shard: no file descriptor is free");
     socket_.func_recv = socket_.func_send = socket_.func_parse = [](int32) { return 0; };
     socket_.session_data = sd_;
     session[fd_] = &socket_;
