@@ -14,14 +14,14 @@ struct Tour {
   }
 
   static let content: SceneContent = SceneContent(verbs: [
-    // A walkable cell, if possible one that triggers no NPC. The odd step reaches each of 512 × 512 cells once.
+    // A walkable cell, if possible one that triggers no NPC. The odd step reaches each of 1,024 × 1,024 cells once.
     "tour_cell": """
     .@found$ = "0 0";
     do {
-      .@cell = (.@cell + 162013) % 262144;
-      if (!checkcell(getarg(0), .@cell % 512, .@cell / 512, cell_chkpass)) continue;
-      .@found$ = (.@cell % 512) + " " + (.@cell / 512);
-      if (!checkcell(getarg(0), .@cell % 512, .@cell / 512, cell_chknpc)) break;
+      .@cell = (.@cell + 648055) % 1048576;
+      if (!checkcell(getarg(0), .@cell % 1024, .@cell / 1024, cell_chkpass)) continue;
+      .@found$ = (.@cell % 1024) + " " + (.@cell / 1024);
+      if (!checkcell(getarg(0), .@cell % 1024, .@cell / 1024, cell_chknpc)) break;
     } while (.@cell != 0);
     return .@found$;
     """,
