@@ -161,7 +161,7 @@ struct Suite {
       } play: { game in
         try OverloadTests(game).play()
       },
-      Suite("crowd", .quick, plan: { _ in Street.plan }, play: CrowdSuite.playQuick),
+      Suite("crowd", .quick, plan: { _ in Street.plan }, play: CrowdSuite.play),
       Suite("wars", .quick, plan: { _ in WarSuite.plan }, play: WarSuite.play),
       Suite("battlegrounds", .quick, plan: { _ in BattlegroundSuite.plan }, play: BattlegroundSuite.play),
       Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
@@ -170,7 +170,8 @@ struct Suite {
 
   private static var long: [Suite] {
     [
-      Suite("crowd-links", .full, plan: { _ in Street.plan }, play: CrowdSuite.playLong),
+      Suite("crowd-links", .full, plan: { _ in Street.plan }, play: { try NarrowLinkTests($0).play() }),
+      Suite("crowd-mixed", .full, plan: CrowdSuite.mixedPlan, play: CrowdSuite.playMixed),
       Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
       Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),
       Suite("home-changes", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playInterruptions),

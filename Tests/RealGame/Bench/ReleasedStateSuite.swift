@@ -16,12 +16,8 @@ enum ReleasedStateSuite {
 
   /// Only the first map-server is the old one, so each disturbance needs a game of its own.
   static func play(_ disturbance: Disturbance, in game: Game) throws {
-    var options = game.options
-    guard let release = options.earlierExtension else { throw LabError("this suite needs --earlier-extension") }
-    // Suites run side by side, and a build removes old builds from its cache.
-    (options.release, options.cache) = (release, "\(options.cache)/\(game.report.suite)")
-    let cache = try BuildCache(options)
-    _ = try cache.build()
+    guard let release = game.options.previousRelease else { throw LabError("this suite needs --previous-release") }
+    let cache = try BuildCache(building: release, for: game.report.suite, game.options)
     let root = game.mesh.rathena.tree.root
     try Command.demand(["cp", cache.folder + "/map-server", "\(root)/\(program)"], folder: root)
     let bench = try Bench(game, standbys: 1, firstProgram: program)

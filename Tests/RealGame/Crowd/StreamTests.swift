@@ -14,26 +14,37 @@ final class StreamTests {
   private static let editedByDoors: Set<Int> = [0x0283, 0x0b18, 0x02eb, 0x0091, 0x007f, 0x0ae2]
 
   private let game: Game
+  /// Has the street at first. The other two hosts are the doors.
+  private let owner: Host
+  /// Has the map to which players cross, and has the street from the move until the crash.
+  private let neighbour: Host
   private let tap: OutputTap
   private let street: Street
   private var recordings: [(player: GameClient, recording: Recording)] = []
   private var mesh: Mesh { game.mesh }
 
-  init(_ game: Game) throws { (self.game, tap, street) = (game, try OutputTap(game), Street(game.meshed)) }
+  init(_ game: Game, neighbour: Host) throws {
+    (self.game, owner, self.neighbour) = (game, game.mesh.hosts[1], neighbour)
+    (tap, street) = (try OutputTap(game), Street(game.meshed))
+  }
 
   func play() throws {
     defer { for (player, _) in recordings { game.meshed.dismiss(player) } }
+    try mesh.pin(Street.shard, to: owner)
+    try mesh.pin(mesh.shard(of: "geffen"), to: neighbour)
+    try mesh.settle()
     try street.grow(to: StreamTests.crowd, prepare: record)
-    let machine = try game.network.addMachine("player")
+    let machine = try game.network.addMachine("guest-\(neighbour.name)")
+    // The guest then resumes from each door at the other one.
+    try run("ip route add unreachable \(owner.machine.address)", on: machine)
     let guest = try logInThroughConnect(on: machine)
     street.workload = .street
-    for player in street.players.suffix(5) {
-      for place in [.geffen, street.randomPlace()] { try game.meshed.warp(player, to: place) }
+    for door in mesh.hosts where door !== owner {
+      try crossAndReturn(at: door)
+      try resume(guest, on: machine)
     }
-    try resume(guest, on: machine)
-    try mesh.unpin(Street.shard)
+    try awaitReturn { try mesh.move(Street.shard, to: neighbour) }
     try awaitReturn { try mesh.killMapServer(of: Street.shard) }
-    try awaitReturn { try mesh.move(Street.shard) }
     street.workload = nil
     try game.meshed.awaitAnswers()
     try compare()
@@ -56,24 +67,36 @@ final class StreamTests {
     return guest
   }
 
+  private func crossAndReturn(at door: Host) throws {
+    let accounts = try mesh.players().filter { $0.door?.name == door.name }.map { Int($0.account) }
+    let players = street.players.filter { accounts.contains($0.account) }
+    guard !players.isEmpty else { throw LabError("the door of \(door.name) has no player") }
+    for player in players.suffix(3) {
+      for place in [.geffen, street.randomPlace()] { try game.meshed.warp(player, to: place) }
+    }
+  }
+
   /// Breaks the tunnel to the guest's door.
   private func resume(_ guest: GameClient, on machine: Machine) throws {
     func door() throws -> Host? {
       let name = try mesh.players().first { $0.account == guest.account }?.door?.name
       return mesh.hosts.first { $0.name == name }
     }
-    func run(_ words: String...) throws {
-      try Command.demand(machine.command(words, in: machine.folder), folder: machine.folder)
-    }
     // Spare tunnels and a ticket for one of them take a few seconds.
     try game.loop.run(for: 5)
     guard let first = try door() else { throw LabError("the guest has no door") }
     let loads = guest.loads
-    try run("ip", "route", "add", "unreachable", first.machine.address)
-    try run("ss", "-Kt", "dst", first.machine.address)
+    try run("ip route add unreachable \(first.machine.address)", on: machine)
+    try run("ss -Kt dst \(first.machine.address)", on: machine)
     try game.loop.wait(for: "the guest to resume", every: 0.2) { try door().map { $0 !== first } == true }
     try guest.ask("zeny")
     guard guest.loads == loads else { throw LabError("the guest has seen a loading screen") }
+    try run("ip route delete unreachable \(first.machine.address)", on: machine)
+  }
+
+  private func run(_ line: String, on machine: Machine) throws {
+    let words = line.split(separator: " ").map(String.init)
+    try Command.demand(machine.command(words, in: machine.folder), folder: machine.folder)
   }
 
   private func awaitReturn(after outage: () throws -> Void) throws {

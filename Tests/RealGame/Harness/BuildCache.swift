@@ -24,6 +24,15 @@ struct BuildCache {
     folder = "\(options.cache)/tree-\(tree)/\(build)"
   }
 
+  /// With the extension of an earlier release.
+  init(building release: String, for suite: String, _ options: RunOptions) throws {
+    var options = options
+    // Suites run side by side, and a build removes old builds from its cache.
+    (options.release, options.cache) = (release, "\(options.cache)/\(suite)")
+    try self.init(options)
+    _ = try build()
+  }
+
   /// With this, `setup --extension` in the quickstart finds the compiler's results from `build`, and measurements of the
   /// tree are made only once.
   func shareWithChildProcesses() {

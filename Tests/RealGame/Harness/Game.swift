@@ -37,7 +37,10 @@ final class Game {
       return try Rathena(tree, on: machine, loop: loop)
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
-    let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try BuildCache(options))
+    func cache() throws -> BuildCache {
+      try plan.release.map { try BuildCache(building: $0, for: report.suite, options) } ?? BuildCache(options)
+    }
+    let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try cache())
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
     let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)

@@ -21,7 +21,7 @@ struct GamePlan {
   var startsSingle: Bool = true
   /// Home's tree lacks the extension, so that `setup` installs and builds it.
   var buildsExtension: Bool = false
-  /// The hosts begin with this release instead of the one under test.
+  /// The hosts begin with this release and its extension, instead of the one under test.
   var release: String?
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"

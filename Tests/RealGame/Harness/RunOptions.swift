@@ -7,8 +7,8 @@ import WorldData
 struct RunOptions: ParsableArguments {
   @Option(help: "The folder into which the mesh's tarball was unpacked.") var release: String
   @Option(help: "The same for version 0.1.0 with the extension, for the suite `upgrade`.") var earlierRelease: String?
-  @Option(help: "A copy of --release with the extension of 0.2.0, for the suites `released-kill` and `released-move`.")
-  var earlierExtension: String?
+  @Option(help: "The same for version 0.2.0, for the suites `crowd-mixed`, `released-kill` and `released-move`.")
+  var previousRelease: String?
   @Option(help: "A built rAthena tree. Nothing in it changes.") var tree: String
   @Option(help: "A folder for the tree's build with the extension, which later runs reuse.") var cache: String
   @Flag(name: .customLong("full"), help: "Add the long runs.") var isFull: Bool = false
@@ -46,7 +46,7 @@ struct RunOptions: ParsableArguments {
   var arguments: [String] {
     ["--release", release, "--tree", tree, "--cache", cache, "--seed", "\(seed)"] + (isFull ? ["--full"] : [])
       + (earlierRelease.map { ["--earlier-release", $0] } ?? []) + (keep ? ["--keep"] : [])
-      + (earlierExtension.map { ["--earlier-extension", $0] } ?? [])
+      + (previousRelease.map { ["--previous-release", $0] } ?? [])
       + (only.isEmpty ? [] : ["--only"] + only)
   }
 }
