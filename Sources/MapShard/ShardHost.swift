@@ -99,6 +99,21 @@ package struct ShardHost {
     settle(&effects)
   }
 
+  /// Like the command `write`, but the entry waits for `sendStaged`, so that related entries travel as one batch.
+  package mutating func stage(
+    _ request: WriteRequest, to shard: ShardID, request id: UInt64, now: Now, into effects: inout ShardEffects
+  ) {
+    latest = now
+    write(shard, request, Asker(request: id), &effects)
+  }
+
+  package mutating func sendStaged(now: Now, into effects: inout ShardEffects) {
+    guard !touched.isEmpty else { return }
+    latest = now
+    raised.clear()
+    settle(&effects)
+  }
+
   /// The life of everybody where lives are ignored (a planted bug).
   private static let onlyLife = Life(rawValue: 1)
 

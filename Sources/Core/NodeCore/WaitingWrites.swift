@@ -48,7 +48,7 @@ struct WaitingWrites {
     return queues[move.shard] != nil
   }
 
-  /// The acknowledgement of a write with a barrier becomes an outcome.
+  /// The acknowledgement of a write with a barrier becomes an outcome. `flush` must follow.
   mutating func write(
     _ write: StateWrite, barrier: UInt64?, isDurable: Bool, in shards: inout ShardHost, now: Now,
     into effects: inout ShardEffects
@@ -64,6 +64,7 @@ struct WaitingWrites {
 
   /// Writes as much as the logs take. Returns the moves that no longer wait, or nil when nothing was written.
   mutating func flush(in shards: inout ShardHost, now: Now, into effects: inout ShardEffects) -> [ShardMove]? {
+    defer { shards.sendStaged(now: now, into: &effects) }
     guard !queues.isEmpty else { return nil }
     var released: [ShardMove]?
     for shard in queues.keys.sorted() {
@@ -112,7 +113,7 @@ struct WaitingWrites {
     }
     lastRequest += 1
     unanswered[lastRequest] = (shard, barrier)
-    shards.handle(.command(.write(shard, request, request: lastRequest)), now: now, into: &effects)
+    shards.stage(request, to: shard, request: lastRequest, now: now, into: &effects)
     return true
   }
 }

@@ -151,7 +151,8 @@ extension ShardHost {
     }
   }
 
-  static let commitPatience = Nanoseconds.milliseconds(20)
+  /// Longer than the time between two batches of a map-server, so that a busy shard sends no extra message.
+  static let commitPatience = Nanoseconds.milliseconds(150)
 
   /// It answers heartbeats in a later series than that of its last acknowledgement: it must acknowledge anew. When the
   /// acknowledgement is the later one, the next heartbeat is: asked for, it would only be repeated.
