@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <link.h>
 #include <linux/filter.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -410,3 +411,10 @@ size_t uvshim_release_code(void) {
   dl_iterate_phdr(release_object, &released);
   return released;
 }
+
+void uvshim_limit_free_heap(int bytes) {
+  mallopt(M_MMAP_THRESHOLD, bytes);
+  mallopt(M_TRIM_THRESHOLD, 2 * bytes);
+}
+
+void uvshim_release_free_heap(void) { malloc_trim(0); }

@@ -34,6 +34,7 @@ extension Shell {
     case ShellTimer.watchdog: feedWatchdog()
     case ShellTimer.linkNews: links.tellDrained()
     case ShellTimer.trim:
+      FreeHeap.release()
       ProgramCode.release()
       schedule(ShellTimer.trim, in: Shell.trimInterval)
     default: break
