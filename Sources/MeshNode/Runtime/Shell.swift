@@ -107,7 +107,7 @@ final class Shell {
       for action in turn.connections { links.perform(action, turn.buffer) }
       links.writeGathered()
       if !turn.rathena.actions.isEmpty {
-        for action in turn.rathena.actions { perform(action, turn.rathena.buffer) }
+        perform(turn.rathena.actions, turn.rathena.buffer)
         rathena?.notes.passed(in: loop.now.monotonic &- loop.awakeSince)
       }
       for deadline in turn.deadlines { loop.schedule(deadline) }

@@ -28,6 +28,7 @@ package final class PlainSockets {
   /// Guests of one address (IPv6: one /64) who have not said yet who they are. Clients say it at once, also when a whole café
   /// comes back; without a limit one machine could hold all places of a door.
   package static let strangersLimit = 64
+  private static let gatherLimit: Int = 64 << 10
 
   /// Where a connection came in.
   package enum Port: Hashable { case charLink, charDoor, mapDoor }
@@ -72,6 +73,8 @@ package final class PlainSockets {
   private var listeners: [(listener: Listener, port: Port)] = []
   private var lastAccepted = PlainConnectionID.acceptedBit
   private var isClosing = false
+  private var gathered: [UInt8] = []
+  private var gatheredFor: PlainConnectionID?
 
   package init(_ loop: Loop) { self.loop = loop }
 
@@ -112,6 +115,20 @@ package final class PlainSockets {
     // A promoted map-server gets all of its shard's records at once.
     if port == .charLink { stream.writeLimit += MapJournal.bytesLimit }
     guests[connection] = Guest(stream: stream, port: port, isKnown: port != .charLink, since: loop.now.monotonic)
+  }
+
+  /// Joins consecutive writes to one connection, which then wake its reader once. `writeGathered` must follow.
+  func gather(_ bytes: UnsafeRawBufferPointer, to connection: PlainConnectionID) {
+    if connection != gatheredFor || gathered.count + bytes.count > PlainSockets.gatherLimit { writeGathered() }
+    guard bytes.count < PlainSockets.gatherLimit else { return write(bytes, to: connection) }
+    gatheredFor = connection
+    gathered.append(contentsOf: bytes)
+  }
+
+  func writeGathered() {
+    guard let connection = gatheredFor.take() else { return }
+    gathered.withUnsafeBytes { write($0, to: connection) }
+    gathered.removeAll(keepingCapacity: true)
   }
 
   package func write(_ bytes: UnsafeRawBufferPointer, to connection: PlainConnectionID) {

@@ -17,14 +17,20 @@ extension Shell {
     gather(.rathena(.begin(rathena.duties)))
   }
 
-  func perform(_ action: RathenaEffects.Action, _ buffer: MessageBuffer) {
+  func perform(_ actions: [RathenaEffects.Action], _ buffer: MessageBuffer) {
     guard let rathena else { return }
+    for action in actions { perform(action, buffer, rathena) }
+    rathena.sockets.writeGathered()
+  }
+
+  private func perform(_ action: RathenaEffects.Action, _ buffer: MessageBuffer, _ rathena: RathenaHost) {
+    if case .write = action {} else { rathena.sockets.writeGathered() }
     switch action {
     case .open(let connection, .charServer(let alias)): rathena.openCharServer(connection, from: alias)
     case .open(let connection, .mapServer(let shard, let alias)):
       rathena.openMapServer(connection, shard, at: services?.mapServers.port(of: shard), from: alias)
     case .write(let connection, let message):
-      rathena.sockets.write(UnsafeRawBufferPointer(buffer.bytes(of: message)), to: connection)
+      rathena.sockets.gather(UnsafeRawBufferPointer(buffer.bytes(of: message)), to: connection)
     case .greeted(let connection): rathena.sockets.greeted(connection)
     case .read(let connection, let isWanted): rathena.sockets.read(connection, isWanted)
     case .close(let connection): rathena.sockets.close(connection)
