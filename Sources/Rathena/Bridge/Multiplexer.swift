@@ -225,7 +225,7 @@ package struct Multiplexer {
 
   private mutating func mapServerGone(_ reign: Reign, _ step: inout Step) {
     guard owner(of: reign.shard) == reign else { return }
-    parts.backend.shards.change(reign.shard) { ($0.isGone, $0.unresent, $0.ending) = (true, nil, nil) }
+    parts.backend.shards.update(reign.shard) { ($0.isGone, $0.unresent, $0.ending) = (true, nil, nil) }
     step.wakesDoors = true
     step.effects.closedStreams += parts.backend.servers.all.filter { $0.reign == reign && $0.phase >= .serving }.map(
       \.id)

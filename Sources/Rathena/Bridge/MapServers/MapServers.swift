@@ -250,7 +250,7 @@ struct MapServers {
       streams[older]?.isReplaced = true
       step.effects.closedStreams.append(older)
     }
-    shards.change(stream.reign.shard) {
+    shards.update(stream.reign.shard) {
       $0.isGone = false
       $0.isStopping = false
       $0.serving = stream.id

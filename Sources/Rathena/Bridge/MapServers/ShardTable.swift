@@ -77,12 +77,6 @@ struct ShardTable {
     body(&entries[shard, default: Entry()])
   }
 
-  /// A new owner, or a map-server that is gone or back.
-  mutating func change(_ shard: ShardID, _ body: (inout Entry) -> Void) {
-    version &+= 1
-    update(shard, body)
-  }
-
   /// The reign may speak for its shard now.
   func isCurrent(_ reign: Reign) -> Bool {
     guard isActive, let entry = entries[reign.shard] else { return false }
@@ -142,7 +136,8 @@ struct ShardTable {
     guard old != reign, reign.map({ $0.epoch >= old?.epoch ?? .none }) ?? true else { return false }
     // An earlier bridge may have told how far this reign has got.
     let known = reign.flatMap { takePast($0) } ?? 0
-    change(shard) {
+    version &+= 1
+    update(shard) {
       $0.owner = reign
       $0.handled = known
       guard old?.host != reign?.host else { return }
