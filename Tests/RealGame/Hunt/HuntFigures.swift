@@ -66,6 +66,8 @@ final class HuntFigures {
       for workload in Hunters.Workload.allCases {
         hunters.workload = workload
         try stage.loop.run(for: HuntFigures.warmUp)
+        // Placement may answer the new load with a move, and a map-server that loads takes a whole core.
+        try stage.mesh?.settle()
         let title = "\(count) players, \(workload)"
         Report.note("measuring \(title) on the \(stage.mesh == nil ? "single map-server" : "mesh") ...")
         use(try sample(hunters, title: title, on: machines, logins: logins))
@@ -140,6 +142,7 @@ final class HuntFigures {
       }
       return [
         row("CPU time of every \(program)", "% of a core") { 100 * total($0, \.share) },
+        row("wake-ups of every \(program)", "/s") { total($0, \.wakeUps) },
         row("memory of every \(program)", "MB") { total($0, \.megabytes) },
       ]
     }

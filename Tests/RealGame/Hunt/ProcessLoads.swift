@@ -1,7 +1,7 @@
 import Glibc
 import MeshLab
 
-/// The CPU time and memory of all processes on some machines.
+/// The CPU time, wake-ups and memory of all processes on some machines.
 struct ProcessLoads {
   struct Load {
     /// The program, with its machine and shard.
@@ -10,12 +10,15 @@ struct ProcessLoads {
     /// The share of one core.
     let share: Double
     let megabytes: Double
+    /// Of the main thread, per second.
+    let wakeUps: Double
   }
 
   private struct Start {
     let machine: String
     let process: pid_t
     let seconds: Double
+    let wakeUps: Double
   }
 
   private let starts: [Start]
@@ -25,7 +28,9 @@ struct ProcessLoads {
   init(on machines: [Machine]) {
     let processes = machines.flatMap { machine in machine.processes().map { (machine.name, $0) } }
     starts = processes.compactMap { name, process in
-      ProcessLoads.seconds(of: process).map { Start(machine: name, process: process, seconds: $0) }
+      ProcessLoads.seconds(of: process).map {
+        Start(machine: name, process: process, seconds: $0, wakeUps: ProcessLoads.wakeUps(of: process))
+      }
     }
     startedAt = LabClock.now
   }
@@ -39,8 +44,14 @@ struct ProcessLoads {
       let shard = Files.text("/proc/\(start.process)/cmdline").firstMatch(of: #//map-servers/(\w+)//#)?.1
       return Load(
         name: "\(program) at \(start.machine)" + (shard.map { " (\($0))" } ?? ""), program: program,
-        share: (seconds - start.seconds) / span, megabytes: Machine.megabytes(of: start.process))
+        share: (seconds - start.seconds) / span, megabytes: Machine.megabytes(of: start.process),
+        wakeUps: (ProcessLoads.wakeUps(of: start.process) - start.wakeUps) / span)
     }.sorted { $0.share > $1.share }
+  }
+
+  private static func wakeUps(of process: pid_t) -> Double {
+    let count = Files.text("/proc/\(process)/status").firstMatch(of: #/\nvoluntary_ctxt_switches:\s+(\d+)/#)
+    return count.flatMap { Double($0.1) } ?? .nan
   }
 
   /// In all threads, in the program and in the kernel. `nil` once the process has ended.
