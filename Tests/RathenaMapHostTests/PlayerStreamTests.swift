@@ -168,8 +168,10 @@ private struct StreamRig {
     for round in 1..<20 { for player in 0..<100 { rig.write(Made.walk(round), to: player) } }
     rig.act(99)
     for player in 0..<100 { rig.write(Made.walk(20), to: player) }
-    #expect(rig.received[98].count == 114 && rig.received[99].count == 21 * 114)
-    rig.wait(milliseconds: 30)
+    #expect(rig.received[98].count == 2 * 114 && rig.received[99].count == 21 * 114)
+    rig.wait(milliseconds: 10)
+    #expect(rig.received.prefix(95).count { $0.count == 21 * 114 } == 19)
+    rig.wait(milliseconds: 40)
     #expect(rig.received.allSatisfy { $0.count == 21 * 114 })
     #expect(rig.linkBytes[2, default: 0] < 100 * 21 * 114 / 20)
   }
@@ -210,6 +212,7 @@ private struct StreamRig {
     [UInt8](hex: frame).withUnsafeBytes { rig.socket(.received($0)) }
     rig.write(Made.walk(1), to: 0)
     #expect(rig.resets == 1 && rig.received[0].isEmpty)
+    #expect(rig.host.events.contains { if case .malformedPlay(StreamRig.shard) = $0 { true } else { false } })
     rig.socket(.closed)
     #expect(rig.ended == [0, 1])
   }

@@ -71,6 +71,8 @@ package enum MapHostEvent: Sendable {
   case notADoor(HostID)
   /// A player re-enters, because too much output waited for the link to this door.
   case outputOverrun(HostID)
+  /// The map-server's players re-enter, because it has sent a malformed frame on the play link.
+  case malformedPlay(ShardID)
 }
 
 /// The map host role: the char-links and player connections of this host's map-servers, their saves, and the handover of
@@ -260,7 +262,7 @@ package struct MapHost {
   }
 
   private mutating func advancePlayers(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for door in players.advance(links, mesh, &effects) { events.append(.outputOverrun(door)) }
+    for event in players.advance(links, mesh, &effects) { events.append(event) }
   }
 
   // MARK: Handovers

@@ -85,6 +85,10 @@ struct RathenaAnnouncer {
       Announcement(
         name: .bridgeLimit, level: .warning, subject: door,
         text: "the link to \(names(door)) is too slow: 2 MiB waited for one player, who now sees a loading screen")
+    case .mapHost(.malformedPlay(let shard)):
+      Announcement(
+        name: .mapServerFault, level: .warning, subject: own,
+        text: "the map-server of \(shards(shard)) has sent a malformed frame, so its players see a loading screen")
     case .notKept(let count):
       Announcement(
         name: .bridgeLimit, level: .warning, subject: own,

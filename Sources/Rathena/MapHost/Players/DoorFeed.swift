@@ -34,6 +34,8 @@ struct DoorFeed {
     }
   }
 
+  /// The groups' batches take turns. An answer would otherwise wait while the door writes to the whole crowd.
+  static let groups: UInt64 = 5
   /// Of one queue. rAthena lets 1 MiB wait for a client, besides the kernel's buffers.
   private static let backlogLimit: Int = 2 << 20
   private static let keptCapacity: Int = 8 << 10
@@ -61,11 +63,14 @@ struct DoorFeed {
 
   mutating func noteInput(on stream: UInt64) { queues[stream, default: Queue()].promptTurns = DoorFeed.promptTurns }
 
-  /// Makes all waiting output due.
-  mutating func endBatch() {
-    var streams: [UInt64] = []
-    for (stream, queue) in queues where queue.count > 0 && !queue.isDue { streams.append(stream) }
+  /// Makes the waiting output of one group due. Returns whether other output still waits.
+  mutating func endBatch(of group: UInt64) -> Bool {
+    var (streams, hasMore): ([UInt64], Bool) = ([], false)
+    for (stream, queue) in queues where queue.count > 0 && !queue.isDue {
+      if stream % DoorFeed.groups == group { streams.append(stream) } else { hasMore = true }
+    }
     for stream in streams.sorted() { makeDue(stream) }
+    return hasMore
   }
 
   /// The door hears of the end after the stream's last output.

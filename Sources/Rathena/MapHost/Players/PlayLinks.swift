@@ -14,6 +14,10 @@ struct PlayLinks {
 
   private var links: [PlainConnectionID: Link] = [:]
   private var linkOfConnection: [PlainConnectionID: PlainConnectionID] = [:]
+  private var malformed: [ShardID] = []
+
+  /// A shard whose link was reset because of a malformed frame.
+  mutating func takeMalformed() -> ShardID? { malformed.popLast() }
 
   func contains(_ link: PlainConnectionID) -> Bool { links[link] != nil }
 
@@ -42,7 +46,7 @@ struct PlayLinks {
     _ bytes: UnsafeRawBufferPointer, from link: PlainConnectionID, _ effects: inout RathenaEffects,
     output: (PlainConnectionID, UnsafeRawBufferPointer) -> Void
   ) -> [PlainConnectionID] {
-    guard var cutter = links[link]?.cutter.take() else { return [] }
+    guard let shard = links[link]?.shard, var cutter = links[link]?.cutter.take() else { return [] }
     var (closed, isSound): ([PlainConnectionID], Bool) = ([], true)
     try? cutter.cut(bytes) { frame in
       guard isSound else { return }
@@ -55,7 +59,12 @@ struct PlayLinks {
       case .open, nil: isSound = PlayFrame.isAnnounced(in: frame)
       }
     }
-    if isSound, cutter.fault == nil { links[link]?.cutter = cutter } else { effects.actions.append(.reset(link)) }
+    if isSound, cutter.fault == nil {
+      links[link]?.cutter = cutter
+    } else {
+      malformed.append(shard)
+      effects.actions.append(.reset(link))
+    }
     return closed
   }
 

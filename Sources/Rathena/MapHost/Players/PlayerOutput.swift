@@ -10,9 +10,11 @@ struct PlayerOutput {
     var recentWait: (length: UInt64, at: UInt64) = (0, 0)
   }
 
-  static let batchPeriod: UInt64 = Nanoseconds.milliseconds(30)
+  /// Between two calls of `endBatch`.
+  static let batchInterval: UInt64 = batchPeriod / DoorFeed.groups
+  private static let batchPeriod: UInt64 = Nanoseconds.milliseconds(50)
   /// Pieces of output in one period from which batches pay off.
-  private static let crowd: Int = 120
+  private static let crowd: Int = 200
   /// Bytes under way to one door. A save or a log entry waits behind no more play than this.
   private static let bundleWindow: Int = 256 << 10
   /// Without bundles a crowd needs nearly all of the channel's credit.
@@ -26,6 +28,7 @@ struct PlayerOutput {
   private var outlets: [Outlet] = []
   private var pieces: (period: UInt64, current: Int, previous: Int) = (0, 0, 0)
   private var hasBatch: Bool = false
+  private var group: UInt64 = 0
   private var overrun: Set<PlayerStream> = []
 
   /// Whether output waits for `endBatch` or for room.
@@ -71,8 +74,8 @@ struct PlayerOutput {
   mutating func linkDown(_ door: HostID) { outlets.removeAll { $0.feed.door == door } }
 
   mutating func endBatch() {
-    hasBatch = false
-    for index in outlets.indices { outlets[index].feed.endBatch() }
+    (hasBatch, group) = (false, (group + 1) % DoorFeed.groups)
+    for index in outlets.indices where outlets[index].feed.endBatch(of: group) { hasBatch = true }
   }
 
   /// The streams that have more output than may wait.

@@ -22,10 +22,14 @@ struct PlayerStreams {
 
   mutating func use(_ table: FrameTable?) { output.table = table }
 
-  /// Call after each input. Returns the door of each stream that was ended because too much of its output waited.
-  mutating func advance(_ links: MapServerLinks, _ mesh: any MeshView, _ effects: inout RathenaEffects) -> [HostID] {
-    let overrun = output.takeOverrun()
-    for stream in overrun {
+  /// Call after each input.
+  mutating func advance(_ links: MapServerLinks, _ mesh: any MeshView, _ effects: inout RathenaEffects)
+    -> [MapHostEvent]
+  {
+    var events: [MapHostEvent] = []
+    while let shard = playLinks.takeMalformed() { events.append(.malformedPlay(shard)) }
+    for stream in output.takeOverrun() {
+      events.append(.outputOverrun(stream.door))
       close(stream, &effects)
       output.end(stream, &effects)
     }
@@ -35,10 +39,10 @@ struct PlayerStreams {
     }
     if !isTicking, output.isWaiting || !held.isEmpty {
       isTicking = true
-      let next = (mesh.now.monotonic / PlayerOutput.batchPeriod + 1) * PlayerOutput.batchPeriod
+      let next = (mesh.now.monotonic / PlayerOutput.batchInterval + 1) * PlayerOutput.batchInterval
       effects.schedule(MapHost.TimerKind.batch.rawValue, for: .mapHost, at: next)
     }
-    return overrun.map(\.door)
+    return events
   }
 
   // MARK: Timers
