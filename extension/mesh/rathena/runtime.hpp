@@ -301,7 +301,8 @@ class Runtime : private Link::Listener {
     if (!link_.is_open()) return;
     const t_tick now = gettick_nocache();
     const bool is_due = now >= next_checkpoint_;
-    if (is_due) next_checkpoint_ = now + checkpoint_interval;
+    // All shards follow the wall clock, so that their batches share the nodes' wake-ups and disk writes.
+    if (is_due) next_checkpoint_ = now + checkpoint_interval - unix_now() % checkpoint_interval;
     const bool scans = is_due && link_.outbox().waiting().size() < congested;
     if (playing() && can_checkpoint() && (scans || needs_checkpoint_ || replaces_all_)) {
       if (scans) {
