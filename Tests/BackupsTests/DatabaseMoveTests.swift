@@ -28,13 +28,7 @@ private final class Writer: Sendable {
             "UPDATE visits SET place = IF(n % 2, UPPER(place), NULL) WHERE place = 'pé\(one)' LIMIT 2",
             "LOCK TABLES login WRITE; INSERT INTO login VALUES (); DELETE FROM login WHERE id > 1; UNLOCK TABLES",
           ]
-          let choice = choices[Int(rand_r(&state)) % choices.count]
-          do {
-            try client.run(choice)
-          } catch {
-            // A table lock kills the server's thread for these rows.
-            guard choice.contains("DELAYED"), client.connection.errorCode == 1_927 else { throw error }
-          }
+          try client.run(choices[Int(rand_r(&state)) % choices.count])
           try client.run("BEGIN; UPDATE votes SET points = points + 1 WHERE id = 1; SAVEPOINT s; COMMIT")
           votes += 1
           usleep(2_000)
@@ -140,6 +134,40 @@ struct DatabaseMoveTests {
       try site.run("LOCK TABLES shop.orders WRITE; DELETE FROM shop.orders; UNLOCK TABLES")
       try move.cleanUp()
       #expect(try site.values(DatabaseMoveTests.traces) == [])
+    }
+  }
+
+  @Test func aBusyLogTableKeepsEveryDelayedRow() async throws {
+    try await onOwnThread {
+      let lab = try LivedInDatabase()
+      let (move, port) = (try lab.move(asAdministrator: true), lab.own.port)
+      try move.copy(into: lab.replica(move.survey())) { _ in }
+      let (begun, ended) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
+      let rows: Mutex<Result<Int, any Error>> = Mutex(.success(0))
+      Thread.detachNewThread {
+        let result = Result {
+          let (reader, game) = try (SQLClient(port: port), SQLClient(port: port))
+          func locks() throws -> Int { try Int(game.values("SHOW GLOBAL STATUS LIKE 'Com_lock_tables'")[1]) ?? 0 }
+          try reader.run("BEGIN; DO (SELECT MAX(amount) FROM picklog)")
+          // More than the move tries before it would wait for another table.
+          let enough = try locks() + 200
+          begun.signal()
+          var count = 0
+          while try locks() < enough {
+            try game.run("INSERT DELAYED INTO picklog VALUES ()")
+            count += 1
+          }
+          try reader.run("COMMIT")
+          return count
+        }
+        rows.withLock { $0 = result }
+        for semaphore in [begun, ended] { semaphore.signal() }
+      }
+      begun.wait()
+      try move.cleanUp()
+      try #require(ended.wait(timeout: .now() + 60) == .success)
+      let count = try rows.withLock { $0 }.get()
+      #expect(try SQLClient(port: port).values("SELECT COUNT(*) FROM picklog") == ["\(count)"])
     }
   }
 

@@ -73,7 +73,20 @@ final class MoveSession {
       if attempt > 0 { usleep(500_000) }
       if try run(statement, tolerating: MoveSession.lockCodes) { return }
     }
-    throw .blocked(
+    throw MoveSession.locked
+  }
+
+  /// Runs a statement at a moment when it need not wait for a lock. False if no attempt has found one.
+  func runInGap(_ statement: String, attempts: Int) throws(Fault) -> Bool {
+    for _ in 0..<attempts {
+      if try run(statement + " NOWAIT", tolerating: MoveSession.lockCodes) { return true }
+      usleep(2_000)
+    }
+    return false
+  }
+
+  static var locked: Fault {
+    .blocked(
       "another program keeps a transaction or a table lock open in your database",
       "Find it with SHOW PROCESSLIST, end it, and repeat the command.")
   }

@@ -24,13 +24,29 @@ struct MoveTrigger: Hashable {
   /// none of their writes follows unseen.
   static func change(_ table: ObjectName, with statements: [String], on session: MoveSession) throws(Fault) {
     guard !statements.isEmpty else { return }
-    try session.runPatiently("LOCK TABLES \(table.sql) WRITE")
+    try lock(table, on: session)
     defer { _ = try? session.run("UNLOCK TABLES") }
-    // The wait kills the table's INSERT DELAYED thread, which may leave half-read triggers in MariaDB's cache. A change
+    // A wait kills the table's INSERT DELAYED thread, which may leave half-read triggers in MariaDB's cache. A change
     // would then damage their file. This statement always fails, and makes the server read them again.
     let probe = MoveTrigger(name: ObjectName(table.schema, ObjectName.ownPrefix + "probe"), table: table)
     try session.run(probe.creation("AFTER INSERT", body: "DO NEW.\(probe.name.name);"), tolerating: [1_054, 1_064])
     for statement in statements { try session.run(statement) }
+  }
+
+  /// A lock that waits kills the table's INSERT DELAYED thread, and one that is just starting then refuses its row.
+  private static func lock(_ table: ObjectName, on session: MoveSession) throws(Fault) {
+    let statement = "LOCK TABLES \(table.sql) WRITE"
+    if try session.runInGap(statement, attempts: 100) { return }
+    let (schema, name) = (ObjectName.literal(table.schema), ObjectName.literal(table.name))
+    // With a trigger, each row starts a thread that ends at once. Otherwise the thread stays until it is killed.
+    let startsThreads = try session.finds(
+      """
+      SELECT 1 FROM information_schema.tables, information_schema.triggers
+      WHERE table_schema = \(schema) AND table_name = \(name) AND engine <> 'InnoDB'
+      AND event_object_schema = \(schema) AND event_object_table = \(name)
+      """)
+    guard startsThreads else { return try session.runPatiently(statement) }
+    guard try session.runInGap(statement, attempts: 20_000) else { throw MoveSession.locked }
   }
 
   func creation(_ moment: String, body: String) -> String {
