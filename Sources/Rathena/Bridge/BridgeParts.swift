@@ -14,6 +14,7 @@ struct BridgeParts {
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   var creations: Creations = Creations()
+  var auctions: AuctionRequests = AuctionRequests()
   var postponedLoads: PostponedLoads = PostponedLoads()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
@@ -120,7 +121,9 @@ struct BridgeParts {
       return true
     }
     guard let answers = try backend.cache.answers(to: frame) else { return false }
-    for answer in answers { step.send(answer, to: stream.id) }
+    if !AuctionAnswers.keepsRefund(of: frame, from: stream, &self, &step) {
+      for answer in answers { step.send(answer, to: stream.id) }
+    }
     step.counters.answeredHere &+= 1
     return true
   }
