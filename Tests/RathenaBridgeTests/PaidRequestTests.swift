@@ -95,7 +95,7 @@ import Wire
     #expect(rig.answers.values.map(\.frame) == [request(0x3081)])
   }
 
-  @Test(arguments: [Command.takeAttachment, Command.sendMail], [true, false])
+  @Test(arguments: unrepeatable + [Command.sendMail], [true, false])
   func anUnansweredRequestIsRecordedAndNotRepeated(command: UInt16, isAnswered: Bool) {
     var rig = stage(asking: command)
     #expect(rig.taken.isEmpty)

@@ -413,7 +413,7 @@ package struct Bridge {
       let packed = try? PackedFrame(stored: bytes, table: .toCharServer)
       let whole = packed.map { save in written(save.frameSize) { save.write(into: &$0) } } ?? [UInt8](bytes)
       let mayCheckMail =
-        PaidRequest(Command.of(bytes)) != nil && StoredMail.mayCheck(mailOf: earlier.host, from: sender, mesh)
+        Command.of(bytes) == Command.sendMail && StoredMail.mayCheck(mailOf: earlier.host, from: sender, mesh)
       whole.withUnsafeBytes {
         run(.leftSave($0, earlier, sequence: sequence, mayCheckMail: mayCheckMail), mesh, &effects)
       }

@@ -14,7 +14,6 @@ struct BridgeParts {
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   var creations: Creations = Creations()
-  var auctions: AuctionRequests = AuctionRequests()
   var postponedLoads: PostponedLoads = PostponedLoads()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
@@ -121,9 +120,7 @@ struct BridgeParts {
       return true
     }
     guard let answers = try backend.cache.answers(to: frame) else { return false }
-    if !AuctionAnswers.keepsRefund(of: frame, from: stream, &self, &step) {
-      for answer in answers { step.send(answer, to: stream.id) }
-    }
+    for answer in answers { step.send(answer, to: stream.id) }
     step.counters.answeredHere &+= 1
     return true
   }

@@ -93,7 +93,7 @@ struct CharServerFrames {
     if cut == nil || lastKeepalives <= 0 || !parts.backend.upstream.isDraining { reset(&parts, &step) }
   }
 
-  mutating func reset(_ parts: inout BridgeParts, _ step: inout Step) {
+  private mutating func reset(_ parts: inout BridgeParts, _ step: inout Step) {
     step.effects.closesUpstream = true
     closeUpstream(&parts, &step)
   }
@@ -106,7 +106,7 @@ struct CharServerFrames {
 
   mutating func closeUpstream(_ parts: inout BridgeParts, _ step: inout Step) {
     cutter = FrameCutter(table: .toMapServer)
-    parts.backend.upstream.requests.unrepeatable.giveUp(&step) { parts.auctions.noteUnanswered($0) }
+    parts.backend.upstream.requests.unrepeatable.giveUp(&step)
     endLink(&parts, &step)
   }
 
@@ -126,7 +126,6 @@ struct CharServerFrames {
     }
     parts.sessions.doors.forgetAnnouncements()
     parts.creations.charServerLost()
-    parts.auctions.charServerLost()
     parts.chat.charServerLost()
     parts.policy.charServerLost()
     for neighbour in loss.neighbours { parts.backend.servers.forget(neighbour, &step) }
@@ -152,7 +151,6 @@ struct CharServerFrames {
     _ frame: Frame, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
     if SaveKeeping.takes(answer: frame, &parts, &step) { return }
-    if AuctionAnswers.takes(evidence: frame, &parts, &step) { return }
     if parts.backend.upstream.takes(ownAnswer: frame, &step) || probe.takes(frame) { return }
     if parts.gate.takes(answer: frame, &parts.sessions, &parts.backend, &step) { return }
     // A frame that the operator's build has added names no known receiver.

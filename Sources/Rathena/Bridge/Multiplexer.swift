@@ -62,8 +62,6 @@ package struct Multiplexer {
     }
     for shard in step.leftShards { parts.sessions.unjudged.advanceMark(of: shard, in: parts.backend.shards, &step) }
     parts.askForRosters(&step)
-    if parts.isLinked { parts.auctions.inquire(&step) }
-    parts.auctions.limit(&step.effects.taken)
     parts.gate.observe(since: mark, after: input, parts.sessions, parts.backend, &step)
     counters = step.counters
     effects = step.effects
@@ -189,8 +187,6 @@ package struct Multiplexer {
 
   private mutating func setActive(_ active: Bool, _ step: inout Step) {
     guard active != isActive else { return }
-    // In the next term, nobody would expect these answers, and one could come in addition to a refund.
-    if !parts.auctions.isEmpty, parts.isLinked || parts.backend.upstream.isDraining { charServer.reset(&parts, &step) }
     parts.backend.shards.isActive = active
     guard !active else {
       parts.sessions.activate(at: step.time)
@@ -203,7 +199,6 @@ package struct Multiplexer {
     parts.attachments = UnsavedAttachments()
     parts.answers = KeptAnswers()
     parts.creations.stopServing()
-    parts.auctions.stopServing(&step)
     parts.postponedLoads = PostponedLoads()
     parts.relay = Relay()
     hosts.stopServing()

@@ -12,23 +12,18 @@ enum AnswerDelivery {
 
   /// True if the char-server's frame is kept, and must not be forwarded.
   static func takes(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
-    if let request = parts.auctions.takeRequest(answeredBy: frame) {
-      return AuctionAnswers.keep(frame, for: request, &parts, &step)
-    }
     guard let answer = parts.answers.keep(frame, &step) else { return false }
     endEscrow(of: [answer], parts, &step)
-    deliver(answer, &parts, &step)
-    return true
-  }
-
-  static func deliver(_ answer: KeptAnswer, _ parts: inout BridgeParts, _ step: inout Step) {
     if let stream = server(of: answer.player, parts) { send(answer, to: stream, &parts, &step) }
+    return true
   }
 
   /// True if the frame answers a request that the bridge has kept, and must not be forwarded.
   static func takes(creation frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     guard let request = parts.creations.takeRequest(answeredBy: frame) else { return false }
-    if let answer = parts.answers.complete(request, with: frame, &step) { deliver(answer, &parts, &step) }
+    if let answer = parts.answers.complete(request, with: frame, &step), let stream = server(of: answer.player, parts) {
+      send(answer, to: stream, &parts, &step)
+    }
     return true
   }
 
@@ -84,7 +79,6 @@ enum AnswerDelivery {
     guard let number = VariableMark.answer.value(in: frame), let character = try? frame.subject().character else {
       return false
     }
-    parts.auctions.ruleOutRefunds { $0.number == number }
     guard parts.answers.noteReceipt(number, of: character, &step) else { return true }
     parts.creations.cancelLoad(number)
     // The host must keep the receipt until no later bridge can find the answer.

@@ -3,8 +3,7 @@ import Wire
 
 /// Tracks which requests for companions a bridge has accepted, and which of them the char-server has yet to answer.
 struct Creations {
-  /// Each shard's last accepted request, or answered offer or bid. Its host may hand a request in again
-  /// after the answer has been given and erased.
+  /// Each shard's last accepted request. Its host may hand a request in again after the answer has been given and erased.
   private var marks: [ShardID: HandledMark] = [:]
   /// On the present link, oldest first. Each was in `KeptAnswers`, whose limits therefore apply.
   ///
@@ -19,14 +18,10 @@ struct Creations {
 
   mutating func charServerLost() { (asked, loads) = ([], []) }
 
-  func isNew(_ sequence: UInt64, of reign: Reign) -> Bool {
-    marks[reign.shard].map { $0 < HandledMark(reign.epoch, sequence: sequence) } ?? true
-  }
-
   /// False if a bridge has accepted this frame before.
   mutating func accept(_ sequence: UInt64, of reign: Reign, _ step: inout Step) -> Bool {
     let mark = HandledMark(reign.epoch, sequence: sequence)
-    guard isNew(sequence, of: reign) else { return false }
+    guard marks[reign.shard].map({ $0 < mark }) ?? true else { return false }
     marks[reign.shard] = mark
     step.effects.creationMarks.append((reign.shard, mark))
     return true

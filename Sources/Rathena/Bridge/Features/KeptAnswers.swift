@@ -29,10 +29,6 @@ struct KeptAnswers {
   var all: [KeptAnswer] { answers.values.joined().sorted { $0.number < $1.number } }
   var characters: [UInt32] { Set(answers.keys).union(unverified.values).sorted() }
 
-  static func hasValue(_ frame: Frame) -> Bool {
-    !confirmations.contains(frame.command) || (try? frame.u32(at: 4)) == 0
-  }
-
   func waiting(for character: UInt32) -> [KeptAnswer] { answers[character] ?? [] }
 
   func contains(_ number: UInt64, of character: UInt32) -> Bool {
@@ -67,7 +63,7 @@ struct KeptAnswers {
   /// Nil unless the frame is an announced answer, which is kept from now on.
   mutating func keep(_ frame: Frame, _ step: inout Step) -> KeptAnswer? {
     guard let ids = frame.beneficiary, let player = takeAnnouncement(of: frame.command, for: ids),
-      KeptAnswers.hasValue(frame)
+      !KeptAnswers.confirmations.contains(frame.command) || (try? frame.u32(at: 4)) == 0
     else { return nil }
     // A map-server remembers the numbers of earlier bridges too.
     let answer = KeptAnswer(number: max(lastNumber + 1, step.now.wall), player: player, frame: Array(frame.bytes))

@@ -10,14 +10,13 @@ enum PaidRequests {
     case refused
   }
 
-  /// Whether such a request is never sent again. A replicated database puts an attachment back.
+  /// Whether nothing shows if such a request has arrived. A replicated database puts an attachment back.
   static func isUnrepeatable(_ command: UInt16, _ settings: MultiplexerSettings) -> Bool {
     PaidRequest(command) == .auction || PaidRequest(command) == .attachment && !settings.isDatabaseReplicated
   }
 
   /// Whether this recovered frame does no harm if an earlier bridge has already passed it on.
   static func mayRecover(_ frame: Frame, mayCheckMail: Bool, _ parts: BridgeParts, layout: MailLayout) -> Bool {
-    if PaidRequest(frame.command) == .auction { return parts.settings.isDatabaseReplicated || mayCheckMail }
     guard frame.command == Command.sendMail else { return !isUnrepeatable(frame.command, parts.settings) }
     return parts.settings.isDatabaseReplicated
       || mayCheckMail && parts.backend.upstream.storedMail.isChecked
@@ -29,10 +28,6 @@ enum PaidRequests {
     Refusals().journal(request, of: reign, from: nil, .staleReign, &step)
   }
 
-  static func record(unanswered request: [UInt8], of reign: Reign, _ step: inout Step) {
-    request.asFrame(step.dialect.toCharServer) { record(unanswered: $0, of: reign, &step) }
-  }
-
   static func receive(_ frame: Frame, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
     -> Outcome
   {
@@ -41,14 +36,14 @@ enum PaidRequests {
     if kind == .attachment { return stream == nil ? .handled : .send }
     let player = (try? frame.subject()).flatMap(parts.identifier)
     if kind.isForCompanion { return keep(frame, for: player, stream: stream, reign: reign, &parts, &step) }
-    if kind == .auction {
-      return AuctionAnswers.receive(frame, for: player, stream: stream, reign: reign, &parts, &step)
-    }
     // An earlier bridge may have refunded a mail that this one has not witnessed.
     guard stream == nil, let player, parts.backend.shards.isWitnessed(step.sequence, of: reign) else { return .send }
     // The announcement was lost with the host or its link.
     parts.answers.expect(Command.mirrored(frame.command), for: player)
-    return .send
+    guard kind == .auction, !parts.isLinked else { return .send }
+    delayAcknowledgement(of: reign, parts, &step)
+    let isRefunded = Refund.answer(to: frame)?.asFrame(.toMapServer) { AnswerDelivery.takes($0, &parts, &step) }
+    return isRefunded == true ? .handled : .refused
   }
 
   private static func keep(
@@ -81,7 +76,7 @@ enum PaidRequests {
   }
 
   /// The host must keep the request until every later bridge can find what has become of it.
-  static func delayAcknowledgement(of reign: Reign, _ parts: BridgeParts, _ step: inout Step) {
+  private static func delayAcknowledgement(of reign: Reign, _ parts: BridgeParts, _ step: inout Step) {
     step.effects.awaitingCommit.append(parts.owner(of: reign.shard)?.host ?? reign.host)
   }
 }

@@ -44,10 +44,12 @@ struct UnrepeatableRequests {
     while let first = requests.first, first.proof <= settled { requests.removeFirst() }
   }
 
-  /// No answer can come any more. Only the operator can find out what has become of those that nobody takes over.
-  mutating func giveUp(_ step: inout Step, unless isTakenOver: ([UInt8]) -> Bool = { _ in false }) {
-    for request in exchange(&requests, with: []) where !isTakenOver(request.frame) {
-      PaidRequests.record(unanswered: request.frame, of: request.reign, &step)
+  /// No answer can come any more, so only the operator can find out what has become of them.
+  mutating func giveUp(_ step: inout Step) {
+    for request in exchange(&requests, with: []) {
+      request.frame.asFrame(step.dialect.toCharServer) {
+        PaidRequests.record(unanswered: $0, of: request.reign, &step)
+      }
     }
   }
 

@@ -25,10 +25,6 @@ enum PossessionFrames {
   /// `MAIL_MAX_INBOX`, for a build whose size of a mail has not been measured.
   private static let inboxSlots: Int = 30
 
-  static func mailSize(in inbox: Frame, _ layout: MailLayout) -> Int {
-    max(4, layout.size ?? (inbox.count - 18) / inboxSlots)
-  }
-
   /// Nil for any other frame, and for an answer that reports a failure.
   static func read(_ frame: Frame, receiver: PlayerKey?, layout: MailLayout) throws(WireError) -> (
     character: UInt32, kind: Possession.Kind, ids: [UInt32]
@@ -43,7 +39,7 @@ enum PossessionFrames {
     case 0x3870 where try frame.u8(at: 4) == 1: return (try frame.u32(at: 9), .mercenary, [try frame.u32(at: 5)])
     case 0x387c where try frame.u8(at: 4) == 1: return (try frame.u32(at: 9), .elemental, [try frame.u32(at: 5)])
     case Command.inbox:
-      let size = mailSize(in: frame, layout)
+      let size = max(4, layout.size ?? (frame.count - 18) / inboxSlots)
       let ids = stride(from: 18, to: frame.count, by: size).compactMap { try? frame.u32(at: $0) }
       return (try frame.u32(at: 4), .mail, ids.filter { $0 != 0 })
     default: return nil
