@@ -14,15 +14,18 @@ struct Tour {
   }
 
   static let content: SceneContent = SceneContent(verbs: [
-    // A walkable cell, if possible one that triggers no NPC. The odd step reaches each of 1,024 × 1,024 cells once.
+    // A walkable cell, if possible one that triggers no NPC. The odd step reaches each cell of a square once.
+    // A whole search of the larger square takes seconds.
     "tour_cell": """
     .@found$ = "0 0";
-    do {
-      .@cell = (.@cell + 648055) % 1048576;
-      if (!checkcell(getarg(0), .@cell % 1024, .@cell / 1024, cell_chkpass)) continue;
-      .@found$ = (.@cell % 1024) + " " + (.@cell / 1024);
-      if (!checkcell(getarg(0), .@cell % 1024, .@cell / 1024, cell_chknpc)) break;
-    } while (.@cell != 0);
+    for (.@side = 512; .@side <= 1024 && .@found$ == "0 0"; .@side *= 2) {
+      do {
+        .@cell = (.@cell + 162013) % (.@side * .@side);
+        if (!checkcell(getarg(0), .@cell % .@side, .@cell / .@side, cell_chkpass)) continue;
+        .@found$ = (.@cell % .@side) + " " + (.@cell / .@side);
+        if (!checkcell(getarg(0), .@cell % .@side, .@cell / .@side, cell_chknpc)) break;
+      } while (.@cell != 0);
+    }
     return .@found$;
     """,
     "tour_where": """
