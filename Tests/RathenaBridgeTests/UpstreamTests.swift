@@ -310,6 +310,8 @@ struct UpstreamTests {
     #expect(rig.taken.isEmpty)
     let last = Made.save(Made.player(1), final: true)
     rig.up(one, Rig.reign(1), last)
+    // Without a castle's save, the load would overtake.
+    rig.up(one, Rig.reign(1), [UInt8](hex: "4130 0100 02 05000000"))
     // A request without a key is not dropped now: its answer will find its way.
     rig.up(one, Rig.reign(1), [UInt8](hex: "4030 0400"))
     while let place = rig.deadlines.firstIndex(where: { $0.timer.kind == 2 }) {
@@ -321,7 +323,7 @@ struct UpstreamTests {
     #expect(rig.commandsUp.last == Command.askCastles)
     rig.down([UInt8](hex: "4038 0500 01"))
     rig.prove()
-    #expect(rig.taken.last?.sequence == 44)
+    #expect(rig.taken.last?.sequence == 45)
   }
 
   @Test("an owner that dies while saves of its player wait: offline comes behind them")

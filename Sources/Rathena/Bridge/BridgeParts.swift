@@ -59,7 +59,8 @@ struct BridgeParts {
       } else {
         PaidRequests.record(unanswered: frame, of: reign, &step)
       }
-    case .withhold: break
+    case .withhold:
+      if let ids = try? frame.subject(), let row = presence.row(of: ids) { backend.cache.doubt(row.player) }
     case .noRoom: return .noRoom
     case nil: return .malformed
     }
@@ -91,7 +92,9 @@ struct BridgeParts {
     } else {
       backend.upstream.endRound(of: reign, &step)
     }
-    let overtakes = backend.upstream.overtakesBacklog(frame, presence)
+    // An entry from the cache asks only for status changes, of which no save waits.
+    let overtakes =
+      backend.upstream.overtakesBacklog(frame, presence) || backend.cache.enteringPlayer(of: frame, presence) != nil
     let isKept = backend.upstream.submit(
       frame, stream: stream, reign: reign, shards: backend.shards, overtakes: overtakes, &step)
     return isKept ? nil : .noRoom
@@ -105,11 +108,11 @@ struct BridgeParts {
     }
   }
 
-  /// Answers a request while the char-server is away. False when the request has to wait.
+  /// Answers a request of an entry from the cache, or while the char-server is away. False when it is for the char-server.
   mutating func answerFromCache(_ frame: Frame, from stream: Downstream, _ step: inout Step) throws(WireError)
     -> Bool
   {
-    if frame.command == Command.changeServer {
+    if !isLinked, frame.command == Command.changeServer {
       // The map-server would drop the player after a minute without an answer, so the player waits at the door instead.
       let change = try ChangeServerFrame(frame)
       guard backend.shards.hasMap(change.map), let row = presence.row(account: change.player.account) else {
@@ -119,7 +122,13 @@ struct BridgeParts {
       sessions.beginCrossing(row, to: change.map, &backend, &step)
       return true
     }
-    guard let answers = try backend.cache.answers(to: frame) else { return false }
+    var answers: [[UInt8]]?
+    if let player = backend.cache.enteringPlayer(of: frame, presence) {
+      answers = try backend.cache.answers(to: frame, of: player, isLinked: isLinked, layout: step.dialect.character)
+    } else if !isLinked {
+      answers = try backend.cache.answers(to: frame)
+    }
+    guard let answers else { return false }
     for answer in answers { step.send(answer, to: stream.id) }
     step.counters.answeredHere &+= 1
     return true

@@ -203,6 +203,7 @@ struct CharServerFrames {
       forward(frame, to: (try? frame.bytes(at: offset, count: 24)).flatMap(parts.chat.stream), &parts, &step)
     case .everyone(let audience):
       parts.sessions.noteDismissal(by: frame)
+      parts.backend.cache.learn(announcement: frame)
       if frame.command == Command.guildLeft {
         parts.guildStorages.noteDeparture(frame, presence: parts.sessions.presence, at: step.time)
       }

@@ -235,6 +235,7 @@ struct HostFrames {
   private mutating func carryOut(_ frame: Frame, from sender: Sender, _ parts: inout BridgeParts, _ step: inout Step)
     -> FrameRefusal?
   {
+    parts.backend.cache.watch(frame, parts.presence)
     do throws(WireError) {
       switch frame.command {
       case Command.saveCharacter: return try save(frame, from: sender, &parts, &step)
@@ -265,7 +266,7 @@ struct HostFrames {
   ) throws(WireError)
     -> FrameRefusal?
   {
-    if !parts.isLinked, try parts.answerFromCache(frame, from: stream, &step) { return nil }
+    if try parts.answerFromCache(frame, from: stream, &step) { return nil }
     let isVolunteer = parts.policy.isVolunteer(stream.reign.host)
     switch frame.command {
     case Command.userCount:
@@ -349,6 +350,10 @@ struct HostFrames {
       return parts.take(frame, stream: stream.id, reign: stream.reign, &step)
     }
     step.counters.answeredHere &+= 1
+    if !parts.backend.cache.beginEntry(of: request.player), parts.isLinked {
+      // As the char-server's own entry would, this cancels a kick that has found no player.
+      parts.backend.upstream.link.setOnline(request.player, &step)
+    }
     entry.asFrame(.toMapServer) { parts.deliver(entry: $0, to: stream, &step) }
     // Should this bridge die, the next one refuses saves from before the entry. So the new host keeps them too.
     for save in parts.backend.upstream.unprovenSaves(of: request.player, goingTo: stream.reign) {

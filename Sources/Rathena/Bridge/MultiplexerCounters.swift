@@ -45,7 +45,7 @@ package struct MultiplexerCounters: Hashable, Sendable {
 
   /// Players at doors for whom the bridge has made a 2b05.
   package var announced: UInt64 = 0
-  /// Players at doors whom the bridge itself let onto another map-server, because the char-server was away.
+  /// Players at doors whom the bridge itself let onto another map-server, from its cache.
   package var vouched: UInt64 = 0
   package var setOffline: UInt64 = 0
   package var takenOver: UInt64 = 0

@@ -97,6 +97,8 @@ enum SaveKeeping {
       case .written(let target): parts.sessions.noteReport(on: target.owner, &parts.backend, &step)
       case .rejected(let player, let reign):
         guard let player else { continue }
+        // The operator may discard the save.
+        parts.backend.cache.doubt(player)
         parts.sessions.retain(player, savedIn: reign, shards: parts.backend.shards, &step)
         parts.sessions.noteReport(on: player.character, &parts.backend, &step)
       case .cured(let reigns): parts.backend.upstream.release(reigns, shards: parts.backend.shards, &step)

@@ -4,7 +4,7 @@ import MeshLab
 
 /// Players buy an egg, hatch one and send a mail, and the char-server ends without having read the requests.
 struct PaidRequestRaces {
-  private static let (egg, apple): (Int, Int) = (9_001, 512)
+  static let (egg, apple): (Int, Int) = (9_001, 512)
 
   static let content: SceneContent = SceneContent(verbs: [
     "buy_egg": "Zeny -= 100; makepet 1002;",

@@ -38,6 +38,7 @@ struct RaceTests {
     test("restore.entry", entryDuringRestore) { RaceTests.guild(1, ledBy: $0) }
     test("restore.castle", restoreWithoutGuild) { RaceTests.guild(2, ledBy: $0) }
     test("entry.leave", leaveBeforeTheInventory) { _ in "" }
+    test("entry.cache", reEnterWithLockedTables) { _ in "" }
     test("deploy.slow-standby", deployWithSlowStandby) { _ in "" }
   }
 
@@ -213,6 +214,31 @@ struct RaceTests {
     }
   }
 
+  /// The database can neither write nor load the character. Needs the verbs of `PaidRequestRaces`.
+  private func reEnterWithLockedTables(_ player: GameClient) throws {
+    let (shard, apple) = (try mesh.shard(of: player.map), PaidRequestRaces.apple)
+    func awaitStored(apples: Int) throws {
+      let stored = "SELECT COALESCE(SUM(amount), 0) FROM inventory WHERE char_id = \(player.character)"
+      try game.loop.wait(for: "\(apples) saved apples", every: 0.2) {
+        try number(stored + " AND nameid = \(apple)") == apples
+      }
+    }
+    try player.ask("parcel")
+    try awaitStored(apples: 1)
+    do {
+      let unlock = try mesh.rathena.lock("inventory WRITE, char_reg_num WRITE, sc_data WRITE")
+      defer { unlock() }
+      try player.awaitMap { try mesh.killMapServer(of: shard) }
+      let items = try [apple, SceneContent.charm].map { try player.insist("count \($0)") }
+      guard items == ["1", "1"] else { throw LabError("the character has \(items)") }
+      try player.ask("parcel")
+    }
+    try awaitStored(apples: 2)
+    guard try number("SELECT online FROM `char` WHERE char_id = \(player.character)") == 1 else {
+      throw LabError("the character is offline in the database")
+    }
+  }
+
   private func conquer(_ castle: String, by player: GameClient) throws {
     try player.ask("conquer \(castle)")
     let guild = try game.meshed.number(player, "owner \(castle)")
@@ -227,6 +253,8 @@ struct RaceTests {
   {
     let shard = try mesh.shard(of: player.map)
     guard let charServer = mesh.rathena.process(of: .char) else { throw LabError("home has no char-server") }
+    // After such a request, the char-server answers the re-entry instead of the bridge's cache.
+    try player.createParty("Race \(player.character)")
     // For a while after a failover, a shard has two standbys, and either may take over.
     let owner = mesh.serving(shard)
     let standbys = mesh.hosts.filter { $0 !== owner }.compactMap { host in

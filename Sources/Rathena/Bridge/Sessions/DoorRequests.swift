@@ -160,11 +160,14 @@ struct DoorRequests {
       }
       // An announcement must follow all waiting saves.
       backend.upstream.endRounds(holding: player.key.account, &step)
-      guard backend.upstream.isReady ? !backend.upstream.hasBacklog : backend.cache.isComplete(player.key) else {
-        return
-      }
+      let isCached = mayUseCache(for: player.key, sessions, backend)
+      guard isCached || backend.upstream.isReady && !backend.upstream.hasBacklog else { return }
       switch sessions.changes.passage(of: door, to: reign.host, &sessions.doors, &step) {
       case .undecided: break
+      case .sameDoor where isCached:
+        sessions.vouch(for: player.key, at: goal, &step)
+        sessions.doors.update(door) { $0.isOnHisWay = true }
+        route(player.key, to: reign, map: goal.map, door, &sessions, &step)
       case .sameDoor: announce(login, at: goal, reign, for: door, &sessions, &backend, &step)
       case .otherDoor(let next):
         evictions.end(at: door, &sessions.doors, time: step.time)
@@ -199,18 +202,19 @@ struct DoorRequests {
       && !sessions.unjudged.holdsEntry(of: player.account, comingFrom: from.shard)
   }
 
-  /// Sends a 2b05 in the name of the map-server that the player has left. Without the char-server, the bridge vouches for
-  /// a player whose data it has in full.
+  private func mayUseCache(for player: PlayerKey, _ sessions: Sessions, _ backend: Backend) -> Bool {
+    guard backend.upstream.isReady else { return backend.cache.isComplete(player) }
+    return sessions.presence.row(account: player.account)?.state == .atDoor && backend.cache.isCurrent(player)
+  }
+
+  /// Sends a 2b05 in the name of the map-server that the player has left.
   private mutating func announce(
     _ login: KnownLogin, at place: DoorPlace, _ reign: Reign, for door: DoorID, _ sessions: inout Sessions,
     _ backend: inout Backend,
     _ step: inout Step
   ) {
-    guard backend.upstream.isReady else {
-      sessions.vouch(for: login.player.key, at: place, &step)
-      sessions.doors.update(door) { $0.isOnHisWay = true }
-      return route(login.player.key, to: reign, map: place.map, door, &sessions, &step)
-    }
+    sessions.stopVouching(for: login.player.key.account)
+    backend.cache.doubt(login.player.key)
     sessions.doors.update(door) {
       $0.request?.isAnnounced = true
       $0.request?.shard = reign.shard

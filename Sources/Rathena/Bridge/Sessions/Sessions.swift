@@ -18,7 +18,7 @@ struct Sessions {
   var changes: DoorChanges = DoorChanges()
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
-  /// Where accounts will enter by the bridge's own word, while the char-server is away.
+  /// Where accounts will enter by the bridge's own word.
   private(set) var vouched: [UInt32: DoorPlace] = [:]
   /// Accounts that the char-server has banned or changed during their stay.
   private var dismissed: Set<UInt32> = []
@@ -119,6 +119,7 @@ struct Sessions {
       return linger(row, shards: backend.shards, &step)
     }
     guard let row = presence.remove(account: account) else { return }
+    backend.cache.doubt(row.player)
     departures.note(row, at: step.time)
     step.leftShards.append(row.reign.shard)
     step.effects.presence.append(.removed(account: account))
@@ -523,6 +524,9 @@ struct Sessions {
     // The next host gets the unwritten saves only when the player enters.
     custody.keep(player.character, &step)
   }
+
+  /// The char-server is to answer the account's next entry.
+  mutating func stopVouching(for account: UInt32) { vouched[account] = nil }
 
   /// A door is bringing the player to this map-server.
   mutating func expect(_ player: PlayerKey, at reign: Reign, _ step: inout Step) {

@@ -1,9 +1,11 @@
 import RathenaProtocol
 import Wire
 
-/// The latest data of the characters in the game. While the char-server is away, the bridge answers an entering
-/// player's map-server from here.
+/// The latest data of the characters in the game. After a crash, and while the char-server is away, the bridge answers an
+/// entering player's map-server from here.
 struct CharacterCache {
+  private static let divorced: UInt16 = 0x2b12
+
   private var kept: KeptCharacters = KeptCharacters()
   private var memberships: UnsavedMemberships = UnsavedMemberships()
   /// Of `mmo_charstatus` and `s_storage` in the char-server's build.
@@ -11,6 +13,44 @@ struct CharacterCache {
   private var storageSize: Int?
 
   func isComplete(_ player: PlayerKey) -> Bool { kept.isComplete(player) }
+
+  func isCurrent(_ player: PlayerKey) -> Bool { kept[standing: player] == .current && isComplete(player) }
+
+  /// The player of a question that belongs to an entry from the cache. The inbox changes without the bridge.
+  func enteringPlayer(of frame: Frame, _ presence: Presence) -> PlayerKey? {
+    guard EntryQuestion.all.contains(frame.command), frame.command != CacheStanding.askInbox,
+      let ids = try? frame.subject(), let player = presence.row(of: ids)?.player
+    else { return nil }
+    return kept[standing: player] == .entering ? player : nil
+  }
+
+  /// False unless the character is current.
+  mutating func beginEntry(of player: PlayerKey) -> Bool {
+    let isCurrent = isCurrent(player)
+    kept[standing: player] = isCurrent ? .entering : .doubtful
+    return isCurrent
+  }
+
+  /// The status changes come last.
+  private mutating func finishEntry(of player: PlayerKey) {
+    if kept[standing: player].isInEntry { kept[standing: player] = .current }
+  }
+
+  mutating func doubt(_ player: PlayerKey) { kept[standing: player] = .doubtful }
+
+  /// Any authorised frame of a map-server.
+  mutating func watch(_ frame: Frame, _ presence: Presence) {
+    guard !CacheStanding.isUnaffected(by: frame), let ids = try? frame.subject() else { return }
+    if frame.command == Command.returnBoundItems, let character = ids.character { kept.forgetInventory(of: character) }
+    guard let player = presence.row(of: ids)?.player else { return }
+    if !EntryQuestion.all.contains(frame.command) || !kept[standing: player].isInEntry { doubt(player) }
+  }
+
+  /// At a divorce, the char-server deletes both rings.
+  mutating func learn(announcement frame: Frame) {
+    guard frame.command == CharacterCache.divorced else { return }
+    for case let partner? in [try? frame.u32(at: 2), try? frame.u32(at: 6)] { kept.forgetInventory(of: partner) }
+  }
 
   /// The char-server would skip a character of another size without an answer, and read past the end of a storage.
   func isOfOtherBuild(_ frame: Frame) -> Bool {
@@ -47,7 +87,10 @@ struct CharacterCache {
   mutating func learnSize(of entry: AuthAcceptedFrame) { statusSize = entry.status.size }
 
   mutating func learn(entry: AuthAcceptedFrame, layout: CharacterLayout) {
+    // An earlier login's bonus scripts would otherwise stay, because an empty list gets no answer.
+    if !entry.isChangingServers { kept.forget(entry.player) }
     kept.note(entry.player, entry.status.verified(layout))
+    kept.beginLoad(of: entry.player)
   }
 
   /// - Parameter player: nil when the frame names a character only.
@@ -61,6 +104,11 @@ struct CharacterCache {
       kept.noteStorage(player, table: table, frame, from: 10)
     case Command.registry:
       kept.noteVariables(player) { (variables) throws(WireError) in try variables.learn(frame) }
+    case Command.statusChanges:
+      kept.noteList(frame)
+      finishEntry(of: player)
+    // The char-server sets the player offline after a while, unless another entry follows.
+    case Command.kick: doubt(player)
     default: kept.noteList(frame)
     }
   }
@@ -91,6 +139,31 @@ struct CharacterCache {
       $0.append(login.device)
       $0.append(status)
     }
+  }
+
+  /// For a question of `enteringPlayer`. Nil when the char-server must answer.
+  mutating func answers(to frame: Frame, of player: PlayerKey, isLinked: Bool, layout: CharacterLayout)
+    throws(WireError) -> [[UInt8]]?
+  {
+    let answers = try answers(to: frame)
+    switch frame.command {
+    // The char-server says nothing if it has none. It has deleted the cooldowns that it loaded.
+    case CacheStanding.askCooldowns, Command.askBonusScripts: return answers ?? []
+    // The rest of the entry must follow the char-server's answer.
+    case _ where answers == nil: doubt(player)
+    case Command.askStatusChanges:
+      // This answer lets the player play, so it must follow the rosters that the map-server has asked for.
+      if isLinked, isInGroup(player, layout: layout) { return nil }
+      finishEntry(of: player)
+    default: break
+    }
+    return answers
+  }
+
+  private func isInGroup(_ player: PlayerKey, layout: CharacterLayout) -> Bool {
+    let status = kept.status(of: player)?.bytes ?? []
+    return memberships.contains(player.character)
+      || [layout.party, layout.guild].contains { status.dropFirst($0).prefix(4).contains { $0 != 0 } }
   }
 
   /// The frames that answer a request in place of the char-server. Nil when the request has to wait, as those for mail

@@ -1,8 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// What has passed last of the characters in the game: enough to let them onto another map-server while the char-server is
-/// away.
+/// What has passed last of the characters in the game: enough to let them onto another map-server.
 struct KeptCharacters {
   /// A struct of rAthena without the zeros at its end, which it mostly consists of.
   struct Struct {
@@ -32,6 +31,9 @@ struct KeptCharacters {
     var lists: [UInt16: Struct] = [:]
     /// Nil: more than is kept, or not as expected.
     var variables: ScriptVariables? = ScriptVariables()
+    /// Replaces `variables` once it is complete, because a load does not name the variables that SQL has deleted.
+    var reloadedVariables: ScriptVariables?
+    var standing: CacheStanding = .doubtful
 
     var size: Int {
       storages.values.reduce(status?.bytes.count ?? 0) { $0 + $1.bytes.count }
@@ -55,6 +57,21 @@ struct KeptCharacters {
   private var size = 0
 
   func isComplete(_ player: PlayerKey) -> Bool { characters[player]?.isComplete ?? false }
+
+  subscript(standing player: PlayerKey) -> CacheStanding {
+    get { characters[player]?.standing ?? .doubtful }
+    set { characters[player]?.standing = newValue }
+  }
+
+  mutating func beginLoad(of player: PlayerKey) {
+    characters[player]?.standing = .loading
+    characters[player]?.reloadedVariables = ScriptVariables()
+  }
+
+  mutating func forgetInventory(of character: UInt32) {
+    guard let player = players[character] else { return }
+    update(player) { ($0.storages[UInt16(SaveUrgency.inventoryTable) << 8], $0.standing) = (nil, .doubtful) }
+  }
 
   func status(of player: PlayerKey) -> Struct? { characters[player]?.status }
 
@@ -94,12 +111,15 @@ struct KeptCharacters {
   mutating func noteVariables(
     _ player: PlayerKey, _ body: (inout ScriptVariables) throws(WireError) -> Void
   ) {
-    guard var variables = characters[player, default: Character()].variables else { return }
-    characters[player, default: Character()].variables = nil
-    do throws(WireError) {
-      try body(&variables)
-      characters[player]?.variables = variables
-    } catch {}
+    func apply(to kept: inout ScriptVariables?) {
+      guard var variables = kept.take(), (try? body(&variables)) != nil else { return }
+      kept = variables
+    }
+    var character = characters.removeValue(forKey: player) ?? Character()
+    apply(to: &character.variables)
+    apply(to: &character.reloadedVariables)
+    if character.reloadedVariables?.isComplete == true { character.variables = character.reloadedVariables.take() }
+    characters[player] = character
   }
 
   mutating func forget(_ player: PlayerKey) {

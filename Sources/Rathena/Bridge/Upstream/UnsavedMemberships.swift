@@ -10,6 +10,8 @@ struct UnsavedMemberships {
   /// By character, and by the place of the number in `mmo_charstatus`. An entry matters for seconds.
   private var numbers = NewestEntries<UInt32, [Int: UInt32]>(atLeast: Presence.limit)
 
+  func contains(_ character: UInt32) -> Bool { numbers[character]?.isEmpty == false }
+
   /// Any answer of the char-server about this character.
   mutating func note(_ answer: Frame, of character: UInt32, layout: CharacterLayout) throws(WireError) {
     let (place, number): (Int, UInt32)

@@ -244,8 +244,11 @@ struct Upstream {
     return true
   }
 
-  /// A login takes several questions in a row, and each would otherwise wait for all other players' saves.
+  /// A login takes several questions in a row, and each would otherwise wait for all other players' saves. So would a
+  /// successor's castles and rosters. The char-server announces later changes of a roster, but not those of a castle.
   func overtakesBacklog(_ frame: Frame, _ presence: Presence) -> Bool {
+    if frame.command == Command.askParty || frame.command == Command.askGuild { return true }
+    if frame.command == Command.askCastles { return !waiting.contains(command: Command.saveCastle) }
     guard progress.pace.isPacing else { return false }
     let player: PlayerKey? =
       if frame.command == Command.authRequest {

@@ -61,6 +61,8 @@ struct WaitingFrames {
 
   func contains(_ kind: SaveKind) -> Bool { newest[kind] != nil }
 
+  func contains(command: UInt16) -> Bool { entries.contains { $0?.frame.bytes.withUnsafeBytes(Command.of) == command } }
+
   /// Whether a frame would change what a load of this player finds.
   func changes(_ player: PlayerKey) -> Bool { accounts[player.account] != nil || characters[player.character] != nil }
 
@@ -95,11 +97,11 @@ struct WaitingFrames {
   /// The character's saves, in order, when he comes to a map-server of `reign` with them: it too is only through with its
   /// own when the char-server has these.
   mutating func goesAlong(_ player: PlayerKey, to reign: Reign) -> [PackedFrame] {
+    guard changes(player) else { return [] }
     var frames: [PackedFrame] = []
-    for place in entries.indices {
-      guard let entry = entries[place], entry.character == player.character || entry.account == player.account else {
-        continue
-      }
+    for place in entries.indices
+    where entries[place]?.character == player.character || entries[place]?.account == player.account {
+      guard let entry = entries[place] else { continue }
       frames.append(entry.frame)
       guard !entry.reigns.contains(reign) else { continue }
       entries[place]?.reigns.append(reign)
