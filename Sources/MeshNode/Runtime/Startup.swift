@@ -39,17 +39,14 @@ package enum Startup {
       guard case .restarting = outcome else { return outcome.exitCode }
       // The process stays the same, so a service manager notices nothing.
       execv(ProgramFolder.path + "/mesh-node", CommandLine.unsafeArgv)
-      throw Fault(
-        .programFailed, ["program": "mesh-node", "reason": "cannot restart: \(String(cString: strerror(errno)))"])
+      throw Fault(.programFailed, ["program": "mesh-node", "reason": "cannot restart: \(String(cString: strerror(errno)))"])
     } catch {
       tell(error, settings.node.logFormat, log)
       return error.nodeExitCode
     }
   }
 
-  private static func run(_ settings: Settings, _ options: RunOptions, _ log: Logger, begin: UInt64) throws(Fault)
-    -> Outcome
-  {
+  private static func run(_ settings: Settings, _ options: RunOptions, _ log: Logger, begin: UInt64) throws(Fault) -> Outcome {
     try Hardened.process(log)
     let lock = try DataLock(folder: settings.node.dataDirectory)
     defer { lock.release() }
