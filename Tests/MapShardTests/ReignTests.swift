@@ -48,7 +48,7 @@ import Wire
     let normal = world.write(1, "seen", "1", .normal)
     #expect(world.run(atMost: 20) { world.reply(normal) != nil })
     #expect(world.read(1, "zeny") == .value(Array("100".utf8), sequence: 1))
-    world.run(100)
+    world.run(200)
     world.expectSame()
     #expect(world.violations == [])
   }

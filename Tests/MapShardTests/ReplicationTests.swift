@@ -278,7 +278,7 @@ import Wire
   @Test func aCopyThatDiffersIsRepaired() {
     let world = TestWorld.settled(4, list: [2, 3, 4])
     for number in 0..<10 { world.write(2, "k\(number)", "1") }
-    world.run(100)
+    world.run(200)
     spoil(4, of: 2, in: world)
     #expect(world.view(4)!.state.content(of: world.shard) != world.view(2)!.state.content(of: world.shard))
     #expect(world.run(atMost: 25_000) { world.nodes[world.host(2)]!.core.counters.differences == 1 })
@@ -304,7 +304,7 @@ import Wire
   @Test func anOwnerAgainstTwoCopiesIsStopped() {
     let world = TestWorld.settled(4, list: [2, 3, 4])
     for number in 0..<10 { world.write(2, "k\(number)", "1") }
-    world.run(100)
+    world.run(200)
     for copy in [3, 4] { spoil(copy, of: 2, in: world) }
     let differ = "two copies differ from the owner's"
     #expect(world.run(atMost: 25_000) { world.view(2)?.stopped == differ })
