@@ -57,7 +57,7 @@ extension KnownLine {
     #"\[SQL\]: DB error - The MariaDB server is running with the --read-only option so it cannot execute this statement"#,
     because: "the test has made the database read-only")
   static let databaseUnreachable: Self = Self(
-    #"\[SQL\]: DB error - (athena-mesh: 127\.0\.0\.1:\d+/ragnarok: )?"#
+    #"\[SQL\]: DB error - (athena-mesh: (127\.0\.0\.1:\d+/ragnarok: )?)?"#
       + #"(Can't connect to server on '127\.0\.0\.1' \(\d+\)|Server has gone away"#
       + #"|Lost connection to server during query)"#,
     because: "the test has stopped the database, and the wording depends on the moment and on the server")
