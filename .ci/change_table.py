@@ -99,7 +99,6 @@ TABLE: list[Row] = [
     extension("call_site.hpp dialogue_page.hpp player_key.hpp seating.hpp", "map-state doors"),
     extension("fingerprint.hpp roster.hpp", "map-state doors random-play"),
     extension("item_news.hpp mail_mark.hpp", "races random-play bad-days"),
-    extension("round_pace.hpp", "crowd"),
     extension("kept_answers.hpp paid_requests.hpp", "shards races random-play bad-days"),
     extension("start_up.hpp progress_notes.hpp", "map-state races"),
     extension("crash_notes.hpp mapped_file.hpp measures.hpp program_symbols.hpp script_lines.hpp", "bad-days"),

@@ -1,9 +1,6 @@
 // One connection to the node for all players' packets, with one write per round.
 #pragma once
 
-#include <thread>
-
-#include "../../round_pace.hpp"
 #include "link.hpp"
 #include "play_sessions.hpp"
 
@@ -33,10 +30,7 @@ class PlayLink {
   }
 
   /// Call once per round, before rAthena waits for packets. Returns whether that wait must be short.
-  bool begin_round() {
-    std::this_thread::sleep_for(pace_.rest_after(sessions_.take_output_count(), RoundPace::Clock::now()));
-    return sessions_.catch_up() || !outbox_.waiting().empty();
-  }
+  bool begin_round() { return sessions_.catch_up() || !outbox_.waiting().empty(); }
 
   /// Writes what the socket takes without blocking.
   void flush() {
@@ -91,7 +85,6 @@ class PlayLink {
   const bool is_offered_ = getenv("ATHENA_MESH_PLAY_LINK") != nullptr;
   Outbox outbox_;
   PlaySessions sessions_{outbox_};
-  RoundPace pace_;
   std::string unread_;
   int32 fd_ = -1;
   t_tick next_connect_ = 0;

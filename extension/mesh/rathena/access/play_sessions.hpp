@@ -57,9 +57,6 @@ class PlaySessions {
     return has_news;
   }
 
-  /// How many pieces of output rAthena has written since the last call.
-  int take_output_count() { return std::exchange(output_count_, 0); }
-
   /// Tells the node of the sessions that rAthena has closed.
   void report_closed() {
     for (const int32 fd : flushed_) {
@@ -128,10 +125,7 @@ class PlaySessions {
     socket_data& socket = *session[fd];
     const std::string_view output(reinterpret_cast<const char*>(socket.wdata), std::exchange(socket.wdata_size, 0));
     if (!players_[fd]) return 0;
-    if (!output.empty()) {
-      PlayFrame{PlayFrame::Kind::data, players_[fd]->connection, output}.add_to(outbox_);
-      ++output_count_;
-    }
+    if (!output.empty()) PlayFrame{PlayFrame::Kind::data, players_[fd]->connection, output}.add_to(outbox_);
     socket.wdata_tick = last_tick;
     // The next session may get the same descriptor and the same memory.
     if (socket.flag.eof) players_[fd]->socket = nullptr;
@@ -148,7 +142,6 @@ class PlaySessions {
   /// Sessions with waiting input, or a waiting close.
   std::set<int32> behind_;
   std::vector<int32> flushed_;
-  int output_count_ = 0;
 };
 
 }  // namespace mesh
