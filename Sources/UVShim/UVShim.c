@@ -412,9 +412,6 @@ size_t uvshim_release_code(void) {
   return released;
 }
 
-void uvshim_limit_free_heap(int bytes) {
-  mallopt(M_MMAP_THRESHOLD, bytes);
-  mallopt(M_TRIM_THRESHOLD, 2 * bytes);
-}
+void uvshim_share_heap(void) { mallopt(M_ARENA_MAX, 1); }
 
 void uvshim_release_free_heap(void) { malloc_trim(0); }

@@ -12,6 +12,7 @@ extension Shell {
   /// The start is over, and what it needed of the program is given back; and from time to time what people asked for.
   static let firstTrim: UInt64 = 20_000_000_000
   static let trimInterval: UInt64 = 600_000_000_000
+  static let heapInterval: UInt64 = 60_000_000_000
 
   func schedule(_ kind: UInt8, in nanoseconds: UInt64, token: UInt32 = 0) {
     loop.schedule(
@@ -34,9 +35,11 @@ extension Shell {
     case ShellTimer.watchdog: feedWatchdog()
     case ShellTimer.linkNews: links.tellDrained()
     case ShellTimer.trim:
-      FreeHeap.release()
       ProgramCode.release()
       schedule(ShellTimer.trim, in: Shell.trimInterval)
+    case ShellTimer.heap:
+      ProcessHeap.release()
+      schedule(ShellTimer.heap, in: Shell.heapInterval)
     default: break
     }
   }

@@ -258,5 +258,6 @@ enum ShellTimer {
   static let release: UInt8 = 9
   static let finalSaves: UInt8 = 10
   static let loggedSaves: UInt8 = 11
+  static let heap: UInt8 = 12
   static let doorClosing: UInt8 = 20
 }

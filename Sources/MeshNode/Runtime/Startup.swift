@@ -16,7 +16,7 @@ package enum Startup {
   /// Runs a node until it ends, and returns what the process exits with.
   package static func run(_ options: RunOptions) -> ExitCode {
     let begin = SystemClock.monotonic
-    FreeHeap.limit()
+    ProcessHeap.shareBetweenThreads()
     var options = options
     let configured = Configured(options)
     guard let settings = configured.settings else {

@@ -156,8 +156,8 @@ int uvshim_forbid_new_privileges(void);
 /// Gives back the pages of code and constants of all loaded objects; those that are needed again come back from the
 /// page cache. Returns the number of bytes that this was asked for.
 size_t uvshim_release_code(void);
-/// Blocks from this size on go back to the kernel when they are freed.
-void uvshim_limit_free_heap(int bytes);
+/// Makes threads that start later use the main thread's heap.
+void uvshim_share_heap(void);
 /// Gives the heap's free pages back to the kernel.
 void uvshim_release_free_heap(void);
 
