@@ -81,6 +81,19 @@ struct MapServerKeeperTests {
     #expect(try crash() == Nanoseconds.seconds(1))
   }
 
+  @Test(arguments: [(20, 100), (500, 1_000), (5_000, 2_000)] as [(Int, UInt64)])
+  func aReplacementWaitsLongerForTheHandoverOfACrowd(players: Int, milliseconds: UInt64) throws {
+    var (rig, server) = try serving()
+    var wish = Rig.wish(1)
+    wish.players = players
+    rig.handle(.wishes([wish]))
+    rig.end(server)
+    rig.pass(Nanoseconds.milliseconds(milliseconds) - 1)
+    #expect(rig.server(1) == nil)
+    rig.pass(1)
+    #expect(rig.server(1) != nil)
+  }
+
   @Test("a held one is frozen while players are there, and continued after SIGTERM")
   func freezing() throws {
     var (rig, server) = try serving()

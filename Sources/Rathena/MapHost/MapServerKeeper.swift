@@ -193,7 +193,7 @@ package struct MapServerKeeper {
     if entry.stop?.isFailure ?? true {
       if now.monotonic &- entry.startedAt >= MapServerKeeper.goodLife { entry.failures = 0 }
       pause = MapServerKeeper.pause(after: entry.failures)
-      if entry.hasServed { pause = max(pause, MapServerKeeper.successionTime) }
+      if entry.hasServed { pause = max(pause, MapServerKeeper.successionTime(players: entry.wish?.players ?? 0)) }
       entry.failures += 1
     }
     entry.phase = .none(from: now.monotonic &+ pause)
@@ -202,7 +202,10 @@ package struct MapServerKeeper {
   }
 
   /// A standby elsewhere has the shard by then. A start before would be in vain, and take a processor while players wait.
-  private static let successionTime = Nanoseconds.milliseconds(100)
+  /// A crowd's saves make the handover longer.
+  private static func successionTime(players: Int) -> UInt64 {
+    Nanoseconds.milliseconds(UInt64(min(max(100, 2 * players), 2_000)))
+  }
 
   /// 0, 1, 2, 4 … 60 s.
   static func pause(after failures: Int) -> UInt64 {
