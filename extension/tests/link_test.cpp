@@ -100,6 +100,9 @@ TEST(only_whole_descriptions_of_units_are_skipped) {
   const std::uint8_t packets[] = {0xfd, 9, 6, 0, 0xaf, 0, 0xff, 9, 5, 0, 1, 0xaf, 0, 4, 0, 1, 0};
   CHECK(leading_unit_packets(packets, sizeof packets) == 11);
   CHECK(leading_unit_packets(packets, 10) == 6);
+  const std::uint8_t departure[] = {0x80, 0, 0xaf, 0, 0, 0, 0, 0xfd, 9, 4, 0, 0xaf, 0, 4, 0, 1, 0};
+  CHECK(leading_unit_packets(departure, sizeof departure) == 11);
+  CHECK(has_item_news(departure + 11, 6) && !has_item_news(departure + 7, 4));
 }
 
 TEST(a_roster_holds_one_value_per_account) {
