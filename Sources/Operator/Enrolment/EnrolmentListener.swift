@@ -47,6 +47,7 @@ package final class EnrolmentListener {
     let descriptor = accept(listener.descriptor, nil, nil)
     guard descriptor >= 0 else { return }
     _ = fcntl(descriptor, F_SETFL, O_NONBLOCK)
+    _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
     if connections.count == EnrolmentListener.connectionLimit { connections.removeFirst() }
     connections.append((FramedSocket(descriptor), .now + EnrolmentListener.requestTime))
   }
