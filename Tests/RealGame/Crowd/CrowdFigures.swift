@@ -91,12 +91,11 @@ struct CrowdFigures {
     try mesh.unpin(Street.shard)
     try mesh.settle()
     try street.play(for: CrowdFigures.warmUp)
-    let (process, loads, start) = (try mesh.mapServer(of: Street.shard), street.players.map(\.loads), LabClock.now)
+    let (process, start) = (try mesh.mapServer(of: Street.shard), LabClock.now)
     Report.note("killing the map-server ...")
-    kill(process, SIGKILL)
-    try game.loop.wait(for: "the crowd's return", upTo: 120) { zip(street.players, loads).allSatisfy { $0.loads > $1 } }
+    try street.awaitReturn { kill(process, SIGKILL) }
     Figure.note([
-      Figure(what: "\(loads.count) players are back after a crash", measured: LabClock.now - start, unit: "s")
+      Figure(what: "\(street.players.count) players are back after a crash", measured: LabClock.now - start, unit: "s")
     ])
     street.workload = nil
     try mesh.pin(Street.shard, to: mesh.hosts[1])

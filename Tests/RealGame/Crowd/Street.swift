@@ -44,6 +44,8 @@ final class Street {
   var workload: Workload?
   private var chance: Chance = Chance(seed: 1)
   private var actions: Rota = Rota(interval: 1)
+  private var reads: Rota = Rota(interval: Street.readInterval)
+  private var pingTurns: Rota = Rota(interval: Street.pingInterval)
 
   init(_ stage: Stage) {
     self.stage = stage
@@ -83,7 +85,6 @@ final class Street {
   @discardableResult
   func play(for seconds: Double) throws -> [Double] {
     let (probes, end) = (Array(players.prefix(Street.probes)), LabClock.now + seconds)
-    var (reads, pingTurns) = (Rota(interval: Street.readInterval), Rota(interval: Street.pingInterval))
     var (sentAt, pings): ([Int: Double], [Double]) = ([:], [])
     while LabClock.now < end {
       act()
@@ -108,6 +109,21 @@ final class Street {
     }
     try requireConnected()
     return pings + sentAt.values.map { end - $0 }
+  }
+
+  /// Waits until each player has loaded the map once more. Those who are back read as rarely as in `play`.
+  func awaitReturn(after disturb: () -> Void) throws {
+    var absent = players.map { (player: $0, loads: $0.loads) }
+    let end = LabClock.now + 120
+    disturb()
+    while !absent.isEmpty {
+      guard LabClock.now < end else { throw LabError("\(absent.count) players have not returned") }
+      try play(for: 0.02)
+      var sockets = absent.map(\.player.interest)
+      poll(&sockets, nfds_t(sockets.count), 0)
+      for (entry, socket) in zip(absent, sockets) where socket.revents != 0 { try entry.player.serve(isReadable: true) }
+      absent.removeAll { $0.player.loads > $0.loads }
+    }
   }
 
   private func act() {
