@@ -30,25 +30,45 @@ class PlayLink {
   }
 
   /// Call once per round, before rAthena waits for packets. Returns whether that wait must be short.
-  bool begin_round() { return sessions_.catch_up() || !outbox_.waiting().empty(); }
+  bool begin_round() {
+    patience_ = Budget(longest_wait);
+    return sessions_.catch_up() || !outbox_.waiting().empty();
+  }
 
   /// Writes what the socket takes without blocking.
   void flush() {
     sessions_.report_closed();
-    if (!session_isActive(fd_)) outbox_ = {};
-    if (!Link::send_waiting(outbox_, fd_)) close("it has not read 256 MiB");
+    write();
   }
 
   /// Blocks until everything is written, the link fails or the time runs out.
   void drain(const Budget& budget) {
-    for (flush(); !outbox_.waiting().empty() && !budget.spent(); flush()) {
+    sessions_.report_closed();
+    write_all(budget);
+  }
+
+ private:
+  static constexpr t_tick connect_interval = 1000;
+  static constexpr std::size_t largest_write = 512 << 10;
+  /// In one round. The node kills a map-server that is silent for 10 s.
+  static constexpr std::chrono::seconds longest_wait{5};
+
+  void write() {
+    if (!session_isActive(fd_)) outbox_ = {};
+    if (!Link::send_waiting(outbox_, fd_)) close("it has not read 256 MiB");
+  }
+
+  void write_all(const Budget& budget) {
+    for (write(); !outbox_.waiting().empty() && !budget.spent(); write()) {
       pollfd descriptor{fd_, POLLOUT, 0};
       poll(&descriptor, 1, 20);
     }
   }
 
- private:
-  static constexpr t_tick connect_interval = 1000;
+  /// A crowd's round can have more output than the socket takes. A busy node then slows the game, as `send` would.
+  void keep_pace() {
+    if (outbox_.waiting().size() >= largest_write) write_all(patience_);
+  }
 
   void close(const char* reason) const {
     ShowError("athena-mesh: closing the players' link to the node: %s.\n", reason);
@@ -84,7 +104,8 @@ class PlayLink {
   const ParseFunc parse_ = Hook<ParseFunc>::bind([this](int32 fd) { return parse(fd); });
   const bool is_offered_ = getenv("ATHENA_MESH_PLAY_LINK") != nullptr;
   Outbox outbox_;
-  PlaySessions sessions_{outbox_};
+  PlaySessions sessions_{outbox_, [this] { keep_pace(); }};
+  Budget patience_{longest_wait};
   std::string unread_;
   int32 fd_ = -1;
   t_tick next_connect_ = 0;

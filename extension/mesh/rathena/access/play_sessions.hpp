@@ -21,7 +21,8 @@ class PlaySessions {
   /// A fork that has added fields to a session sets or uses them in its socket code, which these sessions would bypass.
   static constexpr bool suit_this_tree = sizeof(socket_data) == sizeof(StockSession);
 
-  explicit PlaySessions(Outbox& outbox) : outbox_(outbox) {}
+  PlaySessions(Outbox& outbox, std::function<void()> after_output)
+      : outbox_(outbox), after_output_(std::move(after_output)) {}
   PlaySessions(const PlaySessions&) = delete;
   PlaySessions& operator=(const PlaySessions&) = delete;
 
@@ -49,8 +50,10 @@ class PlaySessions {
   /// rAthena has anything new to read.
   bool catch_up() {
     const bool has_news = !behind_.empty();
-    erase_where(behind_, [this](int32 fd) {
+    int logouts = 0;
+    erase_where(behind_, [&](int32 fd) {
       if (!is_open(fd)) return true;
+      if (players_[fd]->has_left && session_isActive(fd) && ++logouts > logouts_per_round) return false;
       session[fd]->func_recv(fd);
       return players_[fd]->input.empty() && !players_[fd]->has_left;
     });
@@ -66,6 +69,8 @@ class PlaySessions {
   }
 
  private:
+  /// Each saves about 100 kB, and the saves of one round must fit into one batch.
+  static constexpr int logouts_per_round = 64;
   /// Those of rAthena's own sessions.
   static constexpr std::size_t read_buffer = 2 << 10;
   static constexpr std::size_t write_buffer = 16 << 10;
@@ -130,12 +135,14 @@ class PlaySessions {
     // The next session may get the same descriptor and the same memory.
     if (socket.flag.eof) players_[fd]->socket = nullptr;
     flushed_.push_back(fd);
+    after_output_();
     return 0;
   }
 
   const RecvFunc receive_ = Hook<RecvFunc>::bind([this](int32 fd) { return receive(fd); });
   const SendFunc send_ = Hook<SendFunc>::bind([this](int32 fd) { return send(fd); });
   Outbox& outbox_;
+  const std::function<void()> after_output_;
   /// By descriptor.
   std::array<std::unique_ptr<Player>, MAXCONN> players_;
   std::unordered_map<std::uint64_t, int32> descriptors_;
