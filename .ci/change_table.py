@@ -213,7 +213,7 @@ TABLE: list[Row] = [
     scenes("Fields/", "generated-frames"),
     scenes("Figures/", "quickstart bad-days database overload"),
     scenes("Home/", "home home-faults home-changes home-large home-lost"),
-    scenes("Crowd/", "crowd crowd-links crowd-mixed"),
+    scenes("Crowd/", "crowd crowd-links crowd-mixed crowd-thousand"),
     scenes("Hunt/", "overload"),
     scenes("MapState/", PARITY),
     scenes("MapState/Scenes/CompanionScene.swift", f"{PARITY} shards"),

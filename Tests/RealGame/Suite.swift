@@ -171,6 +171,7 @@ struct Suite {
   private static var long: [Suite] {
     [
       Suite("crowd-links", .full, plan: { _ in Street.plan }, play: { try NarrowLinkTests($0).play() }),
+      Suite("crowd-thousand", .full, plan: { _ in Street.plan }, play: CrowdSuite.playThousand),
       Suite("crowd-mixed", .full, plan: CrowdSuite.mixedPlan, play: CrowdSuite.playMixed),
       Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
       Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),

@@ -1,10 +1,27 @@
 import Control
 import MeshLab
 
-/// Compares a crowd's streams on hosts of this version, and during an upgrade from 0.2.0.
+/// Compares a crowd's streams, also during an upgrade from 0.2.0, and fills a map-server.
 enum CrowdSuite {
   static func play(_ game: Game) {
     game.test("streams") { try StreamTests(game, neighbour: game.mesh.hosts[2]).play() }
+  }
+
+  /// This crowd has more output than one write per round can carry, and fills a small machine.
+  static func playThousand(_ game: Game) {
+    game.test("street") {
+      let street = Street(game.meshed)
+      try game.mesh.pin(Street.shard, to: game.mesh.hosts[1])
+      try game.mesh.settle()
+      try street.grow(to: 1_000)
+      street.workload = .street
+      let pings = try street.play(for: 30)
+      street.workload = nil
+      try game.meshed.awaitAnswers()
+      Report.note("the median ping was \(Figure.milliseconds(pings, at: 50).shown) ms")
+      let reloaded = street.players.count { $0.loads > 1 }
+      guard reloaded == 0 else { throw LabError("\(reloaded) players have seen a loading screen") }
+    }
   }
 
   static func mixedPlan(_ options: RunOptions) -> GamePlan {

@@ -49,6 +49,11 @@ final class Street {
 
   init(_ stage: Stage) {
     self.stage = stage
+    // Each player takes a descriptor.
+    var limit = rlimit()
+    getrlimit(Int32(RLIMIT_NOFILE.rawValue), &limit)
+    limit.rlim_cur = limit.rlim_max
+    setrlimit(Int32(RLIMIT_NOFILE.rawValue), &limit)
     stage.loop.repeating(every: 0) { [weak self] in
       self?.act()
       return self != nil
