@@ -154,7 +154,7 @@ let package = Package(
       path: "Sources/Rathena/Tree"),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
-    shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree"]),
+    shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL"]),
     shell("Backups", ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost"]),
     room("HomeFailover", ["Wire", deque]),
     shell(

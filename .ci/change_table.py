@@ -48,7 +48,7 @@ PLAY: str = "volunteers own-hosts"
 FAILOVER: str = "quickstart map-state random-play network overload"
 PARITY: str = "map-state doors bench static-monsters"
 SHARD_ROWS: str = "shards crawl database own-hosts custom-scripts"
-DEPLOY: str = "deploys quickstart map-state races"
+DEPLOY: str = "deploys quickstart map-state races rehearsal"
 
 # fmt: off
 TABLE: list[Row] = [
@@ -181,7 +181,7 @@ TABLE: list[Row] = [
     # Services
     Row("Sources/MeshNode/Services/", "", ALL),
     Row("Sources/Programs/mesh-ctl/", "", "quickstart bad-days volunteers doors database", "dashboard package"),
-    Row("Sources/", "Operator/GameSQL/ Programs/mesh-sql/ MeshNode/Services/SQL/", "database bad-days home"),
+    Row("Sources/", "Operator/GameSQL/ Programs/mesh-sql/ MeshNode/Services/SQL/", "database bad-days home rehearsal"),
     Row("Sources/", "Operator/GameFiles/ Programs/mesh-ctl/Deploy/ MeshNode/Services/Deploy/ MeshNode/Services/Worlds/",
         DEPLOY),
     Row("Sources/", "Operator/Backups/ Programs/mesh-ctl/Backup/ MeshNode/Services/Backups/", "random-play home"),
@@ -220,6 +220,7 @@ TABLE: list[Row] = [
     scenes("MapState/Disturber.swift", f"{PARITY} crawl duplication"),
     scenes("Network/", "network fixed-doors mesh-connect"),
     scenes("Operation/", "quickstart bad-days map-state"),
+    scenes("Operation/RehearsalTests", "rehearsal"),
     scenes("Operation/DeployTests Operation/ManualExamples Operation/Tour Operation/WorkspaceTests", "quickstart deploys"),
     scenes("Operation/CrashTests Operation/VerdictTests", "bad-days database-outages"),
     scenes("Operation/DatabaseOutageTests", "bad-days database-outages home"),

@@ -35,6 +35,7 @@ private let allowedImports: [String: Set<String>] = [
   "Enrolment": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "Glibc"],
   "GameFiles": [
     "Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "Glibc", "Synchronization",
+    "GameSQL",
   ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
   "HostReports": ["Control"],

@@ -20,15 +20,19 @@ final class ProgramTests {
     try LabFiles.write(
       "map_server_port: \(database.port)\nmap_server_id: \(LabDatabase.user)\nmap_server_pw: \(LabDatabase.password)\n",
       to: folder + "/inter.conf")
+  }
+
+  private func start(_ options: String...) throws {
     try #require(socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &node) == 0)
     var user = ProxyUser(number: 1, shard: ShardID(rawValue: 1), token: "secret")
     (user.isLoading, user.hasOwnedShard) = (false, true)
     let order = SizedFrames.framed(ProxyOrder.user(user).bytes)
     try #require(write(node[0], order, order.count) == order.count)
     let programs = URL(fileURLWithPath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent().path
-    var launch = Launch([
-      programs + "/mesh-sql", "--home", "--rathena=\(folder)", "--inter-config=\(folder)/inter.conf",
-    ])
+    var launch = Launch(
+      [
+        programs + "/mesh-sql", "--home", "--rathena=\(folder)", "--inter-config=\(folder)/inter.conf",
+      ] + options)
     launch.input = .descriptor(node[1])
     process = try launch.start()
     close(node[1])
@@ -59,6 +63,7 @@ final class ProgramTests {
 
   @Test("results, errors, values and settings pass, also after a restart of the database")
   func conversation() throws {
+    try start()
     let client = try connect()
     defer { client.close() }
     try client.execute("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a TEXT) CHARSET utf8mb4")
@@ -79,8 +84,43 @@ final class ProgramTests {
     #expect(try client.rows("SELECT COUNT(*), @@character_set_client FROM t") == [["5", "gbk"]])
   }
 
+  @Test("a map-server on trial changes no row, and its writes are reported")
+  func heldWrites() throws {
+    _ = try database.rows(
+      """
+      CREATE TABLE bots ENGINE MyISAM SELECT 'geffen' map; CREATE TABLE market SELECT 7 amount;
+      DELIMITER //
+      CREATE FUNCTION forget() RETURNS INT BEGIN DELETE FROM bots; RETURN 1; END//
+      """, in: "ragnarok")
+    try start("--hold-writes")
+    let client = try connect()
+    defer { client.close() }
+    let writes = ["DELETE FROM bots", "TRUNCATE bots", "/*!DROP TABLE bots*/", "ALTER TABLE bots ADD x INT"]
+    for text in ["LOCK TABLES bots WRITE", "DELETE FROM market", "DELETE FROM vendings"] + writes {
+      try client.execute(text)
+    }
+    try client.execute("CREATE TEMPORARY TABLE own LIKE bots")
+    try client.execute("INSERT INTO own SELECT * FROM bots")
+    #expect(try client.rows("SELECT * FROM own") == [["geffen"]])
+    try client.execute("CREATE TABLE IF NOT EXISTS camps (last_map TEXT)")
+    for text in ["SELECT forget()", "UPDATE own, bots SET bots.map = ''"] {
+      #expect(failure { _ = try client.rows(text) }.contains("READ ONLY"))
+    }
+    #expect(try client.rows("SELECT * FROM camps").isEmpty)
+    #expect(try client.rows("SELECT * FROM bots, market") == [["geffen", "7"]])
+
+    var (bytes, frames) = ([UInt8](repeating: 0, count: 65_536), SizedFrames(limit: 65_536))
+    let count = recv(node[0], &bytes, bytes.count, 0)
+    let reported = try bytes[..<count].withUnsafeBytes { try frames.append($0) }.compactMap {
+      if case .trial(let statement) = try ProxyReport($0) { statement } else { nil }
+    }
+    #expect(reported.map(\.shown) == writes + ["SELECT * FROM camps"])
+    #expect(reported.map(\.kind).suffix(2) == [.codeWrite, .emptyMapQuery])
+  }
+
   @Test("a loading map-server's copy of the markets outlasts a restart of the database")
   func marketCopy() throws {
+    try start()
     let client = try connect()
     defer { client.close() }
     try client.execute("CREATE TABLE `market` SELECT 7 amount")

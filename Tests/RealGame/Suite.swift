@@ -161,6 +161,7 @@ struct Suite {
       } play: { game in
         try OverloadTests(game).play()
       },
+      Suite("rehearsal", .quick, plan: { _ in RehearsalTests.plan }, play: { try RehearsalTests(game: $0).play() }),
       Suite("crowd", .quick, plan: { _ in Street.plan }, play: CrowdSuite.play),
       Suite("wars", .quick, plan: { _ in WarSuite.plan }, play: WarSuite.play),
       Suite("battlegrounds", .quick, plan: { _ in BattlegroundSuite.plan }, play: BattlegroundSuite.play),

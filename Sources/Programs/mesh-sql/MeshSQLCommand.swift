@@ -38,6 +38,9 @@ struct MeshSQLCommand: ParsableCommand {
   @Flag(help: "This host has trust class 1 or 2.")
   var volunteer: Bool = false
 
+  @Flag(help: "Report writes instead of making them, for a map-server on trial.")
+  var holdWrites: Bool = false
+
   func run() throws {
     var input = stat()
     guard fstat(STDIN_FILENO, &input) == 0, input.st_mode & S_IFMT == S_IFSOCK else {
@@ -49,7 +52,8 @@ struct MeshSQLCommand: ParsableCommand {
     let replicated = operatorTree.map {
       HostTree(root: $0, interConfiguration: "", detours: [replicaPort: primaryPort])
     }
-    let shell = try ProxyShell(own, operatorTree: replicated ?? own, isHome: home, isVolunteer: volunteer)
+    let shell = try ProxyShell(
+      own, operatorTree: replicated ?? own, isHome: home, isVolunteer: volunteer, holdsWrites: holdWrites)
     try shell.run(ProxyPorts(mysql: mysqlPort, scripts: scriptPort))
     // A thread may still be inside the client library, whose exit handlers must not run then.
     _exit(0)

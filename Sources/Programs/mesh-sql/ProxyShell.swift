@@ -15,6 +15,7 @@ final class ProxyShell {
   private let operatorTree: HostTree
   private let isHome: Bool
   private let isVolunteer: Bool
+  private let holdsWrites: Bool
   private let threads: SessionThreads
   private lazy var proxy: SQLProxy = SQLProxy(self, isHome: isHome) { [unowned self] in survey($0) }
   private var ports: [ProxyPort] = []
@@ -23,7 +24,8 @@ final class ProxyShell {
   private var tickAt: UInt64 = .max
   private var endAt: UInt64?
 
-  init(_ tree: HostTree, operatorTree: HostTree, isHome: Bool, isVolunteer: Bool) throws {
+  init(_ tree: HostTree, operatorTree: HostTree, isHome: Bool, isVolunteer: Bool, holdsWrites: Bool) throws {
+    self.holdsWrites = holdsWrites
     (self.tree, self.operatorTree, self.isHome, self.isVolunteer) = (tree, operatorTree, isHome, isVolunteer)
     loop = try Loop()
     threads = try SessionThreads(loop)
@@ -44,9 +46,11 @@ final class ProxyShell {
   private func survey(_ user: ProxyUser) -> (routing: Routing, hasRemoteDatabase: Bool)? {
     do throws(Fault) {
       let databases = try tree.databases()
-      let routing = try Routing(
-        ownTables: databases.ownTables(shard: user.shard.description), logTables: databases.logTables(),
+      var routing = try Routing(
+        ownTables: databases.ownTables(shard: holdsWrites ? nil : user.shard.description),
+        logTables: databases.logTables(),
         isVolunteer: isVolunteer)
+      routing.holdsWrites = holdsWrites
       return (routing, !isVolunteer && databases.isOnAnotherMachine)
     } catch {
       tell(.problem(user.shard, error.sentence))

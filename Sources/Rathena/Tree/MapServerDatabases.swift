@@ -27,11 +27,11 @@ package struct MapServerDatabases {
 
   package var isOnAnotherMachine: Bool { inter.databasesElsewhere.contains { $0.key == "map_server_ip" } }
 
-  /// - Parameter shard: its id, as 16 hexadecimal digits.
-  package func ownTables(shard: String) throws(Fault) -> [String] {
+  /// - Parameter shard: its id, as 16 hexadecimal digits; `nil` for a map-server with the tree's own shop tables.
+  package func ownTables(shard: String?) throws(Fault) -> [String] {
     let state = MapServerDatabases.stateTables.map { inter[$0]?.value ?? $1 }
-    return try state + StaticTables(of: root, inter: inter).names + ShopTables(shard: shard).all
-      + [MapServerDatabases.marketCopy]
+    let shops = shard.map(ShopTables.init(shard:)) ?? ShopTables(inter)
+    return try state + StaticTables(of: root, inter: inter).names + shops.all + [MapServerDatabases.marketCopy]
   }
 
   package var marketTable: String { inter["market_table"]?.value ?? "market" }

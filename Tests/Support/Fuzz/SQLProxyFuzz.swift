@@ -39,6 +39,7 @@ enum SQLProxyFuzz {
       SizedFrames.framed(ToHome.run(HomeRequest(SQLStatement(sql))).bytes), FromHome(id: 1, .done(result)).bytes,
       ReceiptCopy(HomeRequest(SQLStatement(sql)), .done(result)).bytes,
       ProxyOrder.user(user).bytes, ProxyReport.problem(user.shard, "é").bytes, stream([]),
+      ProxyReport.trial(TrialStatement(.codeWrite, sql)).bytes,
     ]
   }
 

@@ -1,3 +1,4 @@
+import GameFiles
 import GameSQL
 import RathenaMapHost
 import RathenaProtocol
@@ -23,9 +24,7 @@ struct MapServerConfiguration {
   static let savePauseMilliseconds = 25
 
   let server: MapServer
-  let maps: [String]
-  /// Of the other shards. The extension reads them from comments.
-  let otherMaps: [String]
+  let maps: ShardMaps
   let charLinkPort: UInt16
   let login: MapServerLogin
   /// The shard's own folder.
@@ -47,10 +46,9 @@ struct MapServerConfiguration {
     MapServerConfiguration.head
       + """
       import: conf/map_athena.conf
-      delmap: all
 
       """
-      + (maps.map { "map: \($0)\n" } + otherMaps.map { "// elsewhere: \($0)\n" }).joined()
+      + maps.settings
         + """
         bind_ip: 127.0.0.1
         map_ip: 127.0.0.1

@@ -1,5 +1,6 @@
 import Control
 import EventLoop
+import GameFiles
 import GameSQL
 import Glibc
 import KeyStore
@@ -69,13 +70,10 @@ struct MapServerStart: Sendable {
       !$0.hasPrefix(version) && !$0.hasPrefix(otherShards)
     }
       + [version + String(ExtensionState.version), PlayFrame.variable + "=1"]
-      + (otherMaps.isEmpty ? [] : [otherShards + "1"])
+      + (maps.elsewhere.isEmpty ? [] : [otherShards + "1"])
   }
 
-  private var otherMaps: [String] {
-    let own = Set(wish.maps)
-    return worldMaps.map(\.name.text).filter { !own.contains($0) }
-  }
+  private var maps: ShardMaps { ShardMaps(loaded: wish.maps, among: worldMaps) }
 
   private static func checkProgram(_ path: String) throws(Fault) {
     var status = stat()
@@ -153,7 +151,7 @@ struct MapServerStart: Sendable {
     let folder = "\(place.folder)/\(name)"
     try PrivateFile.makeFolder(folder)
     let configuration = MapServerConfiguration(
-      server: server, maps: wish.maps, otherMaps: otherMaps,
+      server: server, maps: maps,
       charLinkPort: place.charLinkPort, login: login, folder: folder,
       interConfiguration: rathena.interConfiguration)
     try MapServerPlace.write(configuration.mapText, to: configuration.mapFile)

@@ -186,6 +186,7 @@ final class SQLService: Service {
     case .settings(let number, let settings):
       for server in users.keys where server.process.rawValue == number { change(server) { $0.settings = settings } }
     case .problem(let shard, let text): note(text, of: shard)
+    case .trial: break
     case .drained(let isComplete): endDrain(isComplete: isComplete)
     }
   }

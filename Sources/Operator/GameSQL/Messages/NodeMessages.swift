@@ -123,6 +123,8 @@ package enum ProxyReport: Equatable {
   case settings(server: UInt64, SessionSettings)
   /// Unless `isComplete`, a statement may still be under way.
   case drained(isComplete: Bool)
+  /// Only with `--hold-writes`.
+  case trial(TrialStatement)
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     self = try bytes.decoded { reader throws(WireError) in
@@ -137,6 +139,9 @@ package enum ProxyReport: Equatable {
       case 6: return try .problem(reader.shardID(), reader.restAsText())
       case 7: return try .settings(server: reader.u64(), reader.settings())
       case 8: return .drained(isComplete: try reader.u8() == 1)
+      case 9:
+        guard let kind = TrialStatement.Kind(rawValue: try reader.u8()) else { throw .invalid }
+        return .trial(TrialStatement(kind, try reader.restAsBytes()))
       default: throw .invalid
       }
     }
@@ -172,6 +177,7 @@ package enum ProxyReport: Equatable {
       bytes.put(server)
       bytes.put(settings)
     case .drained(let isComplete): bytes = [8, isComplete ? 1 : 0]
+    case .trial(let statement): bytes = [9, statement.kind.rawValue] + statement.text
     }
     return bytes
   }

@@ -47,6 +47,7 @@ final class ProxiedServer {
   private var hasBlocked: Bool = false
   private var statements: UInt32 = 0
   private var timedOutAt: UInt64?
+  private var hold: WriteHold = WriteHold()
 
   init(_ user: ProxyUser, _ machine: any SQLMachine, _ home: HomeClient, _ routing: Routing) {
     (self.user, self.machine, self.home, self.routing) = (user, machine, home, routing)
@@ -82,7 +83,30 @@ final class ProxiedServer {
 
   /// - Parameter hear: as for `HomeClient.run`.
   func run(_ query: Query, on channel: Channel, hear: @escaping (SQLOutcome?) -> Void) {
-    let (outline, start) = (StatementOutline(query.statement), machine.now)
+    let outline = StatementOutline(query.statement)
+    let target = routing.target(of: outline, from: channel.origin, isHomeReachable: home.isReachable)
+    guard routing.holdsWrites else { return run(query, outline, at: target, on: channel, hear) }
+    let note: (TrialStatement.Kind) -> Void = { [self] in
+      if target == .operators {
+        machine.tell(.trial(TrialStatement($0, query.statement.bytes(characterSet: "binary"))))
+      }
+    }
+    guard let setting = hold.setting(for: outline) else {
+      if outline.kind != .session { note(channel.origin == .code ? .codeWrite : .scriptWrite) }
+      return hear(.done(SQLResult()))
+    }
+    channel.settings.remember(setting)
+    run(query, outline, at: target, on: channel) { outcome in
+      if channel.origin == .code, case .done(let result) = outcome, result.isEmptyListOfMaps { note(.emptyMapQuery) }
+      hear(outcome)
+    }
+  }
+
+  private func run(
+    _ query: Query, _ outline: StatementOutline, at target: Routing.Target, on channel: Channel,
+    _ hear: @escaping (SQLOutcome?) -> Void
+  ) {
+    let start = machine.now
     if query.blocks { blockedSince = start }
     let patience = patience(for: query, on: channel)
     let finish: (SQLOutcome?) -> Void = { [self] outcome in
@@ -98,7 +122,6 @@ final class ProxiedServer {
       }
       hear(outcome)
     }
-    let target = routing.target(of: outline, from: channel.origin, isHomeReachable: home.isReachable)
     let reachesOperator = target == .operators || channel.isLog && outline.kind == .rows
     if reachesOperator, !user.hasOwnedShard, !channel.isOfExtension, !outline.kind.isHarmless {
       // The shard's owner runs the same script. The extension keeps a standby's writes back by itself.

@@ -13,6 +13,8 @@ package struct Routing {
   private let ownTables: Set<String>
   private let logTables: Set<String>
   let isVolunteer: Bool
+  /// The map-server is on trial.
+  package var holdsWrites: Bool = false
 
   /// - Parameters:
   ///   - ownTables: where rAthena's C++ code keeps a map-server's state, and reads game data.

@@ -48,6 +48,9 @@ struct SetupCommand: ParsableCommand {
   @Flag(name: .long, help: "Do not stop or start rAthena's servers.")
   var noRestart: Bool = false
 
+  @Flag(name: .long, help: "Skip the rehearsal of the shards.")
+  var noTrial: Bool = false
+
   @Flag(name: .long, help: "Stop the node and restore rAthena, at home or on another host. Keys and data are kept.")
   var undo: Bool = false
 
@@ -80,7 +83,8 @@ struct SetupCommand: ParsableCommand {
   private var wishes: HomeSetup.Wishes {
     HomeSetup.Wishes(
       root: root, order: order, operatorOptions: operatorOptions, address: address?.text,
-      buildsExtension: buildsExtension, shards: shards, network: network.text, name: name.text, noRestart: noRestart)
+      buildsExtension: buildsExtension, shards: shards, network: network.text, name: name.text, noRestart: noRestart,
+      noTrial: noTrial)
   }
 }
 

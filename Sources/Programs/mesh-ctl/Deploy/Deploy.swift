@@ -75,8 +75,13 @@ struct Deploy {
     if trial == nil, changes.hasOtherMaps { trial = try startTrial(records) }
     if let trial, passed == nil {
       console.say("trying it on a standby ...")
-      try trial.finish(changed: Set(publication.ruleChanges.map(\.path)))
-      if try records.add(opened: trial.opened) { return try deploy(&records, isKept: &isKept, after: trial) }
+      try trial.check(changed: Set(publication.ruleChanges.map(\.path)))
+      if publication.needsRehearsal(of: built.world, after: world),
+        let refusal = console.rehearse(built.world, against: trial).refusal
+      {
+        throw refusal
+      }
+      if try records.add(opened: trial.end()) { return try deploy(&records, isKept: &isKept, after: trial) }
     }
     let cost = try DeployForecast(publication, from: world, to: built.world)
       .cost(forcesReplacement: command.replace, console)
@@ -175,8 +180,7 @@ struct Deploy {
 
   private func startTrial(_ records: TreeRecords) throws(Fault) -> Trial? {
     guard !command.noTrial else { return nil }
-    let zone = try console.setup().settings.bridge.timeZone
-    return try Trial(root: root, interConfiguration: inter, timeZone: zone, store: store, observer: records.observer())
+    return try Trial(at: console.trialSite(root, in: network), observer: records.observer())
   }
 
   /// Unlocking takes about a second. It can begin at once if the passphrase is in a file and the deploy is confirmed.

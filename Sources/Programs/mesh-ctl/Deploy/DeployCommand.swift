@@ -31,7 +31,7 @@ struct DeployCommand: ParsableCommand {
   @Flag(name: .long, help: "Show how far the hosts are.")
   var status: Bool = false
 
-  @Flag(name: .long, help: "Skip the trial on a standby.")
+  @Flag(name: .long, help: "Skip the trial on a standby, and the rehearsal of the shards.")
   var noTrial: Bool = false
 
   @Flag(name: .long, help: "Replace the map-servers even if they could reload. Edited NPCs then keep their state.")

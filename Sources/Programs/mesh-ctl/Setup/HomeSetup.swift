@@ -21,6 +21,7 @@ struct HomeSetup: SetupPlan {
     var network: String = ""
     var name: String = ""
     var noRestart: Bool = false
+    var noTrial: Bool = false
     /// For `restore`: the world that the first one continues, and the key that is unlocked already.
     var predecessor: (world: World, signer: OperatorSigner)?
   }
@@ -142,7 +143,8 @@ struct HomeSetup: SetupPlan {
     console.say("starting the node and reading the game's files ...")
     try node.start(with: configuration, alsoAfterChangesTo: [tree.root + "/map-server"])
     let world = HomeWorld(
-      root: tree.root, shards: wishes.shards, predecessor: wishes.predecessor?.world, node: node, console: console)
+      root: tree.root, shards: wishes.shards, predecessor: wishes.predecessor?.world, rehearses: !wishes.noTrial,
+      node: node, console: console)
     try world.publish(of: network) { () throws(Fault) in
       if let signer { return signer }
       return try node.keyring.withOperator(wishes.operatorOptions, of: network, command: "setup", console) { $0 }

@@ -14,6 +14,7 @@ struct HomeWorld {
   let shards: String?
   /// The world of a backup. A node without a world continues it, with itself as the voter.
   let predecessor: World?
+  let rehearses: Bool
   let node: LocalNode
   let console: Console
 
@@ -32,6 +33,11 @@ struct HomeWorld {
     var built = try build(shards ?? "auto \(count)", after: before, network)
     if shards == nil, before == nil, count > 1, let cut = built.report?.cut.first {
       console.say("note: several shards would break \(cut.file.printable()):\(cut.line), so the world gets one")
+      built = try build("auto 1", after: nil, network)
+    }
+    if rehearses, publication.needsRehearsal(of: built.world, after: before),
+      try !rehearse(built.world, mayChoose: shards == nil && before == nil, network)
+    {
       built = try build("auto 1", after: nil, network)
     }
     if shards != nil, let report = built.report {
@@ -54,18 +60,29 @@ struct HomeWorld {
     _ = try WorldPublishCommand.publish(path, with: document, console)
   }
 
+  /// Returns whether the world keeps its shards. A layout that the operator has chosen, or already uses, is never changed.
+  private func rehearse(_ world: World, mayChoose: Bool, _ network: Network) throws(Fault) -> Bool {
+    let rehearsal = console.rehearse(world, against: try Trial(at: console.trialSite(root, in: network)))
+    if let refusal = rehearsal.refusal {
+      guard mayChoose else { throw refusal }
+      console.say([refusal.sentence] + refusal.evidence, as: "note", limit: 10)
+    } else if rehearsal.isConclusive || !mayChoose {
+      return true
+    }
+    console.say(
+      "note: the world gets one shard, which is safe; see `mesh-ctl explain \(ErrorCode.rehearsalFailed.rawValue)`")
+    return false
+  }
+
   /// Later worlds keep the files of the first, and `deploy` observes the map-server again.
   private func recordFiles(isFirst: Bool, _ network: Network) throws(Fault) {
     var records = try TreeRecords(of: root, console)
     try records.dumpTables()
     guard isFirst, let observer = try records.observer() else { return }
     console.say("starting a map-server to see which files it opens ...")
-    let trial = try Trial(
-      root: root, interConfiguration: console.setup().settings.supervisor.interConfiguration,
-      timeZone: node.settings.bridge.timeZone,
-      store: console.releaseStore(of: network), observer: observer)
+    let trial = try Trial(at: console.trialSite(root, in: network), observer: observer)
     if let failure = trial.load() { records.warnUnobserved(failure) }
-    _ = try records.add(opened: trial.opened)
+    _ = try records.add(opened: trial.end())
   }
 
   private func fits(_ world: World) throws(Fault) -> Bool {

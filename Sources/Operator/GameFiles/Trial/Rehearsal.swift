@@ -1,0 +1,94 @@
+package import Control
+import GameSQL
+import Glibc
+package import WorldData
+
+/// Starts the map-servers of a world's shards beside one that has all maps, and compares their errors and held-back writes.
+package struct Rehearsal {
+  private struct Run {
+    let shard: String
+    let log: String
+    let statements: [TrialStatement]
+    let errors: [LoadError]
+  }
+
+  /// A world can have a shard for each map. Two shards are enough for every map to be missing once.
+  private static let shardLimit: Int = 16
+  /// For timers that start with the map-server.
+  private static let playTime: Duration = .seconds(3)
+
+  /// Why these shards must not run.
+  package private(set) var refusal: Fault?
+  /// False if the rehearsal could not show what the shards will do with some table.
+  package private(set) var isConclusive: Bool = true
+  package private(set) var warnings: [String] = []
+
+  /// - Parameters:
+  ///   - reference: it runs from before the first shard until after the last, so that it meets the same clock events.
+  ///   - width: how many shards run at once.
+  package init(of world: World, against reference: Trial, width: Int) {
+    let shards = world.shards.sorted { $0.maps.count > $1.maps.count }.prefix(Rehearsal.shardLimit)
+    if shards.count < world.shards.count { warnings.append("only the \(shards.count) largest shards are rehearsed") }
+    let plans = shards.map { ($0.name.text, ShardMaps(loaded: world.loadedMaps(of: $0), among: world.maps)) }
+    do throws(Fault) {
+      let runs = try Rehearsal.play(plans[...], beside: reference.server, at: reference.site, width: width)
+      compareWrites(of: runs, with: reference.server)
+      compareErrors(of: runs, with: Set(try reference.server.errors().map(\.identity)))
+    } catch {
+      refusal = Fault(.rehearsalFailed, ["reason": error.sentence], at: error.place, evidence: error.evidence)
+    }
+  }
+
+  private static func play(
+    _ plans: ArraySlice<(String, ShardMaps)>, beside reference: TrialServer, at site: TrialSite, width: Int
+  ) throws(Fault) -> [Run] {
+    var (waiting, running, runs) = (plans, [String: TrialServer](), [Run]())
+    while runs.count < plans.count {
+      try reference.serve()
+      reference.admit()
+      while running.count < width, let (shard, maps) = waiting.popFirst() {
+        running[shard] = try TrialServer("trial-\(shard)", at: site, maps: maps)
+      }
+      for (shard, server) in running {
+        try server.serve()
+        if reference.timeOnline != nil { server.admit() }
+        guard let time = server.timeOnline, time >= playTime else { continue }
+        runs.append(Run(shard: shard, log: server.log, statements: server.statements, errors: try server.errors()))
+        running[shard] = nil
+      }
+      usleep(20_000)
+    }
+    // Clock events are late by up to a second.
+    sleep(1)
+    try reference.serve()
+    return runs.sorted { $0.shard < $1.shard }
+  }
+
+  private mutating func compareWrites(of runs: [Run], with reference: TrialServer) {
+    var comparison = WriteComparison(reference: reference.statements)
+    for run in runs { comparison.add(run.statements, of: run.shard, hasExtension: reference.hasExtension) }
+    for finding in comparison.findings {
+      let (shard, statement) = (finding.shard, finding.statement.printable(limit: 240))
+      switch finding.difference {
+      case .destructive:
+        let reason = "the shard \(shard) would delete or overwrite rows that a single map-server keeps"
+        refusal = refusal ?? Fault(.rehearsalFailed, ["reason": reason], evidence: [statement])
+      case .untested:
+        isConclusive = false
+        warnings.append("a shard may delete the rows of other shards' maps, but there are none to try: \(statement)")
+      case .repeated: warnings.append("several shards will each run: \(statement)")
+      case .otherValues: warnings.append("unlike a single map-server, the shard \(shard) will run: \(statement)")
+      }
+    }
+  }
+
+  private mutating func compareErrors(of runs: [Run], with known: Set<[UInt8]>) {
+    for run in runs {
+      let new = run.errors.filter { !known.contains($0.identity) }
+      guard let first = new.first else { continue }
+      warnings.append(
+        "unlike a single map-server, the shard \(run.shard) reports \(Plural.of(new.count, "error")) (\(run.log)): "
+          + first.lines[0])
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package import Control
+import Glibc
+import KeyStore
+package import RathenaTree
+
+/// Loads a tree in one map-server with all maps, to find its errors and the files that it opens.
+package final class Trial {
+  let site: TrialSite
+  let server: TrialServer
+  private let observer: OpenedFiles?
+  private var errors: [LoadError] = []
+
+  package init(at site: TrialSite, observer: OpenedFiles? = nil) throws(Fault) {
+    (self.site, self.observer) = (site, observer)
+    server = try TrialServer("trial", at: site, view: observer?.view)
+  }
+
+  package var log: String { server.log }
+  /// The errors of the deployed files, one identity per line.
+  private var knownErrorsPath: String { site.folder + "/known-errors" }
+
+  /// Waits until the map-server has loaded, and throws at an error that the deployed files do not have.
+  ///
+  /// - Parameter changed: the changed paths. Without an earlier trial, errors in other files count as known.
+  package func check(changed: Set<String>) throws(Fault) {
+    let failure = load()
+    errors = try server.errors()
+    let known = try TreePath.content(knownErrorsPath, in: ".", limit: TrialServer.outputLimit).map {
+      Set($0.split(separator: 0x0a).map(Array.init))
+    }
+    let new = errors.filter { error in
+      known.map { !$0.contains(error.identity) } ?? error.location.map { changed.contains($0.file) } ?? false
+    }
+    if let first = new.first(where: { $0.location?.line != nil }) ?? new.first {
+      let reason = "the map-server reports \(Plural.of(new.count, "new error"))"
+      throw Fault(.trialFailed, ["reason": reason], at: first.place, evidence: first.lines, notes: notes)
+    }
+    if let failure { throw failure }
+  }
+
+  /// Waits until the map-server has loaded. Returns why it has not loaded.
+  package func load() -> Fault? {
+    do throws(Fault) {
+      while !server.hasLoaded {
+        usleep(20_000)
+        try server.serve()
+      }
+      return nil
+    } catch {
+      return Fault(
+        .trialFailed, ["reason": "the map-server does not start"], evidence: [error.sentence] + error.evidence,
+        notes: notes)
+    }
+  }
+
+  /// Ends the map-server. Returns the observed files that it has read.
+  package func end() -> Set<String> {
+    server.stop()
+    return observer?.collect() ?? []
+  }
+
+  private var notes: [String] { ["The game is unchanged. The map-server's output: \(log)"] }
+
+  /// Once the files are deployed, their errors no longer stop a deploy. Returns how many there are.
+  package func acceptErrors() throws(Fault) -> Int {
+    try PrivateFile.replace(knownErrorsPath, with: Set(errors.map(\.identity)).flatMap { $0 + [0x0a] })
+    return errors.count
+  }
+
+  /// For files that were deployed without a trial.
+  package static func forgetErrors(in store: ReleaseStore) { unlink(store.folder + "/known-errors") }
+}

@@ -1,0 +1,104 @@
+package import Control
+import GameSQL
+import Glibc
+import KeyStore
+import RathenaProtocol
+import RathenaTree
+
+/// The tree that is on trial.
+package struct TrialSite {
+  let root: String
+  let interFile: String
+  let hasFailover: Bool
+  let timeZone: String
+  /// For the map-servers' settings and output.
+  let folder: String
+
+  /// - Parameters:
+  ///   - hasFailover: only the tree itself names the operator's database, and `interConfiguration` the host's own.
+  ///   - timeZone: a value of `TZ`, or empty for this process's.
+  package init(root: String, interConfiguration: String, hasFailover: Bool, timeZone: String, store: ReleaseStore)
+    throws(Fault)
+  {
+    (self.root, self.hasFailover, self.timeZone) = (root, hasFailover, timeZone)
+    interFile = interConfiguration.isEmpty ? "conf/inter_athena.conf" : try PrivateFile.whole(interConfiguration)
+    try store.create()
+    folder = try PrivateFile.whole(store.folder)
+  }
+}
+
+/// A map-server that reaches neither the game nor, with its writes, the database.
+final class TrialServer {
+  /// As long as `setup` waits for map-servers.
+  private static let startTime: Duration = .seconds(600)
+  static let outputLimit: Int = 64 << 20
+
+  let log: String
+  private let maps: ShardMaps?
+  private let database: TrialDatabase
+  private let process: Subprocess
+  private var charServer: TrialCharServer
+  private let deadline: ContinuousClock.Instant = .now + startTime
+
+  /// - Parameters:
+  ///   - name: of its files.
+  ///   - maps: `nil` for all.
+  ///   - view: the working folder, if that is not the tree.
+  init(_ name: String, at site: TrialSite, maps: ShardMaps? = nil, view: String? = nil) throws(Fault) {
+    let path = "\(site.folder)/\(name)"
+    (log, self.maps) = (path + ".log", maps)
+    unlink(log)
+    charServer = try TrialCharServer()
+    database = try TrialDatabase(site, log: log)
+    let inter = "import: \(site.interFile)\n" + (try database.access().interText)
+    let settings = [
+      "import: conf/map_athena.conf", "bind_ip: 127.0.0.1", "map_ip: 127.0.0.1",
+      "map_port: \(try PolledSocket.listen().port)", "char_ip: 127.0.0.1", "char_port: \(charServer.port)",
+      "userid: trial", "passwd: trial", "use_grf: no", "console: off", "console_silent: 0", "console_msg_log: 0",
+      "stdout_with_ansisequence: no", maps?.settings ?? "",
+    ]
+    try PrivateFile.replace(path + ".conf", with: Array(settings.joined(separator: "\n").utf8))
+    try PrivateFile.replace(path + ".inter.conf", with: Array(inter.utf8))
+    // Scripts use rAthena's own connection. On the extension's, their writes would wait for replicas.
+    var variables = ["\(ExtensionState.variable)=\(ExtensionState.version)", ProxyAccess.withoutTLS]
+    if maps != nil { variables.append("\(ExtensionState.otherShardsVariable)=1") }
+    if !site.timeZone.isEmpty { variables.append("TZ=\(site.timeZone)") }
+    let program = ["./map-server", "--map-config", path + ".conf", "--inter-config", path + ".inter.conf"]
+    process = try Subprocess(
+      ["setpriv", "--pdeathsig", "KILL", "env"] + variables + program, in: view ?? site.root, output: .log(log),
+      isDetached: true)
+  }
+
+  deinit { stop() }
+
+  var hasLoaded: Bool { charServer.isCalled }
+  var hasExtension: Bool { charServer.hasExtension }
+  var timeOnline: Duration? { charServer.onlineSince.map { .now - $0 } }
+  var statements: [TrialStatement] { database.statements }
+
+  func errors() throws(Fault) -> [LoadError] {
+    LoadError.all(in: try TreePath.content(log, in: ".", limit: TrialServer.outputLimit) ?? [])
+  }
+
+  /// Reads what has arrived. Throws if the map-server has ended, or takes too long.
+  func serve() throws(Fault) {
+    charServer.serve()
+    try database.serve()
+    guard process.status == nil else { throw process.failure() }
+    if timeOnline == nil, .now > deadline {
+      throw process.failure("has not started within \(TrialServer.startTime.shown)")
+    }
+  }
+
+  func admit() { charServer.admit(otherMaps: maps?.elsewhere ?? []) }
+
+  func stop() { process.kill() }
+}
+
+extension Subprocess {
+  func kill() {
+    guard status == nil else { return }
+    Glibc.kill(identifier, SIGKILL)
+    _ = Polling.wait(upTo: .seconds(5), every: .milliseconds(5)) { status != nil }
+  }
+}

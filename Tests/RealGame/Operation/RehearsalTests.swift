@@ -1,0 +1,65 @@
+import Control
+import MeshLab
+
+/// A script deletes the rows of maps that its map-server does not know. Only with the extension does a shard know all maps.
+struct RehearsalTests {
+  private static let script: String = """
+    prontera,150,150,4\tscript\tJanitor\t83,{
+    end;
+    OnInit:
+    query_sql "CREATE TABLE IF NOT EXISTS camps (map VARCHAR(11))";
+    query_sql "CREATE TABLE IF NOT EXISTS starts (time INT)";
+    query_sql "INSERT INTO starts VALUES (" + gettimetick(2) + ")";
+    end;
+    OnInterIfInitOnce:
+    sleep 500;
+    for (.@row = query_sql("SELECT map FROM camps", .@map$) - 1; .@row >= 0; .@row--)
+      if (getmapusers(.@map$[.@row]) < 0) query_sql "DELETE FROM camps WHERE map = '" + .@map$[.@row] + "'";
+    end;
+    }
+    """
+  private static let shards: String = "shard prontera: prontera\nauto 1\n"
+
+  static var plan: GamePlan {
+    GamePlan(
+      hosts: [], shards: shards, contents: [SceneContent(maps: ["geffen"], script: script)], startsPlain: true,
+      startsSingle: false)
+  }
+
+  let game: Game
+  private var mesh: Mesh { game.mesh }
+
+  func play() throws {
+    try mesh.rathena.query("INSERT INTO camps VALUES ('prontera'), ('geffen')")
+    game.test("setup") {
+      let (file, plain) = (mesh.home.directory + "/two.txt", mesh.rathena.process(of: .map))
+      try Files.replace(file, with: RehearsalTests.shards)
+      try expectRefusal(of: ["setup", mesh.rathena.tree.root, "--shards", file])
+      try expectRows(starts: 1)
+      guard plain != nil, mesh.rathena.process(of: .map) == plain else { throw LabError("the game was stopped") }
+    }
+    try game.startMesh()
+    game.test("deploy", tolerating: KnownLine.lostLinks) {
+      try expectRefusal(of: ["deploy"])
+      try expectRows(starts: 2)
+    }
+  }
+
+  /// Runs the command with a map-server that lacks the extension.
+  private func expectRefusal(of command: [String]) throws {
+    let (root, kept) = (mesh.rathena.tree.root, mesh.home.directory + "/map-server")
+    try Command.demand(["mv", root + "/map-server", kept], folder: root)
+    try Command.demand(["cp", game.options.tree + "/map-server", root], folder: root)
+    let output = try mesh.home.run(command + ["--yes"] + mesh.passphrase)
+    try Command.demand(["mv", kept, root], folder: root)
+    let wanted = [ErrorCode.rehearsalFailed.rawValue, "DELETE FROM camps WHERE map = 'geffen'", "--shards 'auto 1'"]
+    guard output.status == ExitCode.refused.rawValue, wanted.allSatisfy({ output.errors.contains($0) }) else {
+      throw LabError("\(command[0]) was not refused: \(output.errors)")
+    }
+  }
+
+  private func expectRows(starts: Int) throws {
+    let counts = try mesh.rathena.query("SELECT COUNT(*) FROM camps; SELECT COUNT(*) FROM starts")
+    guard counts == ["2", "\(starts)"] else { throw LabError("the tables of camps and starts have \(counts) rows") }
+  }
+}
