@@ -58,12 +58,18 @@ import Wire
     expectOutcome(of: .unreadable, nextBridge(mayCheckMail: false))
   }
 
-  @Test(arguments: [LinkRevision.homes, .keptSaves]) func theAuthorsReleaseCountsToo(revision: LinkRevision) {
-    var rig = BridgeRig { $0.admit(3, .host, class: 0, revision: revision) }
+  /// Host 2 hands in the mail of host 3, and the hello of one of them comes later.
+  @Test(arguments: [LinkRevision.homes, .keptSaves], [2, 3] as [UInt64])
+  func theReleasesOfBothHostsCount(revision: LinkRevision, late: UInt64) {
+    var rig = BridgeRig { $0.admit(3, .host, class: 0) }
+    rig.mesh.admit(late, .host, class: 0, revision: .first)
     rig.handle(.storedMail([]))
     let earlier = Made.reign(2, host: 3, epoch: 0)
     let stored = mail.withUnsafeBytes { try? PackedFrame(Frame($0, table: .toCharServer)).bytes }
     stored?.withUnsafeBytes { rig.receive(.left(earlier, by: BridgeRig.reign.epoch, sequence: 1, $0)) }
+    rig.handle(.hostChanged(rig.mesh.admit(late, .host, class: 0, revision: revision)))
+    rig.mesh.now = Now(monotonic: rig.mesh.now.monotonic + Nanoseconds.seconds(5), wall: rig.mesh.now.wall)
+    rig.handle(.site(DoorSite()))
     let counters = rig.bridge.multiplexer.counters
     #expect((revision == .keptSaves ? counters.leftSavesPassed : counters.leftSavesRefused) == 1)
   }

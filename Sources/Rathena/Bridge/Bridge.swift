@@ -94,6 +94,7 @@ package struct Bridge {
       closeStreams(of: host, mesh, &effects)
       if hadPlayers { run(.doorsGone(host), mesh, &effects) }
     case .site(let site):
+      replayDeferredMessages(of: admission.hostsWithWaitingMail, mesh, &effects)
       let hosts = mesh.hosts(withRole: .door)
       for change in doors.directory.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
@@ -328,7 +329,9 @@ package struct Bridge {
     if case .begin = message { admission.removeDeferred(of: id) }
     let (mayServe, hasNewLease) = admission.checkLease(mesh)
     if hasNewLease { replayDeferredMessages(mesh, &effects) }
-    guard mayServe, !admission.hasDeferred(id), knowsReign(of: message, from: id, mesh, &effects) else {
+    guard mayServe, !admission.hasDeferred(id), knowsReign(of: message, from: id, mesh, &effects),
+      !admission.awaitsHello(before: message, from: host, mesh)
+    else {
       return admission.postpone(bytes, from: id, &effects)
     }
     updateTrust(of: host, mesh, &effects)

@@ -3,15 +3,33 @@ import Wire
 
 /// Decides whether a host's message counts, and keeps it until the bridge can act on it.
 struct HostAdmission {
+  /// A new link's revision is known after a round trip, which a busy host can stretch.
+  private static let helloTime: UInt64 = Nanoseconds.seconds(5)
+
   private var histories: [HostID: SaveHistory] = [:]
   /// What the multiplexer was last told of each host.
   private var trust: [HostID: HostTrust] = [:]
   /// Messages that wait until this bridge has heard of their reign or their sender's certificate, or has a lease again.
   private var deferred: [HostID: MessageQueue] = [:]
   private var waitsForLease: Bool = false
+  /// For each host whose mail has had to wait on its present link, when it began to.
+  private var mailWaits: [HostID: UInt64] = [:]
 
   func hasDeferred(_ host: HostID) -> Bool { deferred[host] != nil }
   var deferredHosts: [HostID] { deferred.keys.sorted() }
+  var hostsWithWaitingMail: [HostID] { deferredHosts.filter { mailWaits[$0] != nil } }
+
+  /// A host hands its log in as soon as its link is up. Every host looks old until its hello, and an old host's mail
+  /// is not repeated.
+  mutating func awaitsHello(before message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView) -> Bool
+  {
+    guard case .left(let earlier, _, _, let bytes) = message, Command.of(bytes) == Command.sendMail,
+      mesh.otherBridges.isEmpty, !StoredMail.mayCheck(mailOf: earlier.host, from: host, mesh)
+    else { return false }
+    let since = mailWaits[host.id] ?? mesh.now.monotonic
+    mailWaits[host.id] = since
+    return mesh.now.monotonic < since + HostAdmission.helloTime
+  }
 
   mutating func postpone(_ bytes: UnsafeRawBufferPointer, from id: HostID, _ effects: inout RathenaEffects) {
     if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
@@ -21,12 +39,12 @@ struct HostAdmission {
   mutating func removeDeferred(of host: HostID) -> MessageQueue? { deferred.removeValue(forKey: host) }
 
   mutating func linkDown(_ host: HostID) {
-    (deferred[host], histories[host]) = (nil, nil)
+    (deferred[host], histories[host], mailWaits[host]) = (nil, nil, nil)
   }
 
   mutating func stopServing() {
     waitsForLease = false
-    (deferred, histories) = ([:], [:])
+    (deferred, histories, mailWaits) = ([:], [:], [:])
   }
 
   /// The whole save. Nil when the update does not fit the host's earlier saves.
