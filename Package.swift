@@ -155,7 +155,12 @@ let package = Package(
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
     shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL"]),
-    shell("Backups", ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost"]),
+    shell(
+      "Backups",
+      [
+        "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles",
+        "HomeHost",
+      ]),
     room("HomeFailover", ["Wire", deque]),
     shell(
       "HomeHost",

@@ -39,7 +39,10 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
   "HostReports": ["Control"],
-  "Backups": ["Hashing", "WorldData", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost", "Glibc"],
+  "Backups": [
+    "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost",
+    "Glibc",
+  ],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "GameSQL": ["Wire"],
   "HomeFailover": ["Wire", "DequeModule"],

@@ -131,7 +131,10 @@ struct LivedInRestoreTests {
       let logins = home.databases[0].logins
       let best = try DatabaseAdministrator(of: logins[0], clientOptions: nil)
       #expect(best.source == (geteuid() == 0 ? .root(socket: home.server.folder + "/socket") : .game))
-      let connection = try DatabaseAdministrator(of: logins[0], clientOptions: home.options).connect()
+      // As Notepad saves it. rAthena's account could not do what follows.
+      let marked = "\u{feff}" + (try String(contentsOfFile: home.options, encoding: .utf8))
+      try Data(marked.utf8).write(to: URL(filePath: home.options + ".txt"))
+      let connection = try DatabaseAdministrator(of: logins[0], clientOptions: home.options + ".txt").connect()
       defer { connection.close() }
       let accounts = try ServerAccounts(of: ["game"], logins: logins, on: connection)
       #expect(accounts.isComplete && !accounts.names.contains(AccountName("forum@%")))

@@ -1,3 +1,4 @@
+import Control
 import GameFiles
 import RathenaTree
 import Testing
@@ -21,6 +22,12 @@ struct ForkFilesTests {
     }
     try host.write("realm/bank.npc", "")
     #expect(try host.rules() != home.rules())
+  }
+
+  @Test func theSchemaCannotBePrivate() throws {
+    let home = try Site.home()
+    try home.write(FileManifest.path, "private: sql-files/main.sql\n")
+    #expect(#expect(throws: Fault.self) { try home.deploy() }?.place == FileManifest.path + ":1")
   }
 
   @Test(arguments: ["CMakePresets.json", "out/CMakeFiles/link.txt", "realm/start.sh", "src/custom/a.npc"])

@@ -12,9 +12,15 @@ struct HookTests {
     #expect(hooks.map(\.description) == ["the discord hook on line 3", "the program hook on line 5"])
   }
 
+  @Test(arguments: ["program: /bin/page # mine", "program = “/bin/page”// mine", "program:\u{a0}/bin/page\u{200b}"])
+  func commentsAndQuotesAreNotPartOfATarget(line: String) throws {
+    let latinComment: [UInt8] = [0x23, 0xfc, 0x0a]
+    #expect(try Hook.parse(latinComment + Array(line.utf8), file: "hooks").map(\.target) == ["/bin/page"])
+  }
+
   @Test(arguments: [
     ("https://a.example/SECRET", "hooks:1", "does not start with"), ("\nwebhook: ftp://SECRET", "hooks:2", "https://"),
-    ("webhook: https://SECRET // mine", "hooks:1", "a space"), ("program: SECRET", "hooks:1", "absolute path"),
+    ("webhook: https://SECRET mine", "hooks:1", "a space"), ("program: SECRET", "hooks:1", "absolute path"),
     (String(repeating: "webhook: http://SECRET\n", count: 9), "hooks:9", "more than 8"),
     ("# SECRET", "hooks", "no hook"), ("w\0e\0b\0", "hooks", "UTF-8"),
   ])

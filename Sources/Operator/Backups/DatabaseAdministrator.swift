@@ -1,3 +1,4 @@
+import Configuration
 package import Control
 package import Database
 import Glibc
@@ -7,7 +8,7 @@ package import RathenaTree
 /// The best account that this process has on the server of a game database. All methods block.
 package struct DatabaseAdministrator: CustomStringConvertible {
   package enum Source: Hashable {
-    case optionFile(String)
+    case optionFile(String, content: [UInt8])
     case root(socket: String)
     case game
   }
@@ -19,10 +20,14 @@ package struct DatabaseAdministrator: CustomStringConvertible {
 
   /// - Parameter clientOptions: the absolute path of an option file, whose settings replace those of `login`.
   package init(of login: GameDatabase.Login, clientOptions: String?) throws(Fault) {
-    (self.login, source) = (login, clientOptions.map(Source.optionFile) ?? .game)
+    (self.login, source) = (login, .game)
     if let clientOptions {
-      // MariaDB would pass over a file that it cannot read.
-      close(try run { () throws(Fault) in try BackupManifest.File.open(clientOptions) })
+      // MariaDB would pass over an included file that it cannot open, or that has a byte order mark.
+      let content = try Account.root.run { () throws(Fault) -> [UInt8] in
+        close(try BackupManifest.File.open(clientOptions))
+        return try TreePath.content(clientOptions, in: ".", limit: 1 << 20) ?? []
+      }
+      source = .optionFile(clientOptions, content: SavedText.normalized(content))
     } else if Account.startedAsRoot, let identity, let socket = identity[0], socket.hasPrefix("/") {
       source = .root(socket: socket)
       // A server in a container or on another machine may name the same path as one that runs here.
@@ -32,7 +37,7 @@ package struct DatabaseAdministrator: CustomStringConvertible {
 
   package var description: String {
     switch source {
-    case .optionFile(let path): "the account in \(path.printable())"
+    case .optionFile(let path, _): "the account in \(path.printable())"
     case .root: "the database's root account"
     case .game: "rAthena's account \(login.server.user.printable())"
     }
@@ -41,10 +46,10 @@ package struct DatabaseAdministrator: CustomStringConvertible {
   /// The content of a file for `--defaults-file`. The program must be started inside `run`.
   package var options: [UInt8] {
     switch source {
-    case .optionFile(let path): DatabaseDump.options(for: login, including: path)
-    case .game: DatabaseDump.options(for: login, including: nil)
+    case .optionFile(_, let content): DatabaseDump.options(for: login) + Array("[client]\n".utf8) + content
+    case .game: DatabaseDump.options(for: login)
     case .root(let socket):
-      DatabaseDump.options(for: login, including: nil)
+      DatabaseDump.options(for: login)
         + Array("[client]\nhost=localhost\nprotocol=socket\nuser=root\npassword=\"\"\n".utf8)
         + DatabaseDump.option("socket", socket.utf8)
     }

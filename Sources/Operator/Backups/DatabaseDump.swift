@@ -101,12 +101,12 @@ package final class DatabaseDump {
   }
 
   /// A file keeps the password out of the list of processes.
-  static func options(for login: GameDatabase.Login, including other: String?) -> [UInt8] {
+  static func options(for login: GameDatabase.Login) -> [UInt8] {
     let server = login.server
     // rAthena accepts any certificate, and reaches `localhost` through the socket whatever the port is.
     let header = "[client]\nloose-skip-ssl-verify-server-cert\nport=\(server.port)\n"
     // MySQL's program would otherwise write replication positions, which another server refuses.
-    let footer = "[mysqldump]\nloose-set-gtid-purged=OFF\n" + (other.map { "!include \($0)\n" } ?? "")
+    let footer = "[mysqldump]\nloose-set-gtid-purged=OFF\n"
     let socket = server.host == "localhost" ? "protocol=socket\n" : ""
     return Array((header + socket).utf8) + option("host", server.host.utf8) + option("user", server.user.utf8)
       + option("password", login.password) + Array(footer.utf8)

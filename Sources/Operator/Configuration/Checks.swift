@@ -5,7 +5,23 @@ struct Checks<Source: FileSource> {
   let surroundings: Surroundings
 
   func run() -> [Message] {
-    encryption() + ports() + failover() + copies() + database() + connections()
+    encryption() + ports() + failover() + copies() + database() + connections() + strayEnds()
+  }
+
+  /// Only a warning, because a node may already keep its data under such a name.
+  private func strayEnds() -> [Message] {
+    Schema.settings.enumerated().compactMap { index, setting -> Message? in
+      let texts: [String] =
+        switch layers.assigned[index]?.value {
+        case .text(let text)?: [text]
+        case .texts(let texts)?: texts
+        default: []
+        }
+      guard texts.contains(where: TypedLine.hasStrayEnds) else { return nil }
+      return message(
+        .warning, .badPath, setting.path, "the quote or space at the start or end is part of this path",
+        help: "remove it; only straight double quotes enclose a value")
+    }
   }
 
   private func encryption() -> [Message] {

@@ -1,11 +1,11 @@
 /// Which known name was probably meant.
-enum Suggestions {
+package enum Suggestions {
   /// A longer text is no name with a typing mistake in it.
   static let lengthLimit = 64
 
   /// The nearest of `names`, if its distance is at most a third of the length of `text` (and at least one change is
   /// forgiven). The earliest of equally near ones.
-  static func nearest(to text: String, among names: [String]) -> String? {
+  package static func nearest(to text: String, among names: [String]) -> String? {
     let typed = Array(text.lowercased().utf8)
     guard !typed.isEmpty, typed.count <= lengthLimit else { return nil }
     let limit = max(1, typed.count / 3)
@@ -20,7 +20,7 @@ enum Suggestions {
   }
 
   /// Insertions, deletions, replacements and swaps of neighbours (optimal string alignment).
-  static func distance(_ left: [UInt8], _ right: [UInt8]) -> Int {
+  package static func distance(_ left: [UInt8], _ right: [UInt8]) -> Int {
     var before: [Int] = []
     var above = Array(0...right.count)
     for (row, byte) in left.enumerated() {

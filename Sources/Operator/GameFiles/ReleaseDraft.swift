@@ -20,6 +20,7 @@ package struct ReleaseDraft {
   {
     let export = try RuleExport(of: root, interConfiguration: interConfiguration)
     (rules, ownScripts) = (export.rules, export.ownScripts)
+    try FileManifest(of: root).requireNotPrivate([ReleasePath.program] + ReleasePath.schemaFiles)
     var contents = export.files
     withheld = contents.keys.filter { ReleasePath.kind(of: $0) != .rule }.sorted()
     for path in withheld { contents[path] = nil }

@@ -24,10 +24,19 @@ package struct NodeConfigurationFile {
     path = directory + "/setup.conf"
     self.configuration = try configuration.map(PrivateFile.whole)
     isExplicit = isNamed || PrivateFile.exists("\(directory)/\(NodeSetup.configurationName)")
-    for line in try NodeConfigurationFile.text(of: path).split(whereSeparator: \.isNewline) {
-      guard line.hasPrefix(NodeConfigurationFile.root), let colon = line.firstIndex(of: ":") else { continue }
-      set(String(line[..<colon]), String(line[colon...].dropFirst().drop { $0 == " " }))
-    }
+    for (key, value) in try ownLines().compactMap(NodeConfigurationFile.setting) { set(key, value) }
+  }
+
+  private func ownLines() throws(Fault) -> [TypedLine] {
+    TypedLine.all(in: Array(try NodeConfigurationFile.text(of: path).utf8)).filter { !$0.isBlank }
+  }
+
+  /// The value keeps its quotes.
+  private static func setting(in line: TypedLine) -> (key: String, value: String)? {
+    let key = line.text.prefix { !" \t:=".contains($0) }
+    let rest = line.text[key.endIndex...].drop(while: \.isWhitespace)
+    guard key.hasPrefix(root), rest.first == ":" || rest.first == "=" else { return nil }
+    return (String(key), String(rest.dropFirst().drop { $0 == " " }))
   }
 
   /// - Parameter value: in the configuration's syntax.
@@ -60,6 +69,11 @@ package struct NodeConfigurationFile {
 
   /// Leaves an unchanged file alone, because its time decides whether the node needs a restart.
   package func write() throws(Fault) {
+    if let line = try ownLines().first(where: { NodeConfigurationFile.setting(in: $0) == nil }) {
+      throw Fault(
+        .cannotWrite, ["file": path, "reason": "line \(line.number) would be lost"], at: "\(path):\(line.number)",
+        notes: ["Move your own settings to \(NodeSetup.configurationName), after the import of this file."])
+    }
     try PrivateFile.makeFolder(directory)
     let text = NodeConfigurationFile.heading + values.sorted { $0.key < $1.key }.map { "\($0): \($1)\n" }.joined()
     if try text != NodeConfigurationFile.text(of: path) {
@@ -68,7 +82,8 @@ package struct NodeConfigurationFile {
     let first = (isExplicit ? configuration : nil) ?? "\(directory)/\(NodeSetup.configurationName)"
     let line = "import: \(NodeSetup.quoted(path))"
     var content = try NodeConfigurationFile.text(of: first)
-    guard !content.contains(line) else { return }
+    let lines = TypedLine.all(in: Array(content.utf8))
+    guard !lines.contains(where: { !$0.isBlank && $0.text.contains(line) }) else { return }
     if !isExplicit, let configuration { content += "import: \(NodeSetup.quoted(configuration))\n" }
     content += (content.isEmpty || content.hasSuffix("\n") ? "" : "\n") + line + "\n"
     try TreeWriter.write(Array(content.utf8), to: first, mode: 0o644)

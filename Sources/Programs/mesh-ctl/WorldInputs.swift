@@ -12,6 +12,7 @@ struct WorldInputs {
   let tree: WorldTree?
   /// One for each wanted map that is too large, or may be.
   let sizeWarnings: [String]
+  let ignoredLines: [String]
 
   var search: MapCacheSearch { MapCacheSearch(caches.map(\.cache)) }
 
@@ -25,9 +26,10 @@ struct WorldInputs {
     let paths = caches.isEmpty ? rathena.map { WorldInputs.cachePaths($0, isRenewal) } ?? [] : caches
     self.caches = try paths.map { path throws(Fault) in (path, try WorldInputs.cache(path, cellLimit)) }
     let first = maps ?? rathena.map { _ in "conf/map_athena.conf" }
+    var ignored: [String] = []
     if let first {
       // What the list imports counts from rAthena's root, also when the list is somewhere else.
-      var listed = try WorldInputs.list(first, root: maps == nil ? rathena : nil, imports: rathena)
+      var listed = try WorldInputs.list(first, root: maps == nil ? rathena : nil, imports: rathena, ignored: &ignored)
       sizeWarnings = WorldInputs.warnings(self.caches, wanted: Set(listed.entries.map(\.name)), cellLimit)
       if let rathena, maps == nil, caches.isEmpty {
         let (index, search) = (try MapIndex(of: rathena), MapCacheSearch(self.caches.map(\.cache)))
@@ -44,6 +46,7 @@ struct WorldInputs {
       sizeWarnings = WorldInputs.warnings(self.caches, wanted: nil, cellLimit)
       list = MapList(names: MapCacheSearch(self.caches.map(\.cache)).names)
     }
+    ignoredLines = ignored
     tree = try rathena.map { root throws(Fault) in try WorldTree(reading: root, interConfiguration: interConfiguration)
     }
   }
@@ -88,7 +91,10 @@ struct WorldInputs {
     }
   }
 
-  private static func list(_ file: String, root: String?, imports: String?) throws(Fault) -> MapList {
+  /// - Parameter root: of the tree whose own list this is, which is then read as rAthena reads it.
+  private static func list(
+    _ file: String, root: String?, imports: String?, ignored: inout [String]
+  ) throws(Fault) -> MapList {
     do throws(MapList.Failure) {
       var isFirst = true
       return try MapList(file: file) { path in
@@ -98,7 +104,10 @@ struct WorldInputs {
         switch SystemFiles().read(place, limit: MapList.sizeLimit) {
         case .found(let facts, let bytes):
           guard facts.isRegular else { return .missing }
-          return .found(bytes.count > MapList.sizeLimit ? bytes : SavedText.normalized(bytes))
+          guard bytes.count <= MapList.sizeLimit else { return .found(bytes) }
+          let content = root == nil ? SavedText.normalized(bytes) : bytes
+          ignored += IgnoredMapLines.warnings(for: content, file: path)
+          return .found(content)
         case .missing: return .missing
         case .failed(let reason): return .failed(reason)
         }

@@ -40,6 +40,7 @@ struct WorldRecipe {
     let inputs = try WorldInputs(
       caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
       interConfiguration: console.setup().settings.supervisor.interConfiguration, cellLimit: measured?.mapCellLimit)
+    console.say(inputs.ignoredLines, as: "warning", limit: 20)
     console.say(inputs.sizeWarnings, as: "warning", limit: World.mapLimit)
     console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)
     let voters = try chooseVoters(before, console)

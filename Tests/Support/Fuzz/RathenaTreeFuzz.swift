@@ -15,6 +15,8 @@ func fuzzRathenaConfiguration(_ bytes: UnsafeRawBufferPointer) {
   keep(RuleText.paths(after: "Path:", in: content).count)
   for mentions in PathMentions.allCases { keep(mentions.paths(in: content).count) }
   keep(FileManifest(content).scriptLists(isRenewal: true).count)
+  keep((try? TypedManifest(content, of: "/nonexistent"))?.warnings.count ?? 0)
+  keep(IgnoredMapLines.warnings(for: content, file: "maps").count)
   for isYAML in [true, false] { keep(MapIndex.names(in: content, isYAML: isYAML).count) }
   keep(ExtensionSources.version(in: content) ?? 0)
   if let hook = try? HookFile(content, at: "hook"), hook.block == nil {

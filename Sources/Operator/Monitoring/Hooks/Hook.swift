@@ -17,19 +17,17 @@ package struct Hook: Hashable, Sendable, CustomStringConvertible {
 
   /// Reads a hooks file: one `kind: target` on each line.
   package static func parse(_ bytes: [UInt8], file: String) throws(Fault) -> [Hook] {
-    let bytes = SavedText.normalized(bytes)
-    guard let text = String(validating: bytes, as: UTF8.self), !bytes.contains(0) else {
+    let lines = TypedLine.all(in: bytes)
+    guard lines.allSatisfy({ !$0.bytes.contains(0) && ($0.isBlank || !$0.text.contains("\u{fffd}")) }) else {
       throw Fault(.hooksInvalid, ["reason": "it is not UTF-8 text; save it as UTF-8"], at: file)
     }
     var hooks: [Hook] = []
-    let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
-    for (number, line) in zip(1..., lines.map(trimmed)) {
-      guard !line.isEmpty, !line.hasPrefix("#"), !line.hasPrefix("//") else { continue }
+    for line in lines where !line.isBlank {
       do throws(Mistake) {
         guard hooks.count < limit else { throw Mistake(reason: "there are more than \(limit) hooks") }
-        hooks.append(try Hook(line, number: number))
+        hooks.append(try Hook(line))
       } catch {
-        throw Fault(.hooksInvalid, ["reason": error.reason], at: "\(file):\(number)")
+        throw Fault(.hooksInvalid, ["reason": error.reason], at: "\(file):\(line.number)")
       }
     }
     guard !hooks.isEmpty else { throw Fault(.hooksInvalid, ["reason": "it names no hook"], at: file) }
@@ -40,16 +38,11 @@ package struct Hook: Hashable, Sendable, CustomStringConvertible {
     let reason: String
   }
 
-  private init(_ text: Substring, number: Int) throws(Mistake) {
-    let word = text.prefix { $0.isLetter }
-    let rest = Self.trimmed(text[word.endIndex...])
-    guard let kind = Kind(rawValue: word.lowercased()), rest.hasPrefix(":") else {
+  private init(_ line: TypedLine) throws(Mistake) {
+    guard let entry = line.entry, let kind = Kind(rawValue: entry.key) else {
       throw Mistake(reason: "the line does not start with `discord:`, `webhook:` or `program:`")
     }
-    var target = Self.trimmed(rest.dropFirst())
-    if target.count >= 2, target.first == target.last, target.first == "\"" || target.first == "'" {
-      target = target.dropFirst().dropLast()
-    }
+    let target = entry.value
     if kind == .program {
       guard target.hasPrefix("/") else { throw Mistake(reason: "a program needs an absolute path") }
     } else {
@@ -58,18 +51,12 @@ package struct Hook: Hashable, Sendable, CustomStringConvertible {
         throw Mistake(reason: "a URL starts with https:// or http://")
       }
       guard target.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
-        throw Mistake(reason: "the URL contains a space or a non-ASCII character; put comments on their own lines")
+        throw Mistake(reason: "the URL contains a space or a non-ASCII character")
       }
     }
     self.kind = kind
-    self.target = String(target)
-    line = number
-  }
-
-  private static func trimmed(_ text: Substring) -> Substring {
-    var text = text.drop(while: \.isWhitespace)
-    while text.last?.isWhitespace == true { text.removeLast() }
-    return text
+    self.target = target
+    self.line = line.number
   }
 }
 

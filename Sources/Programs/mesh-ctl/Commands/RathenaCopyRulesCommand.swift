@@ -35,8 +35,9 @@ struct RathenaCopyRulesCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let copy = try RuleCopy(
-        from: source, to: destination, interConfiguration: try console.setup().settings.supervisor.interConfiguration)
+      let inter = try console.setup().settings.supervisor.interConfiguration
+      let copy = try RuleCopy(from: source, to: destination, interConfiguration: inter)
+      console.say(try TypedManifest.requireExact(in: source, interConfiguration: inter), as: "warning", limit: 20)
       let files = copy.changes.map {
         RathenaReply.File(file: $0.path.hasPrefix("/") ? $0.path : "\(destination)/\($0.path)", lines: [$0.summary])
       }

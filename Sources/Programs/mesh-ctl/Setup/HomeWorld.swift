@@ -76,7 +76,7 @@ struct HomeWorld {
 
   /// Later worlds keep the files of the first, and `deploy` observes the map-server again.
   private func recordFiles(isFirst: Bool, _ network: Network) throws(Fault) {
-    var records = try TreeRecords(of: root, console)
+    var records = try TreeRecords(of: root, isRestored: predecessor != nil, console)
     try records.dumpTables()
     guard isFirst, let observer = try records.observer() else { return }
     console.say("starting a map-server to see which files it opens ...")

@@ -41,14 +41,13 @@ package struct LengthOverrides: Sendable {
   }
 
   package init(_ bytes: [UInt8]) throws(Fault) {
-    let text = String(decoding: SavedText.normalized(bytes), as: UTF8.self).lowercased()
-    for (index, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+    for line in TypedLine.all(in: bytes) {
       func fault(_ reason: String) -> Fault {
-        let place = "\(LengthOverrides.path):\(index + 1)"
+        let place = "\(LengthOverrides.path):\(line.number)"
         return Fault(
-          .worldInput, ["reason": "\(place): \(reason)"], at: place, evidence: [String(line).printable(limit: 80)])
+          .worldInput, ["reason": "\(place): \(reason)"], at: place, evidence: [line.text.printable(limit: 80)])
       }
-      let words = line.replacing("//", with: "#").prefix { $0 != "#" }.split {
+      let words = line.text.lowercased().replacing("//", with: "#").prefix { $0 != "#" }.split {
         $0.isWhitespace || $0 == "," || $0 == ":"
       }
       if words.isEmpty { continue }

@@ -6,16 +6,22 @@ import KeyStore
 package struct FileDiscovery {
   /// With what was found. Earlier lines stay.
   package private(set) var manifest: FileManifest
-  /// One line for each file that was added or withheld.
+  /// One line for each file that was added or withheld, and for each corrected spelling.
   package private(set) var notes: [String] = []
   private let root: String
   private let interConfiguration: String
+  private let typed: TypedManifest?
   private var rules: RuleSet
 
-  package init(of root: String, interConfiguration: String) throws(Fault) {
+  /// - Parameter isRestored: the tree is a backup's. Its manifest was published, and counts as hosts have read it.
+  package init(of root: String, interConfiguration: String, isRestored: Bool = false) throws(Fault) {
     (self.root, self.interConfiguration) = (root, interConfiguration)
-    manifest = try FileManifest(of: root)
-    rules = try RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true)
+    let typed: TypedManifest? = if isRestored { nil } else { try TypedManifest(of: root) }
+    let given: FileManifest = if let typed { typed.manifest } else { try FileManifest(of: root) }
+    (self.typed, manifest) = (typed, given)
+    rules = try RuleSet(
+      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: given)
+    notes = typed?.corrections ?? []
     let (program, sources) = (PathMentions.paths(inProgram: root + "/map-server"), try sourceMentions())
     // The sources have the lists of all build options, and may be newer than the program.
     let compiled = sources.filter { path in program?.contains { $0.hasSuffix(path) } ?? true }.union(program ?? [])
@@ -49,8 +55,14 @@ package struct FileDiscovery {
     return paths
   }
 
-  /// Files that the mesh passes over, with the reason.
-  package var warnings: [String] { rules.skipped.sorted { $0.key < $1.key }.map { "\($0) is left out: \($1)" } }
+  /// Lines and files that the mesh passes over, with the reason.
+  package var warnings: [String] {
+    let files: [String] = rules.skipped.sorted { $0.key < $1.key }.map { "\($0) is left out: \($1)" }
+    let own: [String] = manifest.files.filter(rules.isHostFile).map {
+      "\(FileManifest.path) names \($0), which is left out: each host has its own"
+    }
+    return (typed?.warnings ?? []) + own + files
+  }
 
   /// Adopts the files that a map-server was seen to read.
   package mutating func add(opened: Set<String>) throws(Fault) {
@@ -82,6 +94,7 @@ package struct FileDiscovery {
           : "the map-server reads \(path)")
     }
     if manifest != before { try readRules() }
+    if typed != nil { try PrivatePaths.check(rules) }
   }
 
   private mutating func readRules() throws(Fault) {

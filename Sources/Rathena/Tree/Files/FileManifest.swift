@@ -3,7 +3,7 @@ package import Control
 /// `conf/mesh_files.txt`: the files that a fork's map-server opens although no stock configuration leads to them.
 ///
 /// It is one of the game's rules, so every host finds the same files without looking at its own program or sources.
-/// A stock tree has none.
+/// A stock tree has none. All releases must read it alike; `TypedManifest` handles other spellings and mistakes.
 package struct FileManifest: Equatable, Sendable {
   package static let path: String = "conf/mesh_files.txt"
   private static let header: String = """
@@ -11,7 +11,7 @@ package struct FileManifest: Equatable, Sendable {
     // `scripts` names a list of scripts, `file` any other file, and `private` a file that stays on this machine.
 
     """
-  private static let stockKey: String = "stock_scripts"
+  static let stockKey: String = "stock_scripts"
 
   /// Script lists that the program names.
   private(set) var lists: [String] = []
@@ -49,6 +49,26 @@ package struct FileManifest: Equatable, Sendable {
   var allScriptLists: [String] { RenewalMode.scriptLists + lists.filter { !RenewalMode.scriptLists.contains($0) } }
 
   func names(_ path: String) -> Bool { lists.contains(path) || files.contains(path) || privateFiles.contains(path) }
+
+  func agrees(with other: FileManifest) -> Bool {
+    lists == other.lists && files == other.files && privateFiles == other.privateFiles
+      && loadsStockScripts == other.loadsStockScripts
+  }
+
+  /// For the files that every release has.
+  package func requireNotPrivate(_ paths: [String]) throws(Fault) {
+    guard let line = privateLines.first(where: { paths.contains($0.path) }) else { return }
+    throw FileManifest.fault(line.number, "every host needs `\(line.path)`", "Remove its secrets, and this line.")
+  }
+
+  var privateLines: [(path: String, number: Int)] {
+    let pairs = ConfigurationDialect.map.pairs(in: content).filter { $0.key == "private" }
+    return pairs.map { (TreePath.normalized($0.text), $0.line) }
+  }
+
+  static func fault(_ line: Int, _ reason: String, _ advice: String) -> Fault {
+    Fault(.worldInput, ["reason": "\(path):\(line): \(reason)"], at: "\(path):\(line)", notes: [advice])
+  }
 
   /// Appends a line, and keeps the operator's.
   mutating func add(_ key: String, _ value: String) {
