@@ -96,4 +96,13 @@ struct RathenaCommandsTests {
       "write", "ra", "--map-host", "--database", "127.0.0.1/ragnarok", "--database-password-file", "gone", "-y")
     #expect(secretless.code == 1 && secretless.errors.contains("there is no such file"), "\(secretless.errors)")
   }
+
+  @Test(arguments: [("hush \n", "ends with a space"), ("\nhush\n", "is empty")])
+  func slipsInAPasswordFileAreWarnings(text: String, slip: String) async throws {
+    try put("pw", text)
+    try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: folder.path + "/ra/pw")
+    let outcome = try await run(
+      "write", "ra", "--map-host", "--database", "127.0.0.1/ragnarok", "--database-password-file", "ra/pw", "--dry-run")
+    #expect(outcome.errors.contains("ra/pw " + slip), "\(outcome.errors)")
+  }
 }

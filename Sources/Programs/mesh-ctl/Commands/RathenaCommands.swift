@@ -166,6 +166,8 @@ struct RathenaWriteCommand: ParsableCommand {
           known ?? madeUp ?? "", try known == nil ? wholeNew(passwordFile) : PrivateFile.whole(passwordFile)
         )
       }
+      RathenaWriteCommand.warnOfSlip(in: wishes.password?.text, of: passwordFile, console)
+      RathenaWriteCommand.warnOfSlip(in: wishes.database?.password, of: databasePasswordFile, console)
       let plan = changesSettings ? try ImportPlan(wishes, root: tree.folder) : nil
       let sources = try extensionPlan()
       if !remove, !noCompileCheck, sources?.files.isEmpty == false { try checkCompilation(console) }
@@ -236,6 +238,12 @@ struct RathenaWriteCommand: ParsableCommand {
       return path.hasPrefix("/") ? path : try PrivateFile.whole(".") + "/" + path
     }
     return try PrivateFile.whole(folder) + "/" + PrivateFile.name(of: path)
+  }
+
+  private static func warnOfSlip(in password: String?, of file: String?, _ console: Console) {
+    guard let password, let file, password.last?.isWhitespace != false else { return }
+    let slip: String = password.isEmpty ? "is empty" : "ends with a space, which counts"
+    console.say("warning: the password on the first line of \(file.printable()) \(slip)")
   }
 
   /// Whether rAthena reads the text back unchanged from a configuration line.
