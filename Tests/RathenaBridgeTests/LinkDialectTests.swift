@@ -29,7 +29,7 @@ struct LinkDialectTests {
     rig.forget()
     rig.up(StreamID(1), Rig.reign(1), request)
     rig.down(answer)
-    #expect(rig.upstream == [request] && rig.upstreamCloses == 0)
+    #expect(rig.upstream == [request, [0x23, 0x2b]] && rig.upstreamCloses == 0)
     #expect(rig.downstream == [StreamID(1): [answer], StreamID(2): [answer]])
   }
 

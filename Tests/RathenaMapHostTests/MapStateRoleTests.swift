@@ -426,6 +426,17 @@ private struct HostRig {
     #expect(turns.map(reopens) == [true, true, false, true, false, true])
   }
 
+  @Test func outdatedShopTablesDoNotKeepLaterBotsOut() {
+    var rig = HostRig(first: [.privateDatabase])
+    rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place]))
+    let refused = [Made.player(1), Made.player(2)].map { player in
+      rig.handle(.probe)
+      rig.say([0x23, 0x2b] + Made.authRequest(player, loginID1: 0, autotrade: true))
+      return rig.written.contains(Made.authRefused(player, loginID1: 0))
+    }
+    #expect(refused == [true, false])
+  }
+
   @Test func shopsOfRecordsReopenWithAnyDatabase() {
     var old = HostRig()
     old.start()

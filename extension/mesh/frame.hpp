@@ -21,6 +21,7 @@ enum : std::uint16_t {
   keepalive_answer = 0x2b24,
   entry_refused = 0x2b27,
   save_bonus_scripts = 0x2b2e,
+  load_variables = 0x3005,
   ask_guild_storage = 0x3018,
   save_guild_storage = 0x3019,
   load_guild = 0x3031,

@@ -190,12 +190,29 @@ struct BridgeParts {
     guildStorages.receive(request, from: stream, account: forBridge.account, mayBorrow: mayBorrow, &step)
   }
 
-  mutating func deliver(entry: Frame, to stream: Downstream, _ step: inout Step) {
+  /// The char-server has set a character online that no map-server gets.
+  mutating func undoLoad(of player: PlayerKey, askedIn reign: Reign, _ step: inout Step) {
+    guard !backend.upstream.requests.isEntering(player.account) else { return }
+    let present = presence.row(account: player.account).flatMap { $0.state == .leaving ? nil : $0.player }
+    guard present != player else { return }
+    backend.upstream.setOffline(player, of: reign, &step)
+    if let present { backend.upstream.link.setOnline(present, &step) }
+  }
+
+  /// The char-server has handed a character to a map-server.
+  mutating func noteEntry(_ accepted: AuthAcceptedFrame, _ request: ExpectedAnswers.Entry, _ step: inout Step) {
+    // An entry can overtake the backlog.
+    if !backend.upstream.hasBacklog { answers.forgetRequests(of: accepted.player.account) }
+    backend.cache.learnSize(of: accepted)
+    sessions.entryAccepted(accepted, request, &backend, &step)
+  }
+
+  mutating func deliver(entry: Frame, as custom: CustomEntry? = nil, to stream: Downstream, _ step: inout Step) {
     step.effects.awaitingCommit.append(stream.reign.host)
     let accepted = try? AuthAcceptedFrame(entry, step.dialect.character.entry)
     if let accepted { relay.playerEnters(accepted, at: stream, &step) }
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
-      policy.deliver(entry: $0, to: stream, in: scene, &step)
+      policy.deliver(entry: $0, as: custom, to: stream, in: scene, &step)
     }
     guard let player = accepted?.player else { return }
     AnswerDelivery.playerEnters(player, at: stream, &self, &step)

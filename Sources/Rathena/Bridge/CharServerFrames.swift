@@ -166,6 +166,7 @@ struct CharServerFrames {
       }
       return
     }
+    if let entry = CustomEntry(frame, step.dialect) { return hosts.receive(entry, in: frame, &parts, &step) }
     let isPostponed = SaveKeeping.postpones(load: frame, route, &parts, &step)
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
@@ -343,7 +344,7 @@ struct CharServerFrames {
     }
     // A rejection can become known after the request has left.
     if let request = entry.request, let reign = entry.reign,
-      parts.sessions.hasKeptSaves(of: account, parts.backend)
+      parts.sessions.hasKeptSaves(of: account, parts.backend) || isHeldWithoutClient(account, outside: reign, parts)
         || request.isAutotrade && !isShop(accepted, of: reign.shard, parts.backend.shards, step.dialect)
     {
       step.counters.answeredHere &+= 1
@@ -351,21 +352,22 @@ struct CharServerFrames {
         step.send(to: stream, upTo: 19) { $0.authRefusedFrame(request) }
       }
       if !request.isAutotrade { parts.sessions.entryRefused(account, &parts.backend, &step) }
-      // The char-server has set the character online.
-      guard parts.presence.row(account: account) == nil, !parts.backend.upstream.requests.isEntering(account) else {
-        return
-      }
-      return parts.backend.upstream.setOffline(request.player, of: reign, &step)
+      return parts.undoLoad(of: request.player, askedIn: reign, &step)
     }
     if let stream = entry.stream.flatMap({ parts.backend.servers[$0] }) {
       parts.deliver(entry: frame, to: stream, &step)
     } else {
       step.counters.withoutReceiver &+= 1
     }
-    // An entry can overtake the backlog.
-    if !parts.backend.upstream.hasBacklog { parts.answers.forgetRequests(of: account) }
-    parts.backend.cache.learnSize(of: accepted)
-    parts.sessions.entryAccepted(accepted, entry, &parts.backend, &step)
+    parts.noteEntry(accepted, entry, &step)
+  }
+
+  /// A bot ignores the kick of a second login, and a single map-server then refuses the client. A volunteer must not
+  /// keep a player out in this way.
+  private func isHeldWithoutClient(_ account: UInt32, outside reign: Reign, _ parts: BridgeParts) -> Bool {
+    guard let row = parts.presence.row(account: account), row.reign.shard != reign.shard else { return false }
+    return row.state == .playing && parts.sessions.isClientless(account) && parts.backend.shards.isCurrent(row.reign)
+      && !parts.policy.isVolunteer(row.reign.host)
   }
 
   /// The char-server hands out any character as a shop, under whatever account the request names.

@@ -7,12 +7,16 @@ struct HostFrames {
   private var parked: ParkedFrames = ParkedFrames()
   private var castles: Castles = Castles()
   private var refusals: Refusals = Refusals()
+  private var customEntries: CustomEntries = CustomEntries()
   private var written: [Reign: (sequence: UInt64, except: Set<SaveTarget>)] = [:]
 
   var lastRefusals: LastRefusals { refusals.last }
+  var repeatedRefusals: RepeatedRefusals { refusals.repeated }
   var hasParkedMail: Bool { parked.contains(Command.sendMail) }
 
-  mutating func stopServing() { (parked, castles, written) = (ParkedFrames(), Castles(), [:]) }
+  mutating func stopServing() {
+    (parked, castles, customEntries, written) = (ParkedFrames(), Castles(), CustomEntries(), [:])
+  }
 
   mutating func restore(writtenOf reign: Reign, _ sequence: UInt64, except targets: Set<SaveTarget>) {
     written[reign] = (sequence, targets)
@@ -36,7 +40,7 @@ struct HostFrames {
     let (reign, shard) = (stream.reign, stream.reign.shard)
     // A frame that the char-server cannot cut would cost every shard the link.
     guard let frame = try? Frame(bytes, table: step.dialect.toCharServer) else {
-      return refusals.count(.malformed, command: Command.of(bytes), of: reign, from: id, &step)
+      return refusals.count(.malformed, command: Command.of(bytes), from: stream, parts, &step)
     }
     if sequence == 0, Command.isNumbered(frame.command) {
       return refusals.refuse(frame, from: stream, .malformed, &parts, &step)
@@ -231,6 +235,16 @@ struct HostFrames {
     }
   }
 
+  /// The char-server's answer to a fork's own request.
+  mutating func receive(_ entry: CustomEntry, in frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+    guard let (stream, refusal) = customEntries.receive(entry, in: frame, &parts, &step) else { return }
+    refusals.count(refusal, command: frame.command, from: stream, parts, &step)
+  }
+
+  mutating func retryCustomEntries(_ parts: inout BridgeParts, _ step: inout Step) {
+    customEntries.retry(&parts, &step)
+  }
+
   /// Acts on an authorised frame.
   private mutating func carryOut(_ frame: Frame, from sender: Sender, _ parts: inout BridgeParts, _ step: inout Step)
     -> FrameRefusal?
@@ -266,6 +280,13 @@ struct HostFrames {
   ) throws(WireError)
     -> FrameRefusal?
   {
+    if frame.rule == nil { return CustomEntries.send(frame, from: stream, &parts, &step) }
+    if frame.command == Command.changeServer, parts.sessions.isClientless(try frame.u32(at: 2)) {
+      // Nobody would arrive, and the char-server would admit any client with login number 0. The character logs out.
+      let change = try ChangeServerFrame(frame)
+      parts.refuseCrossing(of: change.player, change.address, stream.id, &step)
+      return nil
+    }
     if try parts.answerFromCache(frame, from: stream, &step) { return nil }
     let isVolunteer = parts.policy.isVolunteer(stream.reign.host)
     switch frame.command {

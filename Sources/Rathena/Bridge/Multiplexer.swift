@@ -23,6 +23,10 @@ package struct Multiplexer {
   package var owedCharacters: [UInt32] { parts.answers.characters }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
+  package func repeatedRefusals(at time: UInt64) -> [RepeatedRefusals.Entry] {
+    hosts.repeatedRefusals.lasting(at: time, parts.backend.servers)
+  }
+
   package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
 
   /// Whether a mail or an attachment has left the database or a character's save, and has not reached the other.
@@ -48,6 +52,7 @@ package struct Multiplexer {
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
       parts.sessions.finishLogouts(&parts.backend, &step)
     }
+    if step.hasProvenSaves { hosts.retryCustomEntries(&parts, &step) }
     parts.guildStorages.advance(parts.sessions.unjudged, &parts.backend, &step)
     parts.doorRequests.answerDoors(&parts.sessions, &parts.backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
@@ -125,6 +130,7 @@ package struct Multiplexer {
       guard isLinked, isActive else { return }
       charServer.probeServers(&step)
       SaveKeeping.tick(&parts, &step)
+      hosts.retryCustomEntries(&parts, &step)
     case .keptSaves(let order): SaveDecisions.obey(order, &hosts, &parts, &step)
     case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
     case .storedMail(let stamps):

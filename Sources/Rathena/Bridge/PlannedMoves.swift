@@ -77,7 +77,7 @@ struct PlannedMoves {
     if !multiplexer.presence.isAnybody(at: move.reign) {
       moves[shard] = nil
       orders.append(.empty(move.reign))
-    } else if !move.isEnding, time &- since >= PlannedMoves.leavingTime {
+    } else if !move.isEnding, time &- since >= PlannedMoves.leavingTime || !multiplexer.hasClients(at: move.reign) {
       moves[shard]?.isEnding = true
       orders.append(.stop(move.reign))
     }

@@ -4,12 +4,13 @@ import Wire
 /// Records refused frames and answers their senders.
 struct Refusals {
   private(set) var last: LastRefusals = LastRefusals()
+  private(set) var repeated: RepeatedRefusals = RepeatedRefusals()
 
   /// Counts a refusal, and answers where an honest map-server would otherwise wait or lose a player's items.
   mutating func refuse(
     _ frame: Frame, from stream: Downstream, _ refusal: FrameRefusal, _ parts: inout BridgeParts, _ step: inout Step
   ) {
-    count(refusal, command: frame.command, of: stream.reign, from: stream.id, &step)
+    count(refusal, command: frame.command, about: try? frame.subject(), from: stream, parts, &step)
     journal(frame, of: stream.reign, from: stream.id, refusal, &step)
     guard refusal != .malformed else { return }
     switch frame.command {
@@ -34,6 +35,15 @@ struct Refusals {
       }
     default: if refusal.denial != nil { parts.refund(frame, to: stream.id, &step) }
     }
+  }
+
+  /// For a frame that a linked map-server has lost as a whole.
+  mutating func count(
+    _ refusal: FrameRefusal, command: UInt16, about ids: PlayerIDs? = nil, from stream: Downstream,
+    _ parts: BridgeParts, _ step: inout Step
+  ) {
+    count(refusal, command: command, of: stream.reign, from: stream.id, &step)
+    repeated.note(refusal, command: command, about: ids, from: stream, parts, at: step.time)
   }
 
   mutating func count(

@@ -195,7 +195,9 @@ extension HostLink {
       users.remove(account: answer.player.account)
       questions.forget(answer.player)
       arrivals.end(answer.player.account)
-    default: break
+    default:
+      guard let entry = CustomEntry(frame, dialect), !users.contains(entry.player.account) else { return }
+      entry.stockFrame.withUnsafeBytes { if let stock = try? Frame($0, table: .toMapServer) { noteAnswer(stock) } }
     }
   }
 }

@@ -61,7 +61,9 @@ extension HostLink {
       if bridge == .resending || bridge == .there { sendToBridge(frame.bytes, sequence: 0, into: &effects) }
     // Scripts that go by the clock run on a standby too: what they send has come from who serves.
     case _ where state != .serving: counters.droppedAway &+= 1
-    case Command.authRequest where refusesShops:
+    // rAthena asks for its tables' shops at 2afb, so later requests are for a fork's bots. A keepalive that was under way
+    // at 2afb can pass for the first ping's answer.
+    case Command.authRequest where refusesShops && answeredPings < 2:
       guard let request = try? AuthRequestFrame(frame), request.isAutotrade else { return pass(frame, into: &effects) }
       counters.answeredHere &+= 1
       effects.toMapServer.append(effects.buffer.store(maximum: 19) { $0.authRefusedFrame(request) })

@@ -109,8 +109,8 @@ package enum Command {
     }
   }
 
-  /// Whether a frame waits while the char-server or the bridge is away.
-  package static func mayWait(_ command: UInt16) -> Bool { FrameCatalogue.request(command)?.outage ?? .drop != .drop }
+  /// Whether a frame waits while the char-server or the bridge is away. A fork's own frames do.
+  package static func mayWait(_ command: UInt16) -> Bool { FrameCatalogue.request(command)?.outage != .drop }
 
   /// The command of bytes that may not be a whole frame; 0 when there is none.
   package static func of(_ bytes: UnsafeRawBufferPointer) -> UInt16 {

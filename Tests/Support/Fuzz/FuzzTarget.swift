@@ -12,6 +12,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case enrolment
   case backups
   case keptSaves = "kept-saves"
+  case customEntry = "custom-entry"
   case gameFiles = "game-files"
   case homeSettings = "home-settings"
   case homeFailover = "home-failover"
@@ -71,6 +72,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
     case .homeFailover: HomeFailoverFuzz.run(bytes)
+    case .customEntry: CustomEntryFuzz.run(bytes)
     case .keptSaves: KeptSavesFuzz.run(bytes)
     case .backups: BackupsFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)

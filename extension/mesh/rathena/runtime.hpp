@@ -153,7 +153,7 @@ class Runtime : private Link::Listener {
     modules_.answers->forget_waiting();
     has_restore_ = false;
     held_entries_.clear();
-    held_pings_.clear();
+    held_answers_.clear();
     if (context.stage == Stage::standby) context.records = {};
   }
 
@@ -186,8 +186,11 @@ class Runtime : private Link::Listener {
         return;
       }
       // The node takes a player for gone if the answer to a later ping comes before that player's next frame.
-      if (frame.command() == command::user_count && !held_entries_.empty()) {
-        held_pings_.emplace_back(frame.data(), frame.data() + frame.size());
+      const bool is_early_ping =
+          frame.command() == command::user_count && !(held_entries_.empty() && held_answers_.empty());
+      // A fork's bot has no entry frame to hold, and plays once it has its variables.
+      if (is_early_ping || frame.command() == command::variables) {
+        held_answers_.emplace_back(frame.data(), frame.data() + frame.size());
         return;
       }
       // Start-up events may start timers, which must not be moved by the time before them. Keepalives start none.
@@ -266,7 +269,7 @@ class Runtime : private Link::Listener {
     has_played_ = 1;
     context.relay.dispatch();
     for (auto& [account, bytes] : std::exchange(held_entries_, {})) receive_held(bytes);
-    for (auto& bytes : std::exchange(held_pings_, {})) receive_held(bytes);
+    for (auto& bytes : std::exchange(held_answers_, {})) receive_held(bytes);
   }
 
   void receive_held(std::vector<std::uint8_t>& bytes) {
@@ -429,7 +432,7 @@ class Runtime : private Link::Listener {
   std::chrono::microseconds restore_time_{0};
   /// Entries that the char-server accepted before the state was restored, by account.
   std::map<std::uint32_t, std::vector<std::uint8_t>> held_entries_;
-  std::vector<std::vector<std::uint8_t>> held_pings_;
+  std::vector<std::vector<std::uint8_t>> held_answers_;
 
   /// Whether `restore` has arrived on this connection.
   bool has_restore_ = false;

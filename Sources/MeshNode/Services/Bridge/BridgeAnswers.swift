@@ -39,11 +39,15 @@ final class BridgeService: Service {
     }
   }
 
-  /// The serving bridge's troubles are part of `GameHealth`, and a standby home's are part of `HomeStatus`.
+  /// The serving bridge's other troubles are part of `GameHealth`, and a standby home's are part of `HomeStatus`.
   var warnings: [Warning] {
     let roles = shell.node.rathena
+    if roles.isActive, let refusals = roles.multiplexer?.repeatedRefusals(at: loop.now.monotonic) {
+      // A lost character has many kinds of frames.
+      return refusals.suffix(4).map { bridgeReporter.warning($0) }
+    }
     guard shell.rathena?.homeRole == nil else { return [] }
-    guard !roles.isActive, roles.bridge != nil, roles.multiplexer?.isLinked == false else { return [] }
+    guard roles.bridge != nil, roles.multiplexer?.isLinked == false else { return [] }
     return [Warning(.bridgeTroubled, ["verdict": bridgeReporter.status.verdict.sentence])]
   }
 

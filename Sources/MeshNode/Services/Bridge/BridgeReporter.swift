@@ -179,6 +179,23 @@ package struct BridgeReporter {
       reason: RefusalReason(entry.refusal), detail: entry.refusal.denial?.rawValue, count: entry.count)
   }
 
+  func warning(_ entry: RepeatedRefusals.Entry) -> Warning {
+    let purpose = FrameCatalogue.request(entry.command).map { " (\($0.name))" } ?? ""
+    let reason: String =
+      switch entry.refusal {
+      case .notHere: "its character is on another shard, or has not entered through the char-server"
+      case .otherBuild: "its size is not that of the char-server's build"
+      case .malformed: "it does not fit the build profile"
+      default: entry.refusal.denial?.rawValue ?? RefusalReason(entry.refusal).words
+      }
+    return Warning(
+      .framesRefused,
+      [
+        "frame": digits(of: entry.command) + purpose, "shard": shards(entry.reign.shard).name,
+        "host": hosts(entry.reign.host).inSentence, "reason": reason,
+      ])
+  }
+
   // MARK: queue
 
   package var queue: BridgeQueueReply {

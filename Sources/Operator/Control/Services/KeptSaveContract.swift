@@ -3,7 +3,9 @@ extension ServiceContract {
   static let keptSaves: ServiceContract = ServiceContract(
     requests: [KeptSavesRequest.self, SettleSavesRequest.self],
     replies: [ReplySchema(KeptSavesReply.self, "bridge saves")],
-    errors: [.savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept, .keptSaveRefused])
+    errors: [
+      .savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept, .keptSaveRefused, .framesRefused,
+    ])
 }
 
 /// Answered by `KeptSavesReply`.
@@ -82,5 +84,15 @@ extension ErrorCode {
     """
     The bridge has refused this save and still keeps it. It has passed on the others. Remove the cause and repeat the \
     command, or give the save up with `mesh-ctl bridge saves --discard ACCOUNT`.
+    """)
+
+  package static let framesRefused: ErrorCode = ErrorCode(
+    "M475", "frames refused", "the bridge keeps refusing frame {frame} of {shard} on {host}: {reason}",
+    help: "mesh-ctl bridge frames", severity: .notice,
+    """
+    A map-server on one of your own hosts repeats a frame that has no effect, and no failover explains it. The usual \
+    cause is a mod that creates characters without the char-server, or acts on a player of another shard. If the frame \
+    does not fit the build, rebuild all of rAthena's servers and deploy. The notice ends with that map-server, or ten \
+    minutes after the last refusal.
     """)
 }

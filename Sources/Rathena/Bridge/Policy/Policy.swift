@@ -263,13 +263,17 @@ struct Policy {
   }
 
   /// Records an entering player, and sends the 2afd in the form that the host may read.
-  mutating func deliver(entry frame: Frame, to stream: Downstream, in scene: Scene, _ step: inout Step) {
+  mutating func deliver(
+    entry frame: Frame, as custom: CustomEntry?, to stream: Downstream, in scene: Scene, _ step: inout Step
+  ) {
     var bytes = [UInt8](frame.bytes)
     let layout = step.dialect.character
     guard let accepted = try? AuthAcceptedFrame(frame, layout.entry) else { return step.send(bytes, to: stream.id) }
     let (account, isVolunteer) = (accepted.player.account, isVolunteer(stream.reign.host))
     let identity = Identity(frame, from: layout.entry.characterStart(in: frame), layout)
-    let record = record(of: accepted, identity, at: stream, scene.sessions)
+    var record = record(of: accepted, identity, at: stream, scene.sessions)
+    // A volunteer could otherwise load a bot as a shop.
+    if custom != nil { record.hasShop = false }
     evidence.expose(DoorEvidence.Login(DoorPlayer(key: accepted.player, loginID1: accepted.loginID1)), record.exposure)
     accounts.sweep(&step) { record in
       scene.sessions.presence.row(account: record.player.account) != nil
@@ -290,7 +294,7 @@ struct Policy {
         step.send(roster, to: stream.id)
       }
     }
-    step.send(bytes, to: stream.id)
+    step.send(custom?.frame(withCharacterOf: bytes) ?? bytes, to: stream.id)
   }
 
   private func record(

@@ -36,6 +36,9 @@ struct Sessions {
   /// The door that has the socket of this account's login.
   func door(of account: UInt32) -> DoorID? { logins[account].flatMap { doors.holder(of: $0.player) } }
 
+  /// Whether the account's character has entered without a login, as a shop or a fork's bot does.
+  func isClientless(_ account: UInt32) -> Bool { logins[account]?.isShop == true }
+
   // MARK: Taking over from another bridge
 
   mutating func activate(at time: UInt64) { activeSince = time }
@@ -334,7 +337,7 @@ struct Sessions {
   mutating func entryAccepted(
     _ accepted: AuthAcceptedFrame, _ entry: ExpectedAnswers.Entry, _ backend: inout Backend, _ step: inout Step
   ) {
-    guard let asked = entry.reign, let request = entry.request else { return }
+    guard let asked = entry.reign else { return }
     let (account, reign) = (accepted.player.account, backend.shards.reignToday(asked))
     doors.touched.append(account)
     // 2b17 follows the request.
@@ -358,8 +361,8 @@ struct Sessions {
     // The char-server takes the sex in a 2b05 as the character's.
     let login = KnownLogin(
       player: DoorPlayer(key: accepted.player, loginID1: accepted.loginID1), loginID2: accepted.loginID2,
-      sex: (try? status?.sex) ?? request.sex, clientAddress: request.clientAddress, group: accepted.group,
-      savePoint: status?.savePoint, device: Array(accepted.device))
+      sex: (try? status?.sex) ?? entry.request?.sex ?? 0, clientAddress: entry.request?.clientAddress ?? 0,
+      group: accepted.group, savePoint: status?.savePoint, device: Array(accepted.device))
     arrive(login.player, at: step.time)
     dismissed.remove(account)
     remember(login, &step)

@@ -17,6 +17,8 @@ struct ExpectedAnswers {
     /// What stood in a 2b05 before the bridge put another address there.
     var address: LinkAddress?
     var request: AuthRequestFrame?
+    /// Of a keepalive: the fork's own frame that it follows. Empty if that is too long to keep.
+    var customRequest: [UInt8]?
     /// Of a 2b05 that the bridge made for a player at this door.
     let door: DoorID?
     /// The map-server said 2b17 before the answer came.
@@ -60,6 +62,8 @@ struct ExpectedAnswers {
     settled = asked - UInt64(waiting.count)
     return (entry, found)
   }
+
+  var firstCustomRequest: Entry? { waiting.first { $0.customRequest != nil } }
 
   /// Whether an account is on its way in, by a request that still counts.
   func hasAuth(account: UInt32, stream: StreamID? = nil) -> Bool {

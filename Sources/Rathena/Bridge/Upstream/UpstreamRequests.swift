@@ -21,13 +21,15 @@ struct UpstreamRequests {
   var asked: UInt64 { expected.asked }
   /// No request up to this number is still open.
   var settled: UInt64 { expected.settled }
+  /// The frame that a fork's own answer belongs to if it comes now.
+  var openCustomRequest: ExpectedAnswers.Entry? { expected.firstCustomRequest }
 
   func isEntering(_ account: UInt32, at stream: StreamID? = nil) -> Bool {
     expected.hasAuth(account: account, stream: stream)
   }
 
-  mutating func ping(_ step: inout Step) {
-    guard expect(ExpectedAnswers.Entry(.keepalive), &step) else { return }
+  mutating func ping(as entry: ExpectedAnswers.Entry = ExpectedAnswers.Entry(.keepalive), _ step: inout Step) {
+    guard expect(entry, &step) else { return }
     step.sendUp(upTo: 2) { $0.command(Command.keepalive) }
   }
 
@@ -52,6 +54,11 @@ struct UpstreamRequests {
     case Command.sendMail: entry.kind = .mail
     case Command.askGuildStorage:
       (entry.kind, entry.player) = (.guildStorage, PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0))
+    case _ where frame.rule == nil:
+      // Its answers are unknown, but they precede that of a keepalive.
+      entry.customRequest = frame.count <= CustomEntries.longestRequest ? [UInt8](frame.bytes) : []
+      step.sendUp(upTo: frame.count) { $0.append(frame.bytes) }
+      return ping(as: entry, &step)
     default:
       if frame.command == Command.characterOffline, let ids = try? frame.subject(), let account = ids.account,
         let character = ids.character

@@ -140,6 +140,17 @@ inline map_session_data* find_player(std::uint32_t account) {
   return node != nullptr ? node->sd : nullptr;
 }
 
+/// A shop or a fork's bot. A player who has only lost the client still has a login.
+inline bool is_clientless(const map_session_data& sd) {
+  return sd.state.autotrade || (sd.fd <= 0 && sd.login_id1 == 0);
+}
+
+/// The character whose entry has sent this frame, or null. Every entry asks for variables, also by a fork's own frames.
+inline map_session_data* entering_player(const Frame& sent) {
+  map_session_data* sd = sent.command() == command::load_variables ? find_player(sent.u32(2)) : nullptr;
+  return sd != nullptr && !sd->state.active ? sd : nullptr;
+}
+
 inline map_data& require_map(const std::string& name) {
   map_data* found = find_map(name);
   require(found != nullptr, "the map is not loaded");

@@ -27,7 +27,7 @@ class Containment : public Module {
     read();
     for (const std::uint32_t character : measures_.characters) {
       map_session_data* sd = map_charid2sd(character);
-      if (sd != nullptr && sd->state.autotrade) {
+      if (sd != nullptr && is_clientless(*sd)) {
         map_quit(sd);
       } else if (sd != nullptr && session_isActive(sd->fd)) {
         clif_authfail_fd(sd->fd, by_staff);

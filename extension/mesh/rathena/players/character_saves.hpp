@@ -29,11 +29,7 @@ class CharacterSaves : public Module {
   }
 
   void after_frame(const Frame& frame) override {
-    if (frame.command() == command::entry_accepted) {
-      const map_session_data* sd = find_player(frame.u32(4));
-      if (sd == nullptr || sd->state.active) return;
-      saved_.put(frame.u32(4), {summary(*sd), details(*sd)});
-    } else if (frame.command() == command::items) {
+    if (frame.command() == command::items) {
       if (!keeps_cart_) note_items(frame, 10, false);
     } else if (frame.command() == command::attachment) {
       // The bridge mails an attachment again unless a save follows, so save even if the player drops it at once.
@@ -49,6 +45,7 @@ class CharacterSaves : public Module {
 
   /// Notes what is saved, whether this module or rAthena began the save.
   void sent_frame(Frame& frame) override {
+    if (const map_session_data* sd = entering_player(frame)) saved_.put(frame.u32(2), {summary(*sd), details(*sd)});
     switch (frame.command()) {
       case command::return_to_selection:
         if (Saved* saved = saved_.find(frame.u32(2)); saved != nullptr && saved->selection_end == 0) {

@@ -90,7 +90,7 @@ class FollowingAnswers : public Module {
   /// A trade has counted on the player's items and free room.
   static bool is_ready(const map_session_data& sd) {
     return playing() && session_isActive(char_fd) && chrif_isconnected() && sd.state.active && sd.state.pc_loaded &&
-           !sd.state.connect_new && !sd.state.trading;
+           (!sd.state.connect_new || is_clientless(sd)) && !sd.state.trading;
   }
 
   void offer(KeptAnswer answer, bool has_waited) {

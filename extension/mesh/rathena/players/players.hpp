@@ -50,14 +50,15 @@ class Players : public Module {
     if (frame.command() != command::entry_accepted) return;
     map_session_data* sd = find_player(frame.u32(4));
     if (sd == nullptr || sd->state.active) return;
-    forget(frame.u32(4));
     const bool is_changing_servers = frame.u8(24) != 0;
-    const Presence& presence = present_.put(frame.u32(4), {key_of(*sd), is_changing_servers || sd->state.autotrade});
+    const Presence& presence = begin_stay(*sd, is_changing_servers || is_clientless(*sd));
     const auto state = unclaimed_.find(presence.key);
     if (state != unclaimed_.end() && presence.is_returning) state->second.return_to_instance(*sd);
   }
 
   void sent_frame(Frame& frame) override {
+    // A fork's bot may have no entry frame.
+    if (const map_session_data* sd = entering_player(frame); sd != nullptr && is_clientless(*sd)) begin_stay(*sd, true);
     if (frame.command() == command::save_character) changed_.push_back(frame.u32(4));
     if (frame.command() == command::save_statuses && is_sealing_) remove_statuses_that_end_at_logout(frame);
   }
@@ -107,6 +108,11 @@ class Players : public Module {
   /// A shop without a client re-enters without its login.
   static Key key_of(const map_session_data& sd) {
     return player_key(sd.status.account_id, sd.status.char_id, sd.state.autotrade ? 0 : sd.login_id1);
+  }
+
+  const Presence& begin_stay(const map_session_data& sd, bool is_returning) {
+    forget(sd.status.account_id);
+    return present_.put(sd.status.account_id, {key_of(sd), is_returning});
   }
 
   void record(std::uint32_t account) {

@@ -235,8 +235,9 @@ class Departures : public Module {
     map_session_data* sd = map_id2sd(static_cast<int32>(account));
     if (sd == nullptr) return void(warps_.erase(account));
     end_if_superseded(*sd);
-    // A player without a client logs out here, and is saved at the destination.
-    if (!is_pending(*sd) || !session_isActive(sd->fd) || context.suspended_runs.holds(block(*sd).id)) return;
+    // A player who has lost the client logs out here, and is saved at the destination. Only a crossing logs a bot out.
+    const bool is_logging_out = !session_isActive(sd->fd) && !is_clientless(*sd);
+    if (!is_pending(*sd) || is_logging_out || context.suspended_runs.holds(block(*sd).id)) return;
     const Warp warp = warps_.at(account);
     const bool is_reachable = address_of_map(warp.to.map).has_value();
     const bool may_wait = gettick() - warp.ordered_at < deadline;
