@@ -113,6 +113,14 @@ struct WorldScripts {
       ScriptReport.Shard(
         name: $0.name.text, loadShare: review.loadShares[$0.name] ?? 0, needsClassZero: world.isRestricted($0))
     }
+    if let group = review.tiedGroup {
+      let lines: [ScriptReport.Finding] = group.lines.map {
+        ScriptReport.Finding(
+          kind: $0.kind.rawValue, file: $0.place.file, line: $0.place.line, subjects: [$0.subject], shards: [])
+      }
+      report.tiedGroup = ScriptReport.TiedGroup(
+        loadShare: group.loadShare, lines: lines, lacksExtension: !ties.spansShards)
+    }
     report.cut = review.cut.map(Self.finding)
     report.serverWide = review.serverWide.map(Self.finding)
     report.undecided = review.undecided.map(Self.finding)

@@ -28,10 +28,23 @@ package struct ScriptReport: Codable, Hashable, Sendable {
     }
   }
 
+  /// The heaviest set of the largest shard's maps that scripts tie together.
+  package struct TiedGroup: Codable, Hashable, Sendable {
+    package var loadShare: Double
+    package var lines: [Finding]
+    /// The tree has no extension, or one of a release that keeps most ties.
+    package var lacksExtension: Bool
+
+    package init(loadShare: Double, lines: [Finding], lacksExtension: Bool) {
+      (self.loadShare, self.lines, self.lacksExtension) = (loadShare, lines, lacksExtension)
+    }
+  }
+
   package var files: Int = 0
   package var portals: Int = 0
   package var crossingPortals: Int = 0
   package var shards: [Shard] = []
+  package var tiedGroup: TiedGroup?
   package var cut: [Finding] = []
   package var serverWide: [Finding] = []
   package var undecided: [Finding] = []

@@ -8,9 +8,7 @@ package enum ScriptReportScreen {
       "scripts: \(Plural.of(report.files, "file")); \(report.crossingPortals) of "
         + "\(Plural.of(report.portals, "portal")) between maps cross shards"
     ]
-    if report.shards.count > 1, let largest = report.shards.max(by: { $0.loadShare < $1.loadShare }) {
-      lines.append("largest shard: \(largest.name), \(Int(largest.loadShare * 100 + 0.5)) % of the expected load")
-    }
+    lines += largestShard(report)
     let sections: [(title: String, findings: [ScriptReport.Finding])] = [
       ("cut by the shards, so they will not work as on one server", report.cut),
       ("meant for the whole server, but acting on one shard", report.serverWide),
@@ -31,6 +29,21 @@ package enum ScriptReportScreen {
     }
     return lines.map { $0 + "\n" }.joined()
   }
+
+  /// Its share of the load, and the script lines that tie it together. Empty for a single shard.
+  package static func largestShard(_ report: ScriptReport) -> [String] {
+    guard report.shards.count > 1, let largest = report.shards.max(by: { $0.loadShare < $1.loadShare }) else {
+      return []
+    }
+    var lines: [String] = ["largest shard: \(largest.name), \(percent(largest.loadShare)) of the expected load"]
+    guard let group = report.tiedGroup else { return lines }
+    lines.append("scripts tie \(percent(group.loadShare)) of all load together in it, mainly at:")
+    lines += group.lines.map(line)
+    if group.lacksExtension { lines.append("This tree lacks the current extension, which removes most ties.") }
+    return lines
+  }
+
+  private static func percent(_ share: Double) -> String { "\(Int(share * 100 + 0.5)) %" }
 
   private static func line(_ finding: ScriptReport.Finding) -> String {
     "  \(finding.file.printable(limit: 200)):\(finding.line): \(abridged(finding.subjects))"

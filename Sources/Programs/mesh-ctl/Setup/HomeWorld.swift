@@ -43,6 +43,7 @@ struct HomeWorld {
     if shards != nil, let report = built.report {
       console.say(ScriptReportScreen.text(report, isComplete: false))
     } else {
+      for line in built.report.map(ScriptReportScreen.largestShard) ?? [] { console.say(line) }
       let lines = built.report?.skipped.map { "\($0.file):\($0.line): \($0.subjects.joined(separator: " "))" }
       console.say(lines ?? [], as: "warning", limit: 5)
     }

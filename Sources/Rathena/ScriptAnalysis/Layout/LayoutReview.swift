@@ -22,6 +22,8 @@ package struct LayoutReview {
   package let crossingPortals: Int
   /// Each shard's part of the expected load, from 0 to 1.
   package let loadShares: [ShardName: Double]
+  /// What holds the largest of several shards together. Of equal shards, the first by name counts.
+  package let tiedGroup: TiedGroup?
 
   package init(_ ties: ScriptTies, shards: [ShardName: [MapName]]) {
     let shardOfMap = Dictionary(uniqueKeysWithValues: shards.flatMap { shard, maps in maps.map { ($0, shard) } })
@@ -44,6 +46,9 @@ package struct LayoutReview {
     let loads = shards.mapValues { $0.compactMap { graph.index[$0] }.reduce(0) { $0 + graph.loads[$1] } }
     let total = Double(loads.values.reduce(0, +))
     loadShares = loads.mapValues { Double($0) / total }
+    let largest = loads.min { $0.value != $1.value ? $0.value > $1.value : $0.key < $1.key }
+    let maps: [MapName] = largest.flatMap { shards[$0.key] } ?? []
+    tiedGroup = shards.count > 1 ? TiedGroup(in: Set(maps), ties) : nil
     queries = findings(ties.queries)
     portals = graph.portals.count
     crossingPortals = graph.portals.count { shardOfMap[graph.maps[$0.one]] != shardOfMap[graph.maps[$0.other]] }

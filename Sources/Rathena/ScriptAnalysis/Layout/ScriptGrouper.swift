@@ -8,6 +8,10 @@ package struct ScriptGrouper: MapGrouper {
   private static let crossingGoal: Double = 0.05
   /// A preference may gather at most one of so many parts of the load. More would bring all towns together.
   private static let preferenceParts: Int = 24
+  /// The factor by which a shard may always outgrow its tied group. With less, towns lose their own houses and fields.
+  private static let leastGrowth: Double = 1.15
+  /// Further growth of a tied group ends at this share of all load.
+  private static let largestShare: Double = 0.25
   private static let bisectionSteps: Int = 9
 
   /// For the sake of `crossingGoal`, the largest shard may outgrow an average shard, or the largest tied group, by these
@@ -28,7 +32,7 @@ package struct ScriptGrouper: MapGrouper {
       }
     }
     self.graph = graph
-    growthLimits = ties.spansShards ? (1.7, 1.15) : (2, 2)
+    growthLimits = ties.spansShards ? (1.7, Self.leastGrowth) : (2, 2)
     certain = lists(ties.ties.filter { $0.kind != .computed }.map(\.maps)) + graph.templates
     computed = lists(ties.ties.filter { $0.kind == .computed }.map(\.maps))
     preferred = lists(ties.preferences)
@@ -65,7 +69,9 @@ package struct ScriptGrouper: MapGrouper {
   {
     let dendrogram = Dendrogram(loads: loads, neighbours: neighbours)
     let total = loads.reduce(0, +)
-    let limit = max(growthLimits.group * Double(loads.max() ?? 0), growthLimits.average * Double(total / count))
+    let group = Double(loads.max() ?? 0)
+    let grown = min(growthLimits.group * group, Self.largestShare * Double(total))
+    let limit = max(Self.leastGrowth * group, grown, growthLimits.average * Double(total / count))
     // At this pressure, all portals weigh as much as the square of all load.
     let unit = Double(max(1, portals.count) * MapGraph.portalWeight) / Double(total * total)
     var (low, high) = (unit / 8, unit * 16 * Double(count))

@@ -12,7 +12,7 @@ package struct ScriptTies {
   package let instanceMaps: [MapName]
   let graph: MapGraph
   /// Whether a crossing is harmless for scripts.
-  let spansShards: Bool
+  package let spansShards: Bool
 
   /// The other maps to which each map's warp portals lead.
   package var neighbours: [MapName: Set<MapName>] {

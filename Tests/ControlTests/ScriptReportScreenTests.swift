@@ -1,0 +1,21 @@
+import Control
+import Testing
+
+@Suite struct ScriptReportScreenTests {
+  @Test func theLargestShardComesWithItsLines() {
+    var report = ScriptReport()
+    report.shards = [ScriptReport.Shard(name: "geffen", loadShare: 0.4, needsClassZero: false)]
+    #expect(ScriptReportScreen.largestShard(report).isEmpty)
+    report.shards.append(ScriptReport.Shard(name: "payon", loadShare: 0.6, needsClassZero: false))
+    let line = ScriptReport.Finding(kind: "call", file: "npc/a.txt", line: 7, subjects: ["cleanmap b"], shards: [])
+    report.tiedGroup = ScriptReport.TiedGroup(loadShare: 0.55, lines: [line], lacksExtension: false)
+    let lines: [String] = [
+      "largest shard: payon, 60 % of the expected load", "scripts tie 55 % of all load together in it, mainly at:",
+      "  npc/a.txt:7: cleanmap b",
+    ]
+    #expect(ScriptReportScreen.largestShard(report) == lines)
+    report.tiedGroup?.lacksExtension = true
+    let text: String = ScriptReportScreen.text(report, isComplete: false)
+    #expect(text.hasSuffix("cleanmap b\nThis tree lacks the current extension, which removes most ties.\n"))
+  }
+}
