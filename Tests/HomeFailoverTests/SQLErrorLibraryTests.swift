@@ -36,6 +36,15 @@ final class SQLErrorLibraryTests {
     try checkReports()
     try checkLookalikes()
     try checkExits()
+    try checkSharedLogin()
+  }
+
+  /// Another game's save comes between a failed statement and the end of its save. A marker has two queries.
+  private func checkSharedLogin() throws {
+    try #require(symlink("client", folder + "/login-server") == 0)
+    let statements = [begin, begin, duplicate, begin, begin, end, end, end, end, begin]
+    let lines = try client(statements, program: "./login-server")
+    #expect(lines.suffix(3) == ["mesh_sql|1062|items\tDuplicate entry '1' for key 'PRIMARY'", clean, clean])
   }
 
   private func checkReports() throws {
@@ -89,8 +98,10 @@ final class SQLErrorLibraryTests {
     "SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = \(number), MESSAGE_TEXT = '\(message)'"
   }
 
-  private func client(_ statements: [String], environment: [String] = [], exit: Int32 = 0) throws -> [String] {
-    let words = ["LD_PRELOAD=./errors.so", "./client", "socket", LabDatabase.user, LabDatabase.password]
+  private func client(_ statements: [String], program: String = "./client", environment: [String] = [], exit: Int32 = 0)
+    throws -> [String]
+  {
+    let words = ["LD_PRELOAD=./errors.so", program, "socket", LabDatabase.user, LabDatabase.password]
     return try run(environment + words + statements, exit: exit)
   }
 

@@ -8,10 +8,12 @@
 #define _GNU_SOURCE
 #include <ctype.h>
 #include <dlfcn.h>
+#include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 // Handles stay opaque and symbols have no version, so one build fits both libmariadb and libmysqlclient.
@@ -31,12 +33,19 @@ enum {
   // The servers use one or two prepared statements at a time. An older one's error is reported without its table.
   prepared_limit = 16,
   column_count = 3,
+  // rAthena reads a marker's texts, and then its numbers.
+  queries_per_marker = 2,
+  // In seconds. The bridge repeats a save that has had no answer for so long.
+  answer_time = 10,
 };
 
 // Each thread has its own, so a fork's background queries are never taken for a part of a save.
 static _Thread_local struct {
   bool is_in_save;
+  // Queries that have begun a save, less those that have ended one.
+  unsigned open_queries;
   unsigned error;
+  time_t error_time;
   // One more byte than is sent shows whether the limit cuts a character.
   char report[report_limit + 2];
   char query_table[table_size];
@@ -166,6 +175,7 @@ static void note(unsigned error, const char *table, const char *message) {
   if (seen.error != 0) return;
   // A failure without a number must not read as a success. 2000 is the client's "unknown error".
   seen.error = error != 0 ? error : 2000;
+  seen.error_time = time(NULL);
   if (snprintf(seen.report, sizeof seen.report, "%s\t%s", table, message) > report_limit) {
     size_t size = report_limit;
     while (size > report_limit - 3 && (seen.report[size] & 0xc0) == 0x80) size--;
@@ -191,6 +201,15 @@ static int checked(statement *handle, int status) {
   return status;
 }
 
+// Several games can share a login-server, where their saves can overlap. An error may then belong to any of them.
+static bool is_other_save_open(bool begins_save) {
+  if (strcmp(program_invocation_short_name, "login-server") != 0) return false;
+  // A char-server can end between its markers.
+  if (seen.error != 0 && time(NULL) - seen.error_time > answer_time) seen.open_queries = 0;
+  if (begins_save) return seen.open_queries++ >= queries_per_marker;
+  return seen.open_queries > 0 && --seen.open_queries >= queries_per_marker;
+}
+
 static void answer_marker(const connection *asker, bool begins_save) {
   static char key[] = "mesh_sql";
   answer.asker = asker;
@@ -202,6 +221,7 @@ static void answer_marker(const connection *asker, bool begins_save) {
   answer.row[2] = answer.report;
   for (int column = 0; column < column_count; column++) answer.lengths[column] = strlen(answer.row[column]);
   seen.is_in_save = begins_save;
+  if (is_other_save_open(begins_save)) return;
   seen.error = 0;
   seen.report[0] = '\0';
 }
