@@ -207,7 +207,7 @@ let package = Package(
 
     program("mesh-standin", ["StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
     .executableTarget(name: "mesh-sandbox"),
-    program("mesh-node", ["MeshNode", "Configuration", "Control"]),
+    program("mesh-node", ["MeshNode", "Configuration", "Control", "KeyStore"]),
     program(
       "mesh-ctl",
       [

@@ -14,10 +14,7 @@ extension NodeTests.SetupTests {
       try scene.write("// not deployed\nbase_exp_rate: 9\n", to: scene.tree(0) + "/conf/battle_athena.conf")
       let backup = try makeBackup(scene)
 
-      let (tree, admin) = (scene.folder + "/restored game", scene.folder + "/admin.cnf")
-      try scene.write(
-        "[client]\nsocket=\(scene.folder)/sql/socket\nuser=\(LabDatabase.user)\npassword=\(LabDatabase.password)\n",
-        to: admin, mode: 0o600)
+      let (tree, admin) = (scene.folder + "/restored game", try scene.administratorFile())
       func restore(into tree: String, _ more: String...) throws -> SetupScene.Outcome {
         let words = ["restore", backup, tree, "--yes", "--address", "10.77.0.3", "--client-options", admin]
         return try scene.run(scene.command(2, words) + more)

@@ -99,7 +99,11 @@ final class SetupScene {
     let servers = [
       ("login-server", "/usr/bin/sleep", "600"),
       ("map-server", standIn, "map-server \"$@\""),
-      ("char-server", standIn, "char-server --bind \"$(value bind_ip 0.0.0.0)\" --password \"$(value passwd p1)\""),
+      (
+        "char-server", standIn,
+        "char-server --port $(value char_port 6121) --userid $(value userid s1) "
+          + "--bind \"$(value bind_ip 0.0.0.0)\" --password \"$(value passwd p1)\""
+      ),
     ]
     for (name, program, arguments) in servers {
       try FileManager.default.createSymbolicLink(atPath: "\(folder)/\(name)", withDestinationPath: program)
@@ -133,6 +137,15 @@ final class SetupScene {
   var isOriginalGameRunning: Bool { plainServers.allSatisfy(\.isRunning) }
 
   func serverPassword() throws -> String { try database.rows("SELECT user_pass FROM login", in: "ragnarok").joined() }
+
+  /// For `--client-options`.
+  func administratorFile() throws -> String {
+    let path = folder + "/admin.cnf"
+    try write(
+      "[client]\nsocket=\(folder)/sql/socket\nuser=\(LabDatabase.user)\npassword=\(LabDatabase.password)\n", to: path,
+      mode: 0o600)
+    return path
+  }
 
   /// The content of home's configuration files.
   func homeConfiguration() throws -> [String: String] {

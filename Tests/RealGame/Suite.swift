@@ -136,6 +136,7 @@ struct Suite {
         try NetworkScenes(game, usesConnect: false).play(
           game.options.isFull ? NetworkScene.allCases.filter { $0 != .killOwner } : NetworkScene.quick)
       },
+      Suite("two-games", .quick, plan: { _ in TwoGames.plan }, play: { try TwoGames($0).play() }),
       Suite("shops", .quick) { _ in
         ShopSurvival.plan(hosts: [0, 1], shards: true)
       } play: { game in

@@ -1,6 +1,7 @@
 #include "connect/checker.h"
 
 #include "connect/display.h"
+#include "io/client.h"
 
 enum { NAMED_FILE_LIMIT = 20 };
 /* A check this short takes milliseconds, and need not wait for a busy machine to become idle. */
@@ -36,11 +37,17 @@ static void announce(Checker *checker) {
   }
 }
 
+static bool has_new_world(const Checker *checker) {
+  const World *world = &checker->client->world;
+  return world->mark.version != checker->version || world->network != checker->network;
+}
+
 static void start(Checker *checker, const MeshWorldStatus *world) {
-  if (world->version != checker->version) checker->has_result = false;
-  if (world->version != checker->version && world->has_catalogue && world->file_count == 0) {
+  if (has_new_world(checker)) checker->has_result = false;
+  if (has_new_world(checker) && world->has_catalogue && world->file_count == 0) {
     display_say(MESH_INFO, "The operator lists no game files, so there is nothing to check.");
   }
+  checker->network = checker->client->world.network;
   checker->version = world->version;
   checker->is_wanted = checker->is_done = false;
   if (world->file_count == 0) return;
@@ -59,11 +66,11 @@ void checker_tick(Checker *checker) {
     if (!checker->is_done) return;
     system_thread_join(checker->thread);
     checker->thread = NULL;
-    if (world.version == checker->version) announce(checker);
+    if (!has_new_world(checker)) announce(checker);
   }
   if (world.version == 0) return;
   display_contact(world.support_contact);
-  if (checker->is_wanted || world.version != checker->version) start(checker, &world);
+  if (checker->is_wanted || has_new_world(checker)) start(checker, &world);
 }
 
 void checker_free(Checker *checker) {

@@ -12,7 +12,7 @@ typedef struct {
   MeshFileCheck *check; /* The thread's while that runs */
   Thread *thread;
   atomic_bool is_done, is_cancelled;
-  uint64_t version; /* Of the world that was checked last */
+  uint64_t network, version; /* Of the world that was checked last */
   bool is_wanted, has_result;
   size_t differing;
 } Checker;

@@ -138,7 +138,8 @@ MeshState mesh_connection_process(MeshConnection *connection, int wait_ms) {
 
   uint64_t now = connection->ticked_at = mc_now();
   for (size_t i = 0; i < MESH_SOCKET_LIMIT; i++) serve(connection, i, sockets[i], now);
-  const FileReport *files = &connection->client->files;
+  const FileReport *files =
+      mc_downloads_have_world(&connection->downloads) ? &connection->client->files : &session->files;
   if (files->verdict != FILES_UNCHECKED &&
       (files->verdict != session->files.verdict || files->differing != session->files.differing)) {
     mesh_connection_report(connection);

@@ -6,6 +6,10 @@ static const uint64_t WORLD_RETRY_INTERVAL = 300 * SECOND;
 
 bool mc_downloads_are_pending(const Downloads *downloads) { return downloads->fetch.active || downloads->queued > 0; }
 
+bool mc_downloads_have_world(const Downloads *downloads) {
+  return downloads->network == downloads->client->world.network;
+}
+
 bool mc_downloads_request(Downloads *downloads, const WorldMap *map) {
   if (!map || !mc_cache_is_writable(&downloads->client->cache)) return false;
   for (size_t i = 0; i < downloads->queued; i++) {
@@ -89,9 +93,15 @@ static void start_map(Downloads *downloads, uint64_t now) {
 void mc_downloads_tick(Downloads *downloads, Session *session, uint64_t now) {
   if (downloads->client->key_count == 0 || session->status.state != MESH_CONNECTED || session->status.direct) return;
   if (downloads->fetch.active && mc_fetch_is_hopeless(&downloads->fetch)) give_up(downloads, now);
-  plan_maps(downloads, &session->status);
-  if (!downloads->fetch.active && !start_world(downloads, &mc_pool_find(&session->pool, ROLE_MAIN)->world, now)) {
-    start_map(downloads, now);
+  const WorldMark *mark = &mc_pool_find(&session->pool, ROLE_MAIN)->world;
+  const World *world = &downloads->client->world;
+  if (memcmp(mark->root, world->mark.root, HASH_SIZE) == 0) {
+    downloads->network = world->network;
+    /* The game that is entered next keeps its world. */
+    downloads->settled = *mark;
+    downloads->retry_settled_at = UINT64_MAX;
   }
+  if (mc_downloads_have_world(downloads)) plan_maps(downloads, &session->status);
+  if (!downloads->fetch.active && !start_world(downloads, mark, now)) start_map(downloads, now);
   mc_fetch_tick(&downloads->fetch, session, now);
 }

@@ -13,9 +13,9 @@ import threading
 import traceback
 from pathlib import Path
 
-from fakes import OldDoor, read, unpack_address
+from fakes import Mesh, OldDoor, read, unpack_address
 from game import PATIENCE, Scene, connect, echo, wait_for
-from world import MAPS, Operator, World
+from world import MAPS, OPERATOR, Operator, World
 
 FILES = {"data.grf": random.Random(1).randbytes(300_000), "System/é item.lub": b"items", "empty": b""}
 
@@ -228,6 +228,21 @@ def test_reports_the_file_check_and_repeats_it(scene):
     install(scene.folder, {"data.grf": FILES["data.grf"][:-1] + b"!"})
     status, output = scene.run("--check")
     assert status == 1 and "data.grf differs" in output and "For help: help@example.org" in output
+
+
+def test_checks_each_game_of_a_login_server_against_its_own_list(scene):
+    other = Operator(b"other")
+    first, second = scene.serve(World(files=FILES)), Mesh(World(files={"low.grf": b"x"}, operator=other), 1)
+    scene.servers += second.doors
+    scene.char.doors[1] = second.doors[0]
+    install(scene.folder, FILES)
+    scene.start("--operator-key", OPERATOR.key.hex(), "--operator-key", other.key.hex())
+    with scene.enter() as game:
+        wait_for(lambda: any(report[4:] == (1, 0, 7) for report in first.reports))
+        with scene.enter(slot=1):
+            wait_for(lambda: any(report[4:] == (2, 1, 7) for report in second.reports))
+        echo(game, b"still playing")
+    assert all(report[4] != 2 for report in first.reports) and all(report[4] != 1 for report in second.reports)
 
 
 def test_checks_nothing_outside_the_game_folder(scene):

@@ -60,7 +60,7 @@ class World:
     """`files` maps a path to its content, or to its size and hash."""
 
     def __init__(self, version=7, files=None, contact="help@example.org", operator=OPERATOR, catalogue=True):
-        body = b"MW2\0" + struct.pack("<QQ", 99, version) + bytes(70)
+        body = b"MW2\0" + operator.key[:8] + struct.pack("<Q", version) + bytes(70)
         table = len(body)
         body += count(len(MAPS))
         for name, (address, data) in MAPS.items():

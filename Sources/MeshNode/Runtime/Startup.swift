@@ -41,7 +41,7 @@ package enum Startup {
       execv(ProgramFolder.path + "/mesh-node", CommandLine.unsafeArgv)
       throw Fault(.programFailed, ["program": "mesh-node", "reason": "cannot restart: \(String(cString: strerror(errno)))"])
     } catch {
-      tell(error, settings.node.logFormat, log)
+      tell(GameFolder(options.nodeDirectory).addressing(error), settings.node.logFormat, log)
       return error.nodeExitCode
     }
   }

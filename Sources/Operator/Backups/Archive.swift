@@ -57,10 +57,14 @@ package struct Archive {
   }
 
   /// The files then belong to the current user.
-  package static func unpack(_ part: BackupPart, of backup: Backup, into folder: String, log: String) throws(Fault) {
+  ///
+  /// - Parameter selection: arguments of `tar` that choose files.
+  package static func unpack(
+    _ part: BackupPart, of backup: Backup, into folder: String, log: String, selection: [String] = []
+  ) throws(Fault) {
     let input = try backup.open(part.rawValue)
     defer { close(input) }
     let words = ["tar", "--extract", "--gzip", "--file=-", "--no-same-owner", "--preserve-permissions"]
-    try Tool.start(Tool.tether + words, in: folder, input: input, log: log).finish(within: Tool.timeLimit)
+    try Tool.start(Tool.tether + words + selection, in: folder, input: input, log: log).finish(within: Tool.timeLimit)
   }
 }

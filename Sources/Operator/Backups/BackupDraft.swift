@@ -3,6 +3,7 @@ import GameFiles
 import Glibc
 import KeyStore
 import RathenaTree
+import WorldData
 
 /// A backup that is being written. Its folder gets its final name only when it is whole. All methods block.
 package final class BackupDraft {
@@ -13,12 +14,15 @@ package final class BackupDraft {
   package let scratch: String
   let folder: String
   private let parent: String
+  private let networkID: String?
   private let previous: Backup?
 
   /// Removes what an interrupted backup of the same network has left in `parent`.
-  package init(_ manifest: BackupManifest, in parent: String) throws(Fault) {
-    (self.manifest, self.parent) = (manifest, parent)
-    folder = "\(parent)/\(manifest.network)\(BackupDraft.suffix)"
+  ///
+  /// - Parameter networkID: tells this game from others whose networks have the same name.
+  package init(_ manifest: BackupManifest, in parent: String, networkID: String? = nil) throws(Fault) {
+    (self.manifest, self.parent, self.networkID) = (manifest, parent, networkID)
+    folder = "\(parent)/\(manifest.network)\(networkID.map { "-" + $0 } ?? "")\(BackupDraft.suffix)"
     scratch = folder + "/scratch"
     previous = Backup.all(in: parent).first { $0.manifest.network == manifest.network }
     try FolderRemoval.remove(folder)
@@ -64,8 +68,15 @@ package final class BackupDraft {
     guard rename(folder, name) == 0 else { throw TreeWriter.failure(name) }
     // No earlier backup is removed before this one would outlast a power cut.
     try PrivateFile.makeDurable(parent)
-    let others = Backup.all(in: parent).filter { $0.manifest.network == manifest.network && $0.folder != name }
-    for old in others.dropFirst(count.map { $0 - 1 } ?? others.count) { try FolderRemoval.remove(old.folder) }
+    if let count {
+      let others = Backup.all(in: parent).filter { $0.folder != name && isOfThisGame($0) }
+      for old in others.dropFirst(count - 1) { try FolderRemoval.remove(old.folder) }
+    }
     return try Backup(at: name)
+  }
+
+  private func isOfThisGame(_ backup: Backup) -> Bool {
+    backup.manifest.network == manifest.network
+      && (try? SignedWorld(backup.content(of: .world))).map { "\($0.world.network)" } == networkID
   }
 }

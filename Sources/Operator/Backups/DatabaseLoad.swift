@@ -6,6 +6,18 @@ package import RathenaTree
 ///
 /// The steps are `loadTables`, `open` and `startEvents`. Only the first writes rows, and no client sees them before the second.
 package struct DatabaseLoad {
+  /// The tables that may exist already, and then stay as they are.
+  package enum KeptTables {
+    case all
+    case named([String])
+
+    fileprivate func cover(_ tables: [String]) -> Bool {
+      guard case .named(let names) = self else { return true }
+      return tables.allSatisfy(names.contains)
+    }
+  }
+
+  private let kept: KeptTables
   private let entry: BackupManifest.Database
   private let manifest: BackupManifest
   private let client: LoadClient
@@ -16,8 +28,10 @@ package struct DatabaseLoad {
   private let existing: Set<AccountName>?
 
   /// - Parameter clientOptions: an option file with the administrator's account.
-  package init(_ entry: BackupManifest.Database, of backup: Backup, clientOptions: String?) throws(Fault) {
-    (self.entry, manifest) = (entry, backup.manifest)
+  package init(
+    _ entry: BackupManifest.Database, of backup: Backup, clientOptions: String?, keeping kept: KeptTables = .named([])
+  ) throws(Fault) {
+    (self.entry, manifest, self.kept) = (entry, backup.manifest, kept)
     let client = try LoadClient(for: entry, clientOptions: clientOptions)
     do throws(Fault) {
       settings = try client.rows(ServerSettings.query).first.flatMap(ServerSettings.init)
@@ -55,9 +69,9 @@ package struct DatabaseLoad {
         ? ["The database server runs no events. " + ServerSettings.advice(adding: ["event_scheduler=ON"])] : [])
   }
 
-  /// Fails unless the database is missing or empty.
+  /// Fails unless the database is missing, or has only tables that are kept.
   package func requireEmpty() throws(Fault) {
-    guard try names(of: "table").isEmpty else { throw occupied }
+    guard try kept.cover(names(of: "table")) else { throw occupied }
   }
 
   package func requireTimeZones() throws(Fault) {
@@ -71,7 +85,7 @@ package struct DatabaseLoad {
 
   /// The tree's settings may lead to another server than the administrator's do.
   package func requireUnused(by databases: [GameDatabase]) throws(Fault) {
-    if logins(in: databases).contains(where: { (try? tableCount($0)) ?? 0 > 0 }) { throw occupied }
+    if logins(in: databases).contains(where: { !kept.cover((try? tables($0)) ?? []) }) { throw occupied }
   }
 
   // MARK: Steps
@@ -110,10 +124,13 @@ package struct DatabaseLoad {
 
   private func revealTables() throws(Fault) {
     let present = Set(try names(of: "table"))
-    let renamings = dumps.flatMap { dump in dump.tables.enumerated().map { (dump.hiddenName(ofTable: $0), $1) } }
-      .filter { present.contains($0.0) }.map { "\($0) TO \($1)" }
+    let hidden = dumps.flatMap { dump in dump.tables.enumerated().map { (dump.hiddenName(ofTable: $0), $1) } }
+      .filter { present.contains($0.0) }
+    let staying = Set(present.filter { kept.cover([$0]) }.map { Quoting.sqlName($0) })
+    let renamings = hidden.filter { !staying.contains($0.1) }.map { "\($0) TO \($1)" }
     // A dump replaces everything else by itself.
     var statements = try names(of: "trigger").map { "DROP TRIGGER \(Quoting.sqlName($0))" }
+    statements += hidden.filter { staying.contains($0.1) }.map { "DROP TABLE \($0.0)" }
     if !renamings.isEmpty {
       statements += ["SET foreign_key_checks = 0", "RENAME TABLE " + renamings.joined(separator: ", ")]
     }
@@ -134,7 +151,7 @@ package struct DatabaseLoad {
   private func requireAccess(_ login: GameDatabase.Login) throws(Fault) {
     var reason = "it sees no tables there"
     do throws(DatabaseFailure) {
-      if try tableCount(login) > 0 { return }
+      if try !tables(login).isEmpty { return }
     } catch {
       reason = error.description.printable(limit: 300)
     }
@@ -165,16 +182,20 @@ package struct DatabaseLoad {
     { $0[0] }
   }
 
-  private func tableCount(_ login: GameDatabase.Login) throws(DatabaseFailure) -> Int {
+  private func tables(_ login: GameDatabase.Login) throws(DatabaseFailure) -> [String] {
     let connection = try login.connect()
     defer { connection.close() }
-    return try connection.rows("SHOW TABLES").count
+    return try connection.rows("SHOW TABLES").compactMap { $0[0] }
   }
 
   private var occupied: Fault {
-    Fault(
+    var advice = "If you no longer need them, drop that database. If other games use its accounts, see --keep-accounts."
+    if case .named(let names) = kept, !names.isEmpty {
+      advice = "Other games use its accounts. Drop all its tables except \(names.joined(separator: ", ").printable())."
+    }
+    return Fault(
       .restoreBlocked, ["reason": "the database \(entry.name.printable()) has tables"],
-      notes: ["If you no longer need them, drop that database."])
+      notes: [advice])
   }
 }
 

@@ -13,6 +13,8 @@ package struct DatabaseMove {
     package var bytes: UInt64 = 0
     package var serverOptions: [String] = []
     package var runsEvents: Bool = false
+    /// The names of those that move.
+    package var databases: [String] = []
     /// Lines of the plan: what moves, and what stays behind.
     package var steps: [String] = []
     package var obstacles: [Fault] = []

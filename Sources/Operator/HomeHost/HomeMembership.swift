@@ -43,6 +43,16 @@ package enum HomeMembership {
     }
   }
 
+  /// Why the other games of this machine keep it from becoming a home host. It blocks.
+  package static func obstacles(beside directory: String) -> [String] {
+    do throws(Fault) {
+      return try OtherGame.all(beside: GameFolder(directory)).filter { $0.claims != nil || $0.hasFailover }
+        .map { "is a home of \($0.shown), whose ports this game may need" }
+    } catch {
+      return ["cannot check its other games: " + error.sentence]
+    }
+  }
+
   /// Why this host's char door could not listen.
   private static func charDoorObstacle(port: UInt16, peers: [Endpoint]) -> String? {
     guard let address = ThisMachine.outgoingAddress(peers: peers)?.addressText else { return "has no IPv4 address" }

@@ -10,20 +10,27 @@ package struct GameServers {
     case char = "char-server"
     case map = "map-server"
     case web = "web-server"
+
+    func port(in root: String) throws(Fault) -> ServerPort? {
+      try ServerPort(String(rawValue.prefix { $0 != "-" }), of: root)
+    }
   }
 
   /// A map-server saves all players first.
   private static let stopTime: Duration = .seconds(120)
 
+  package let sharesLogin: Bool
   private let root: String
   /// The arguments that each server had when this value was made, for its restart.
   private var arguments: [Server: [String]] = [:]
   /// Likewise, its `LD_PRELOAD`.
   private var preloads: [Server: String] = [:]
 
-  /// - Parameter root: an absolute path without links.
-  package init(root: String) throws(Fault) {
-    self.root = root
+  /// - Parameters:
+  ///   - root: an absolute path without links.
+  ///   - sharesLogin: true even if the tree is not marked yet.
+  package init(root: String, sharesLogin: Bool = false) throws(Fault) {
+    (self.root, self.sharesLogin) = (root, sharesLogin || SharedLogin.isUsed(by: root))
     for server in Server.allCases {
       guard let process = try processes(of: server).first else { continue }
       arguments[server] = process.arguments
@@ -35,7 +42,25 @@ package struct GameServers {
 
   /// The servers that were running when this value was made.
   package var initiallyRunning: [Server] { Server.allCases.filter { arguments[$0] != nil } }
-  package var installed: [Server] { Server.allCases.filter { PrivateFile.exists("\(root)/\($0.rawValue)") } }
+  /// The servers that are built, and belong to this game.
+  package var installed: [Server] {
+    Server.allCases.filter { PrivateFile.exists("\(root)/\($0.rawValue)") && !($0 == .login && sharesLogin) }
+  }
+
+  /// For plans.
+  package var names: String { (sharesLogin ? "" : "login-server, ") + "char-server and web-server" }
+  package var restartedNames: String { sharesLogin ? "the char-server" : "login-server and char-server" }
+
+  /// Refuses if a login-server or char-server that is still to be started would share its port with another program.
+  package func requireFreePorts(command: String) throws(Fault) {
+    for server in [Server.login, .char] where installed.contains(server) && !initiallyRunning.contains(server) {
+      guard let port = try server.port(in: root), port.isTaken else { continue }
+      throw Fault(
+        .setupBlocked,
+        ["reason": "another program has the \(server.rawValue)'s port \(port.number)", "command": command],
+        notes: ["`ss -lntp 'sport = :\(port.number)'` shows which.", port.advice])
+    }
+  }
 
   package func isRunning(_ server: Server) throws(Fault) -> Bool { try !processes(of: server).isEmpty }
 

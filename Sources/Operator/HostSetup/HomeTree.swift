@@ -18,11 +18,11 @@ package struct HomeTree {
   /// False: the operator starts and stops rAthena's servers.
   private let managesServers: Bool
 
-  package init(root: String, managesServers: Bool) throws(Fault) {
+  package init(root: String, managesServers: Bool, sharesLogin: Bool = false) throws(Fault) {
     self.root = root
     self.managesServers = managesServers
     charServer = try CharServerSettings(of: root)
-    servers = try GameServers(root: root)
+    servers = try GameServers(root: root, sharesLogin: sharesLogin)
   }
 
   package var usesMesh: Bool { charServer.managedPassword != nil }
@@ -33,6 +33,11 @@ package struct HomeTree {
     let advice = "Stop rAthena's servers and repeat the command with --no-restart. Then start them yourself."
     if managesServers, let unit = try servers.services().first {
       throw Fault(.setupBlocked, ["reason": "systemd runs rAthena (\(unit))", "command": "setup"], notes: [advice])
+    }
+    if managesServers { try servers.requireFreePorts(command: "setup") }
+    if servers.sharesLogin, servers.initiallyRunning.contains(.login) {
+      throw Fault(
+        .setupBlocked, ["reason": "a login-server runs from \(root), which is to use another's", "command": "setup"])
     }
     if !managesServers, !usesMesh, let server = servers.initiallyRunning.first(where: { $0 == .char || $0 == .map }) {
       throw Fault(.setupBlocked, ["reason": "the \(server.rawValue) is running", "command": "setup"], notes: [advice])
@@ -84,6 +89,7 @@ package struct HomeTree {
 
   /// Applies the edits and leaves the `wanted` servers running with them. A map-server that is not wanted is stopped.
   package func apply(_ edits: Edits, running wanted: [GameServers.Server]) throws(Fault) {
+    if servers.sharesLogin, !edits.restores { try SharedLogin.mark(root) }
     try edits.imports.write()
     try edits.subnets.write()
     try ServerAccount(of: root).applyConfiguredPassword(command: "setup")

@@ -8,9 +8,6 @@ package struct NodeService {
   /// As in the unit: the node first moves its players and shards.
   private static let stopTime: Duration = .seconds(120)
   private static let startTime: Duration = .seconds(90)
-  private static let userFile: String = "/etc/systemd/system/\(SystemInstallation.unit).d/user.conf"
-  /// In a folder that only root can write.
-  private static let journalFile: String = "/run/athena-mesh-start.log"
 
   private let directory: String
   private let socket: String
@@ -24,13 +21,18 @@ package struct NodeService {
   /// The test of sd_booted(3).
   static var hasSystemd: Bool { PrivateFile.exists("/run/systemd/system") }
 
-  package var isPackaged: Bool { SystemInstallation.isRunning && directory == SystemInstallation.folder }
+  private var unit: String { GameFolder(directory).unit }
+  private var userFile: String { "/etc/systemd/system/\(unit).d/user.conf" }
+  /// In a folder that only root can write.
+  private var journalFile: String { "/run/\(unit)-start.log" }
+
+  package var isPackaged: Bool { GameFolder(directory).isPackaged }
   package var usesSystemd: Bool { isPackaged && NodeService.hasSystemd }
-  package var log: String { usesSystemd ? "journalctl -u \(SystemInstallation.unit)" : directory + "/node.log" }
+  package var log: String { usesSystemd ? "journalctl -u \(unit)" : directory + "/node.log" }
 
   package var method: String {
     usesSystemd
-      ? "through systemd (\(SystemInstallation.unit)), also at boot" : "detached, without systemd; not at boot"
+      ? "through systemd (\(unit)), also at boot" : "detached, without systemd; not at boot"
   }
 
   package var status: StatusReply? { try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status) }
@@ -38,11 +40,13 @@ package struct NodeService {
 
   /// Gives the package's folder and unit to the user who owns the rAthena tree, and acts as that user from now on.
   package func assign(to account: Account) throws(Fault) {
-    guard isPackaged, try Account(ownerOf: directory).user != account.user else { return }
+    guard isPackaged else { return }
+    if PrivateFile.exists(directory), try Account(ownerOf: directory).user == account.user { return }
     try stop()
     try Account.root.run { () throws(Fault) in
       let text = "[Service]\nUser=\(account.name.replacing("%", with: "%%"))\n"
-      try TreeWriter.write(Array(text.utf8), to: NodeService.userFile, mode: 0o644)
+      try TreeWriter.write(Array(text.utf8), to: userFile, mode: 0o644)
+      try PrivateFile.makeFolder(directory)
       // The folder itself changes last, so an interrupted run is repeated.
       try Subprocess(["chown", "-hR", "\(account.user):\(account.group)", directory], output: .standardError)
         .finish(within: .seconds(600))
@@ -53,7 +57,7 @@ package struct NodeService {
 
   /// Starts the node, or restarts it if one of `files` has changed since its start.
   package func start(afterChangesTo files: [String]) throws(Fault) {
-    if usesSystemd { try systemctl("enable", "--quiet", SystemInstallation.unit) }
+    if usesSystemd { try systemctl("enable", "--quiet", unit) }
     if process?.isOlder(thanAnyOf: files) == false { return }
     try stop()
     if usesSystemd { return try startUnit() }
@@ -63,7 +67,7 @@ package struct NodeService {
   }
 
   package func stop() throws(Fault) {
-    if usesSystemd { try systemctl("stop", SystemInstallation.unit) }
+    if usesSystemd { try systemctl("stop", unit) }
     try process?.stop(within: NodeService.stopTime)
   }
 
@@ -89,15 +93,15 @@ package struct NodeService {
 
   package func stopAndDisable() throws(Fault) {
     try stop()
-    if usesSystemd { try systemctl("disable", "--quiet", SystemInstallation.unit) }
+    if usesSystemd { try systemctl("disable", "--quiet", unit) }
   }
 
   private func startUnit() throws(Fault) {
     // After several failed starts, systemd refuses more for two minutes. A unit that is not loaded has no such record.
-    try? systemctl("reset-failed", "--quiet", SystemInstallation.unit)
+    try? systemctl("reset-failed", "--quiet", unit)
     let began = time(nil)
     do throws(Fault) {
-      try systemctl("start", "--quiet", SystemInstallation.unit)
+      try systemctl("start", "--quiet", unit)
     } catch {
       try stop()
       throw Fault(
@@ -109,9 +113,9 @@ package struct NodeService {
   /// The node's last lines.
   private func journal(since time: Int) throws(Fault) -> [String] {
     try Account.root.run { () throws(Fault) in
-      defer { unlink(NodeService.journalFile) }
+      defer { unlink(journalFile) }
       let words = ["journalctl", "--quiet", "--output=cat", "--lines=2", "--since=@\(time)", "--identifier=mesh-node"]
-      let reader = try Subprocess(words, output: .log(NodeService.journalFile))
+      let reader = try Subprocess(words + ["--unit=" + unit], output: .log(journalFile))
       _ = Polling.wait(upTo: .seconds(10)) { reader.status != nil }
       return reader.failure().evidence
     }

@@ -37,6 +37,13 @@ struct RunningProcess: Hashable {
   var directory: String? { try? PrivateFile.whole("/proc/\(identifier)/cwd") }
   var isRunning: Bool { statistics.first.map { $0 != "Z" } ?? false }
 
+  /// False in another network namespace, where its ports and 127.0.0.1 are others.
+  var isOnThisNetwork: Bool {
+    var (own, other) = (stat(), stat())
+    return stat("/proc/thread-self/ns/net", &own) == 0 && stat("/proc/\(identifier)/ns/net", &other) == 0
+      && own.st_ino == other.st_ino
+  }
+
   /// The system service whose main process this is.
   var service: String? {
     guard let unit = file("cgroup").split(separator: "\n").last?.split(separator: "/").last, unit.hasSuffix(".service"),

@@ -32,6 +32,11 @@ package struct Account: Hashable, Sendable {
     self.init(user: status.st_uid, group: status.st_gid)
   }
 
+  package init?(named name: String) {
+    guard let entry = getpwnam(name)?.pointee else { return nil }
+    self.init(user: entry.pw_uid, group: entry.pw_gid)
+  }
+
   /// Acts as this user from now on. Does nothing in a process that did not start as root.
   package func adopt() {
     guard Account.startedAsRoot, geteuid() != user else { return }

@@ -36,6 +36,9 @@ package struct NodeFolder: Hashable, Sendable {
   /// In `data`. `setup` leaves this file when the mesh follows plain rAthena, and so does `restore`. The node removes it.
   package static let freshStartFile: String = "fresh-start"
 
+  /// Whether a node has run with this folder.
+  package var hasStore: Bool { PrivateFile.exists(data + "/store-id") }
+
   package var identity: String { keys + "/identity" }
   package var network: String { keys + "/network" }
   package var certificate: String { keys + "/certificate" }

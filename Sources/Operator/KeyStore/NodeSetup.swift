@@ -50,7 +50,9 @@ package struct NodeSetup: Sendable {
   }
 
   private static func standardConfiguration(in directory: String) -> String? {
-    ["\(directory)/\(configurationName)", "\(rathenaFolder)/\(configurationName)"].first(where: PrivateFile.exists)
+    // The common file may name the first game's tree, ports and socket.
+    let folders = [directory] + (GameFolder(directory).name == nil ? [rathenaFolder] : [])
+    return folders.map { "\($0)/\(configurationName)" }.first(where: PrivateFile.exists)
   }
 
   /// The words with which another of the mesh's programs finds the same settings.

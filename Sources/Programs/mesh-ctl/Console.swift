@@ -13,8 +13,14 @@ final class Console {
   let errorTerminal: Terminal
 
   init(_ options: GlobalOptions) {
+    var (options, environment) = (options, Console.readEnvironment())
+    if let game = options.game {
+      options.dir =
+        GameFolder(game: game, directory: options.dir, configuration: options.config, environment: environment).path
+      // It would lead to another game's node.
+      environment["MESH_SOCKET"] = nil
+    }
     self.options = options
-    let environment = Console.readEnvironment()
     self.environment = environment
     let usesUTC = options.utc
     let offset: @Sendable (Timestamp) -> Int = { moment in usesUTC ? 0 : Console.localOffset(moment) }
@@ -49,11 +55,12 @@ final class Console {
     if options.json {
       print(String(decoding: reply.line(), as: UTF8.self))
     } else if options.quiet {
-      print(verdict())
+      print(game.addressing(verdict()))
     } else if options.plain {
       print(plain())
     } else {
-      ends ? page(text()) : print(text())
+      let text = game.addressing(text())
+      ends ? page(text) : print(text)
     }
   }
 
@@ -69,7 +76,7 @@ final class Console {
   /// A word to the person, not data.
   func say(_ text: String) {
     guard !options.quiet else { return }
-    Console.write(text + "\n", to: STDERR_FILENO)
+    Console.write(game.addressing(text) + "\n", to: STDERR_FILENO)
     // Such a line announces a step, whose time is shown until the next output.
     if text.hasSuffix(" ..."), !options.json {
       WaitClock.start(.init(isInPlace: errorTerminal.isTerminal && environment["TERM"] != "dumb"))
@@ -77,6 +84,7 @@ final class Console {
   }
 
   func report(_ fault: Fault) {
+    let fault = game.addressing(fault)
     if options.json { print(String(decoding: fault.line(), as: UTF8.self)) }
     Console.write(FaultScreen.text(fault, for: errorTerminal), to: STDERR_FILENO)
   }
@@ -121,6 +129,8 @@ final class Console {
     NodeSetup.namedDirectory(options.dir, configuration: options.config, environment: environment) ?? NodeFolder.standard
   }
 
+  var game: GameFolder { GameFolder(nodeDirectory) }
+
   /// After a change to the configuration's files.
   func forgetSetup() { loadedSetup = nil }
 
@@ -128,8 +138,9 @@ final class Console {
   func setup() throws(Fault) -> Setup {
     if let loadedSetup { return loadedSetup }
     // Under sudo, work in the package's folder as the node's user, who must own every file there.
-    if SystemInstallation.isRunning, nodeDirectory == SystemInstallation.folder {
-      try Account(ownerOf: nodeDirectory).adopt()
+    if game.isPackaged {
+      let isNew = !PrivateFile.exists(nodeDirectory)
+      try (isNew ? Account(named: SystemInstallation.user) : Account(ownerOf: nodeDirectory))?.adopt()
     }
     let setup = try Setup.load(options, environment: environment)
     loadedSetup = setup

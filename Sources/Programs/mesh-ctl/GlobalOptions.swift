@@ -1,5 +1,6 @@
 import ArgumentParser
 import Control
+import KeyStore
 
 /// What every command takes, before or after its verb.
 struct GlobalOptions: ParsableArguments {
@@ -51,6 +52,11 @@ struct GlobalOptions: ParsableArguments {
 
   @Option(
     name: .long,
+    help: ArgumentHelp("A further game on this machine; its node's folder ends with @NAME.", valueName: "name"))
+  var game: String?
+
+  @Option(
+    name: .long,
     help: ArgumentHelp("The configuration (default: p2p_athena.conf in the node's folder).", valueName: "file"))
   var config: String?
 
@@ -64,6 +70,10 @@ struct GlobalOptions: ParsableArguments {
     help: ArgumentHelp(
       "The control socket of the node (default: $MESH_SOCKET, or the configured one).", valueName: "path"))
   var socket: String?
+
+  func validate() throws {
+    guard game.map(GameFolder.isName) ?? true else { throw ValidationError(GameFolder.nameRule) }
+  }
 }
 
 extension ColourWish: ExpressibleByArgument {}

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Control
 import Glibc
+import KeyStore
 import SecureChannel
 
 @main
@@ -76,7 +77,7 @@ struct MeshCtlCommand: ParsableCommand {
         return try console.repeating { () throws(Fault) in try StatusCommand.show(console) }
       } catch {
         guard error.code == ErrorCode.noNode.rawValue else { throw error }
-        console.print(
+        let advice =
           """
           no node runs here (\(try console.socketPath()))
             start this machine's node:        mesh-node
@@ -84,7 +85,8 @@ struct MeshCtlCommand: ParsableCommand {
             join one as a new host:           mesh-ctl join TOKEN
             all commands:                     mesh-ctl --help
 
-          """)
+          """
+        console.print(console.game.addressing(advice))
         return .noNode
       }
     }

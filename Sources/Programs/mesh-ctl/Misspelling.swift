@@ -3,7 +3,9 @@ import Control
 
 /// `mesh-ctl statsu`: names the command that was probably meant.
 enum Misspelling {
-  private static let optionsWithValue = ["--every", "--color", "--timeout", "--dir", "--config", "--set", "--socket"]
+  private static let optionsWithValue = [
+    "--every", "--color", "--timeout", "--dir", "--game", "--config", "--set", "--socket",
+  ]
 
   /// The message, when the first word of some level is no command there.
   static func advice(_ arguments: [String]) -> String? {

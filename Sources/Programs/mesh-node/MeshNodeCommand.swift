@@ -1,6 +1,8 @@
 import ArgumentParser
 import Configuration
 import Control
+import Glibc
+import KeyStore
 import MeshNode
 
 @main
@@ -21,6 +23,11 @@ struct MeshNodeCommand: ParsableCommand {
     name: .long,
     help: ArgumentHelp("The node's folder (default: $MESH_DIR, or ./mesh).", valueName: "folder"))
   var dir: String?
+
+  @Option(
+    name: .long,
+    help: ArgumentHelp("A further game on this machine; its node's folder ends with @NAME.", valueName: "name"))
+  var game: String?
 
   @Option(
     name: .long,
@@ -59,6 +66,11 @@ struct MeshNodeCommand: ParsableCommand {
     if manual { return print(MeshNodeCommand.page.text, terminator: "") }
     var options = RunOptions()
     options.folder = dir
+    if let game {
+      guard GameFolder.isName(game) else { throw ValidationError(GameFolder.nameRule) }
+      let environment = ["MESH_DIR": getenv("MESH_DIR").map { String(cString: $0) } ?? ""]
+      options.folder = GameFolder(game: game, directory: dir, configuration: config, environment: environment).path
+    }
     options.configuration = config
     options.assignments = settings
     if let logFormat { options.assignments.append("node.log_format=\(logFormat.rawValue)") }

@@ -7,11 +7,16 @@ package struct CharServerSettings {
   package let publicAddress: String?
   /// The password that the mesh has written; `nil` in a plain rAthena.
   package let managedPassword: String?
+  /// Where it calls the login-server.
+  package let loginHost: String
+  package let loginPort: UInt16
 
   package init(of root: String) throws(Fault) {
     try TreeFiles.requireTree(root)
     let configuration = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)
     port = configuration["char_port"]?.port ?? TreeCheck.stockPort
+    loginHost = configuration["login_ip"]?.value ?? TreeCheck.here
+    loginPort = configuration["login_port"]?.port ?? LoginServerSettings.stockPort
     let address = configuration["char_ip"]?.value
     publicAddress = address.flatMap { [.internet, .localNetwork].contains(AddressScope($0)) ? $0 : nil }
     managedPassword = configuration.all("passwd").last(where: \.isManaged)?.value

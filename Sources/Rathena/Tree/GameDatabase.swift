@@ -21,6 +21,8 @@ package struct GameDatabase {
   package static let prefixes: [String] = [
     "char_server", "login_server", "map_server", "ipban_db", "web_server", "log_db",
   ]
+  /// Those that only the login-server needs.
+  package static let loginPrefixes: Set<String> = ["login_server", "ipban_db"]
   /// A game may leave these settings wrong, because it does not use the feature.
   private static let optionalPrefixes: Set<String> = ["ipban_db", "web_server", "log_db"]
   private static let serverLogTables: KeyValuePairs<String, String> = [
@@ -36,6 +38,8 @@ package struct GameDatabase {
   package let logTables: Set<String>
 
   package var server: MariaDBServer { logins[0].server }
+  package var name: String { server.database }
+  package var servesOnlyLogins: Bool { GameDatabase.loginPrefixes.isSuperset(of: users) }
   package var isOnThisMachine: Bool { Reachability.isHere(server.host) }
 
   /// - Parameter withoutFailover: passes over the addresses that point the tree to the replicated database.
@@ -47,7 +51,7 @@ package struct GameDatabase {
         + serverLogTables.map { login[$0]?.value ?? inter[$0]?.value ?? $1 })
     var all: [GameDatabase] = []
     for prefix in prefixes {
-      let settings = prefix == "login_server" || prefix == "ipban_db" ? login : inter
+      let settings = loginPrefixes.contains(prefix) ? login : inter
       guard settings[prefix + "_ip"] != nil else { continue }
       var server = MariaDBServer(settings, prefix: prefix)
       // Only failover sets the char-server's port.
@@ -66,6 +70,8 @@ package struct GameDatabase {
     }
     return all
   }
+
+  package func isSame(as other: GameDatabase) -> Bool { isSame(as: other.server) }
 
   private func isSame(as other: MariaDBServer) -> Bool {
     server.database == other.database && server.port == other.port

@@ -2,7 +2,7 @@ package import Control
 
 /// What clients need to know of the login-server's configuration.
 package struct LoginServerSettings {
-  private static let stockPort: UInt16 = 6_900
+  static let stockPort: UInt16 = 6_900
 
   package let port: UInt16
 

@@ -4,7 +4,7 @@ package import RathenaProtocol
 
 /// How players reach the map-server of a plain rAthena, so that the mesh can keep that way open.
 package struct PlayerRoute {
-  private static let stockPort: UInt16 = 5_121
+  static let stockPort: UInt16 = 5_121
   private static let anyAddress: String = "0.0.0.0"
 
   /// Where the map-server listens.

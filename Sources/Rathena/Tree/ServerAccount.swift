@@ -23,8 +23,17 @@ package struct ServerAccount {
   }
 
   package var user: String { charServer["userid"]?.credential ?? "s1" }
-  var table: String { database["login_server_account_db"]?.value ?? "login" }
+  package var table: String { database["login_server_account_db"]?.value ?? "login" }
   var server: MariaDBServer { MariaDBServer(database, prefix: "login_server") }
+
+  /// The tables that the login-server writes.
+  package var loginTables: [String] {
+    let others: KeyValuePairs<String, String> = [
+      "global_acc_reg_num_table": "global_acc_reg_num", "global_acc_reg_str_table": "global_acc_reg_str",
+      "ipban_table": "ipbanlist", "log_login_db": "loginlog",
+    ]
+    return [table] + others.map { database[$0]?.value ?? $1 }
+  }
 
   private var condition: String { "userid = \(Quoting.sqlBytes(user.utf8)) AND sex = 'S'" }
 
@@ -83,16 +92,43 @@ package struct ServerAccount {
     }
   }
 
+  /// The names of the table's server accounts, in the order of their ids.
+  package func all(below id: Int, command: String) throws(Fault) -> [String] {
+    try connected(command) { connection throws(DatabaseFailure) in
+      try connection.rows(
+        "SELECT userid FROM \(Quoting.sqlName(table)) WHERE sex = 'S' AND account_id < \(id) ORDER BY account_id")
+    }.compactMap { $0[0] }
+  }
+
+  /// A new account gets the highest id plus one, and with it any characters that a lost account has left. This adds a
+  /// blocked account above those, and returns its id.
+  package func reserveLostIDs(command: String) throws(Fault) -> Int? {
+    func highest(in table: String, of prefix: String) throws(Fault) -> Int {
+      let rows = try connected(command, to: prefix) { connection throws(DatabaseFailure) in
+        try connection.rows("SELECT MAX(account_id) FROM \(Quoting.sqlName(table))")
+      }
+      return rows[0][0].flatMap { Int($0) } ?? 0
+    }
+    let used = try highest(in: database["char_db"]?.value ?? "char", of: "char_server")
+    guard try used > highest(in: table, of: "login_server") else { return nil }
+    let values =
+      "account_id = \(used + 1), userid = 'reserved\(used + 1)', user_pass = '\(UInt64.random(in: 0 ... .max))'"
+    try connected(command) { connection throws(DatabaseFailure) in
+      try connection.execute("INSERT INTO \(Quoting.sqlName(table)) SET \(values), state = 5")
+    }
+    return used + 1
+  }
+
   private func connected<Value>(
-    _ command: String, _ body: (MariaDBConnection) throws(DatabaseFailure) -> Value
+    _ command: String, to prefix: String = "login_server", _ body: (MariaDBConnection) throws(DatabaseFailure) -> Value
   ) throws(Fault) -> Value {
     do throws(DatabaseFailure) {
-      let connection = try MariaDBConnection(database, prefix: "login_server")
+      let connection = try MariaDBConnection(database, prefix: prefix)
       defer { connection.close() }
       return try body(connection)
     } catch {
       throw Fault(
-        .setupBlocked, ["reason": "the login database cannot be used", "command": command],
+        .setupBlocked, ["reason": "the \(prefix.prefix { $0 != "_" }) database cannot be used", "command": command],
         at: root + "/conf/inter_athena.conf", evidence: [error.description.printable(limit: 300)])
     }
   }

@@ -107,9 +107,13 @@ final class GameClient {
     }
     guard accepted.id == 0x0ac4 else { throw LabError("the login of \(user) was refused (\(accepted.u8(at: 2)))") }
     (account, tokens, sex) = (accepted.u32(at: 8), (accepted.u32(at: 4), accepted.u32(at: 12)), accepted.u8(at: 46))
-    let listed = UInt32(accepted.u32(at: 64)).byteSwapped
+    let games = stride(from: 64, to: accepted.bytes.count, by: 160)
+    guard let game = games.first(where: { [nil, UInt16(accepted.u16(at: $0 + 4))].contains(server.charPort) }) else {
+      throw LabError("the login-server does not list the game")
+    }
+    let listed = UInt32(accepted.u32(at: game)).byteSwapped
     characterServer = LinkAddress(
-      ipv4: server.staysOnHost ? server.login.ipv4 : listed, port: UInt16(accepted.u16(at: 68)))
+      ipv4: server.staysOnHost ? server.login.ipv4 : listed, port: UInt16(accepted.u16(at: game + 4)))
   }
 
   /// Returns to the character list and enters the game again, without the login-server.

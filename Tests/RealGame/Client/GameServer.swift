@@ -16,6 +16,8 @@ struct GameServer {
   let packets: FrameTable
   /// Ignore the char-server's address in the login-server's answer, as a client with a DNS name for both would.
   var staysOnHost: Bool = false
+  /// Chooses among the login-server's games; `nil` takes the first.
+  var charPort: UInt16?
   /// Records what clients send to map-servers.
   var sentPackets: SentPackets?
   /// Replace the address of `login`, unless there are none.

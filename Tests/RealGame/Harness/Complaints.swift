@@ -8,7 +8,7 @@ final class Complaints {
 
   private static let mostShown: Int = 8
 
-  private let mesh: Mesh
+  private var meshes: [Mesh]
   private let single: Rathena
   private var consoles: Consoles = Consoles()
   /// The patterns of the single map-server's errors.
@@ -16,7 +16,9 @@ final class Complaints {
   /// The mesh's lines since the last test, by pattern.
   private var recent: [String: Consoles.Line] = [:]
 
-  init(of mesh: Mesh, beside single: Rathena) { (self.mesh, self.single) = (mesh, single) }
+  init(of mesh: Mesh, beside single: Rathena) { (meshes, self.single) = ([mesh], single) }
+
+  func watch(_ mesh: Mesh) { meshes.append(mesh) }
 
   var hasUnknownErrors: Bool {
     read()
@@ -56,7 +58,9 @@ final class Complaints {
 
   private func read() {
     ordinary.formUnion(consoles.read(Rathena.Server.allCases.map(single.log)).map(\.pattern))
-    let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap { $0.consoles + $0.homeConsoles }
-    for line in consoles.read(files) { recent[line.pattern] = line }
+    for mesh in meshes {
+      let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap { $0.consoles + $0.homeConsoles }
+      for line in consoles.read(files) { recent[line.pattern] = line }
+    }
   }
 }

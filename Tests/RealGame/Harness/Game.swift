@@ -28,12 +28,7 @@ final class Game {
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
       let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
-      let contents = [.common] + plan.contents
-      if !plan.hasWholeWorld {
-        try SmallWorld(for: contents, shards: plan.shards).apply(to: tree, isRenewal: profile.isRenewal)
-      }
-      try tree.add(contents)
-      try plan.edit(tree)
+      try plan.apply(to: tree, isRenewal: profile.isRenewal)
       return try Rathena(tree, on: machine, loop: loop)
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
@@ -46,11 +41,7 @@ final class Game {
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
     verdicts = VerdictWatch(mesh)
     complaints = Complaints(of: mesh, beside: reference)
-    // The node would measure the same build again in every suite.
-    if !plan.buildsExtension, let measurements = BuildProbe.userCacheFolder {
-      try Command.demand(["mkdir", "-m", "700", mesh.home.nodeFolder, mesh.home.nodeFolder + "/data"], folder: folder)
-      try Command.demand(["cp", "-a", measurements, mesh.home.nodeFolder + "/data/build-cache"], folder: folder)
-    }
+    if !plan.buildsExtension { try mesh.home.copyMeasurements() }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
     single = Stage(reference, mesh: nil, packets: profile.toClient, loop: loop)
     coverage = try CoverageRecorder(
@@ -82,6 +73,18 @@ final class Game {
       verdicts.look()
       return true
     }
+  }
+
+  /// Installs another tree at home, which uses the first one's login-server. The caller sets its mesh up.
+  func installSecondGame(named name: String) throws -> (Mesh, Stage) {
+    let (profile, root) = (try options.measureTree(), "\(mesh.rathena.tree.root)-\(name)")
+    let tree = try GameTree(copying: options.tree, sources: .built(BuildCache(options)), to: root)
+    try plan.apply(to: tree, isRenewal: profile.isRenewal)
+    let rathena = try Rathena(tree, database: name, beside: mesh.rathena)
+    let second = try Mesh(rathena, plan: plan, release: options.release, game: name, loop: loop)
+    try second.home.copyMeasurements()
+    complaints.watch(second)
+    return (second, Stage(rathena, mesh: second, packets: profile.toClient, loop: loop))
   }
 
   /// Runs `body` with the players on a machine of their own, as far away as the hosts are from each other.

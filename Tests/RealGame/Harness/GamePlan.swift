@@ -27,4 +27,11 @@ struct GamePlan {
   static let withoutStandbys: String = "supervisor.warm_standby=0"
 
   var hasStandbys: Bool { !settings.contains(GamePlan.withoutStandbys) }
+
+  func apply(to tree: GameTree, isRenewal: Bool) throws {
+    let all = [.common] + contents
+    if !hasWholeWorld { try SmallWorld(for: all, shards: shards).apply(to: tree, isRenewal: isRenewal) }
+    try tree.add(all)
+    try edit(tree)
+  }
 }

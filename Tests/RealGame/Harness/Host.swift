@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import RathenaTree
 
 /// A machine on which the mesh's tarball is unpacked.
 final class Host {
@@ -8,18 +9,26 @@ final class Host {
   let trustClass: Int
   /// The folder from which the operator runs commands.
   let directory: String
+  /// The value of `--game`, for the machine's second node.
+  private let game: String?
   private let loop: GameLoop
 
-  init(on machine: Machine, trustClass: Int, release: String, loop: GameLoop) throws {
-    (self.machine, self.trustClass, self.loop) = (machine, trustClass, loop)
+  init(on machine: Machine, trustClass: Int, release: String, game: String? = nil, loop: GameLoop) throws {
+    (self.machine, self.trustClass, self.game, self.loop) = (machine, trustClass, game, loop)
     directory = machine.folder + "/athena-mesh"
-    try Command.demand(["cp", "-a", release, directory], folder: machine.folder)
+    if game == nil { try Command.demand(["cp", "-a", release, directory], folder: machine.folder) }
   }
 
   var name: String { machine.name }
-  var nodeFolder: String { directory + "/mesh" }
+  var nodeFolder: String { directory + "/mesh" + (game.map { "@" + $0 } ?? "") }
   var nodeLog: String { nodeFolder + "/node.log" }
-  var node: pid_t? { machine.processes(named: "mesh-node").first }
+  var node: pid_t? { machine.processes(named: "mesh-node").first(where: isOfThisGame) }
+  private var gameOption: [String] { game.map { ["--game", $0] } ?? [] }
+
+  private func isOfThisGame(_ process: pid_t) -> Bool {
+    let words = Files.text("/proc/\(process)/cmdline")
+    return (words.contains("mesh@") || words.contains("--game")) == (game != nil)
+  }
 
   /// The output files of all map-servers that have run here.
   var consoles: [String] { Files.names(in: nodeFolder + "/data/map-servers").map(console) }
@@ -30,14 +39,22 @@ final class Host {
 
   /// A serving map-server or a standby.
   func mapServer(of shard: String) -> pid_t? {
-    machine.processes(named: "map-server", with: "/map-servers/\(shard)/").first
+    machine.processes(named: "map-server", with: "/map-servers/\(shard)/").first(where: isOfThisGame)
+  }
+
+  /// The node would measure the same build again in every suite.
+  func copyMeasurements() throws {
+    guard let measurements = BuildProbe.userCacheFolder else { return }
+    try Command.demand(["mkdir", "-m", "700", nodeFolder, nodeFolder + "/data"], folder: machine.folder)
+    try Command.demand(["cp", "-a", measurements, nodeFolder + "/data/build-cache"], folder: machine.folder)
   }
 
   /// Runs `mesh-ctl` while the clients play on. The machine's `commands.log` keeps the output.
   func run(_ arguments: [String]) throws -> Command.Output {
     // `setup` may have to compile the whole map-server.
     let result = try Command.run(
-      machine.command([directory + "/bin/mesh-ctl"] + arguments, in: directory), folder: machine.folder, within: 3_600
+      machine.command([directory + "/bin/mesh-ctl"] + gameOption + arguments, in: directory), folder: machine.folder,
+      within: 3_600
     ) { try loop.run(for: 0) }
     try Files.append(
       "$ mesh-ctl \(arguments.joined(separator: " "))\n\(result.errors)\(result.output)[\(result.status)]\n",
@@ -91,7 +108,7 @@ final class Host {
 
   /// As the operator's unit does at boot.
   func startNode() throws {
-    try machine.launch([directory + "/bin/mesh-node"], in: directory, log: nodeLog)
+    try machine.launch([directory + "/bin/mesh-node"] + gameOption, in: directory, log: nodeLog)
     try loop.wait(for: "the node of \(name)", upTo: 120, every: 0.2) { (try? ask(.status) as StatusReply) != nil }
   }
 

@@ -22,12 +22,15 @@ final class Mesh {
   var activeHome: Host? { didSet { rathena.replicatedAt = activeHome } }
   private let plan: GamePlan
   private let release: String
+  /// The value of `--game`.
+  private let game: String?
   private let loop: GameLoop
 
-  init(_ rathena: Rathena, plan: GamePlan, release: String, loop: GameLoop) throws {
+  init(_ rathena: Rathena, plan: GamePlan, release: String, game: String? = nil, loop: GameLoop) throws {
     (self.rathena, self.plan, self.release, self.loop) = (rathena, plan, release, loop)
-    hosts = [try Host(on: rathena.machine, trustClass: 0, release: release, loop: loop)]
-    try Files.append("a passphrase for an hour\n", to: passphraseFile)
+    self.game = game
+    hosts = [try Host(on: rathena.machine, trustClass: 0, release: release, game: game, loop: loop)]
+    if game == nil { try Files.append("a passphrase for an hour\n", to: passphraseFile) }
   }
 
   var home: Host { activeHome ?? hosts[0] }
@@ -37,18 +40,18 @@ final class Mesh {
 
   // MARK: The operator's commands
 
-  func setUp() throws {
-    var shards: [String] = []
+  func setUp(_ options: [String] = []) throws {
+    var options = options
     if let rules = plan.shards {
       try Files.replace(home.directory + "/shards.txt", with: rules)
-      shards = ["--shards", home.directory + "/shards.txt"]
+      options += ["--shards", home.directory + "/shards.txt"]
     }
-    try home.control(["setup", rathena.tree.root, "--extension", "--yes"] + shards + passphrase + settings)
+    try home.control(["setup", rathena.tree.root, "--extension", "--yes"] + options + passphrase + settings)
   }
 
   @discardableResult
   func join(_ machine: Machine, trustClass: Int, key: [String]? = nil) throws -> Host {
-    let host = try Host(on: machine, trustClass: trustClass, release: release, loop: loop)
+    let host = try Host(on: machine, trustClass: trustClass, release: release, game: game, loop: loop)
     hosts.append(host)
     try invite(host, key: key)
     return host

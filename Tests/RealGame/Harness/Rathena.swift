@@ -26,17 +26,34 @@ final class Rathena {
 
   let machine: Machine
   let tree: GameTree
+  let ownDatabase: String
   /// With failover of home, the host whose SQL port `query` uses.
   var replicatedAt: Host?
   private var database: LabDatabase
   private let loop: GameLoop
 
   init(_ tree: GameTree, on machine: Machine, loop: GameLoop) throws {
-    (self.tree, self.machine, self.loop) = (tree, machine, loop)
+    (self.tree, self.machine, self.loop, ownDatabase) = (tree, machine, loop, Rathena.databaseName)
     try Files.makeFolder(machine.folder + "/database")
     database = try machine.visit { try LabDatabase(folder: machine.folder + "/database") }
-    try query("CREATE DATABASE \(Rathena.databaseName)", in: "mysql")
-    try query("GRANT ALL ON \(Rathena.databaseName).* TO \(Rathena.user) IDENTIFIED BY '\(LabDatabase.password)'")
+    try install()
+  }
+
+  /// A second game with the first one's login-server, as the manual describes it. Its ports are one higher.
+  init(_ tree: GameTree, database name: String, beside first: Rathena) throws {
+    (self.tree, machine, loop, ownDatabase, database) = (tree, first.machine, first.loop, name, first.database)
+    try install()
+    try first.query("INSERT INTO login SET account_id = 2, userid = 's2', user_pass = 'p2', sex = 'S'")
+    let link = ["userid: s2", "passwd: p2", "char_port: \(Rathena.charPort + 1)"]
+    try set("inter", ["char_server", "map_server", "web_server", "log_db"].map { "\($0)_db: \(name)" })
+    try set("char", link + ["server_name: \(name)"])
+    try set("map", link + ["map_port: \(Rathena.mapPort + 1)"])
+    try set("web", ["web_port: 8889"])
+  }
+
+  private func install() throws {
+    try query("CREATE DATABASE \(ownDatabase)", in: "mysql")
+    try query("GRANT ALL ON \(ownDatabase).* TO \(Rathena.user) IDENTIFIED BY '\(LabDatabase.password)'")
     for path in Rathena.schemaFiles.map({ "\(tree.root)/sql-files/\($0).sql" }) where Files.exists(path) {
       try query("source \(path)")
     }
@@ -44,11 +61,12 @@ final class Rathena {
     try configure()
   }
 
+  private func set(_ file: String, _ lines: [String]) throws {
+    try tree.append("\n" + lines.map { $0 + "\n" }.joined(), to: "conf/import/\(file)_conf.txt")
+  }
+
   /// Replaces the tree's addresses and passwords, and what the scripted client cannot do.
   private func configure() throws {
-    func set(_ file: String, _ lines: [String]) throws {
-      try tree.append("\n" + lines.map { $0 + "\n" }.joined(), to: "conf/import/\(file)_conf.txt")
-    }
     try set(
       "inter",
       ["login_server", "ipban_db", "char_server", "map_server", "web_server", "log_db"].flatMap { part in
@@ -69,10 +87,14 @@ final class Rathena {
   /// Where `setup` also sends a server's output.
   func log(of server: Server) -> String { "\(tree.root)/log/\(server.rawValue).log" }
 
-  /// A map-server of the mesh does not count.
-  func process(of server: Server) -> pid_t? {
-    let meshed = machine.processes(named: server.rawValue, with: "/map-servers/")
-    return machine.processes(named: server.rawValue).first { !meshed.contains($0) }
+  func process(of server: Server) -> pid_t? { process(named: server.rawValue) }
+
+  /// A map-server of the mesh does not count, nor does a server of another tree.
+  func process(named program: String) -> pid_t? {
+    let (meshed, root) = (machine.processes(named: program, with: "/map-servers/"), Files.status(tree.root)?.st_ino)
+    return machine.processes(named: program).first {
+      !meshed.contains($0) && Files.status("/proc/\($0)/cwd")?.st_ino == root
+    }
   }
 
   /// - Parameter environment: `NAME=value`.
@@ -139,7 +161,8 @@ final class Rathena {
 
   /// Each row is one line, with tabs between its columns. Any thread may call this.
   @discardableResult
-  func query(_ statements: String, in name: String = Rathena.databaseName) throws -> [Substring] {
+  func query(_ statements: String, in name: String? = nil) throws -> [Substring] {
+    let name = name ?? ownDatabase
     if let replicatedAt { return try replicatedAt.query(statements, account: "admin.cnf", in: name) }
     return try Command.run(client(statements, in: name), folder: machine.folder).demand(String(statements.prefix(200)))
       .split(separator: "\n")

@@ -125,8 +125,10 @@ final class HomeEnrolment: Service {
     let charter = offer.flatMap(HomeCharter.init).flatMap { $0.hostIDs.contains(identity.host) ? $0 : nil }
     let isNewcomer = !settings.home.isEnabled && !isOwn
     if isNewcomer, let charter, charter.stamp != home.charter?.stamp { stopReplicating() }
+    let directory = shell.options.nodeDirectory
     lane.run({ [folder, peers = charter.map(otherAddresses) ?? []] in
       var reply = ReplicaServer.survey(dataFolder: folder.dataFolder)
+      if isNewcomer { reply.problems += HomeMembership.obstacles(beside: directory) }
       if isNewcomer, let charter, reply.problems.isEmpty,
         let problem = HomeMembership.accept(charter, into: folder, peers: peers)
       {

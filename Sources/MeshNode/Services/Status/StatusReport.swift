@@ -18,6 +18,7 @@ final class StatusService: Service {
   private let extensions: ExtensionReports
   private let sources: [any Service]
   private let players: PlayStatus
+  private let game: GameFolder
 
   init(
     _ shell: Shell, placement: PlacementService, worlds: WorldWarnings, extensions: ExtensionReports,
@@ -28,6 +29,7 @@ final class StatusService: Service {
     self.worlds = worlds
     self.extensions = extensions
     self.sources = sources
+    game = GameFolder(shell.options.nodeDirectory)
     players = PlayStatus(shell, placement: placement)
   }
 
@@ -57,6 +59,9 @@ final class StatusService: Service {
     var reply = StatusReply(
       at: Timestamp(nanoseconds: now.wall), network: shell.networkName, hosts: counts, view: agreement,
       own: ownHost(now: now), shards: shards, warnings: Diagnosis(all, in: situation).warnings)
+    for (index, warning) in reply.warnings.enumerated() {
+      reply.warnings[index].command = game.addressing(warning.command)
+    }
     reply.play = play?.counts
     reply.home = home
     reply.homeShard = situation.hasFailover ? placement.bridgeReport : nil

@@ -77,6 +77,7 @@ struct MovePlan {
     }
     var moving = servers.map(\.schemas)
     attempt { _ throws(Fault) in moving = try NamedDatabases.moving(from: servers, root: root) }
+    survey.databases = Array(moving.joined())
     for (own, schemas) in zip(servers, moving) {
       try requireRights(on: schemas, of: own)
       attempt { _ throws(Fault) in try own.requireSightOfTriggers() }

@@ -242,6 +242,9 @@ struct RestoreCommand: ParsableCommand {
       "A MariaDB option file with the administrator's account (default: root, through the socket).", valueName: "file"))
   var clientOptions: String?
 
+  @Flag(name: .long, help: "Keep the login-server's tables as they are (default: if another game here uses them).")
+  var keepAccounts: Bool = false
+
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       try HomeRestore(self, LocalNode(command: "restore", console), console).run(order, command: "restore", console)

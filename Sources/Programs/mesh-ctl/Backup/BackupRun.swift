@@ -44,9 +44,11 @@ struct BackupRun {
     let parent = try BackupOptions.prepare(folder: folder)
     let manifest = BackupManifest(
       network: network.name, host: try keyring.files.certificate().name, at: console.now, settings: explicitSettings)
-    let draft = try BackupDraft(manifest, in: parent)
+    let draft = try BackupDraft(manifest, in: parent, networkID: "\(network.id)")
+    let sharesLogin = SharedLogin.isUsed(by: root)
     let survey = try DatabaseSurvey(
-      GameDatabase.all(of: root), clientOptions: options.clientOptions.map(PrivateFile.whole),
+      GameDatabase.all(of: root).filter { !sharesLogin || !$0.servesOnlyLogins },
+      clientOptions: options.clientOptions.map(PrivateFile.whole),
       replica: manifest.hasFailover ? replica() : nil, into: draft)
     let (dumps, notes) = (survey.dumps, survey.notes)
     try addFiles(to: draft, in: parent)
@@ -62,6 +64,9 @@ struct BackupRun {
 
     var reply = backup.reply
     (reply.holdSeconds, reply.lockSeconds, reply.notes) = (snapshot.state.holdSeconds, snapshot.lockSeconds, notes)
+    if sharesLogin {
+      reply.notes.append("note: the accounts are in the backups of the game that runs the login-server")
+    }
     if !snapshot.isComplete, reply.problem == nil {
       reply.notes.append("note: a mail was under way at each attempt, so its content may be missing")
     }

@@ -29,13 +29,14 @@ struct HomeRestore: SetupPlan {
   private let account: Account
   private let databases: [DatabaseLoad]
   private let settings: RestoredSettings
+  private let logins: RestoredLogins
   private let stage: Stage?
   /// What is left to the operator.
   private let advice: [String]
   let steps: [String]
 
   init(_ command: RestoreCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
-    (self.command, self.node, self.console) = (command, node, console)
+    (self.command, self.console) = (command, console)
     let backup = try Account.root.run { () throws(Fault) in try Backup(at: PrivateFile.whole(command.backup)) }
     let manifest = backup.manifest
     root = try Account.root.run { () throws(Fault) in try LocalNode.absolute(command.root) }
@@ -51,11 +52,18 @@ struct HomeRestore: SetupPlan {
     }
     console.say("checking \(backup.folder) ...")
     let checked = obstacles.check { () throws(Fault) in try HomeRestore.verifiedWorld(of: backup) }
-    databases = checked == nil ? [] : HomeRestore.loads(of: backup, command, at: stage, &obstacles)
-    try obstacles.requireNone()
+    if checked == nil { try obstacles.requireNone() }
     guard let checked else { preconditionFailure("a damaged backup is an obstacle") }
     (self.backup, world) = (backup, checked)
     settings = RestoredSettings(manifest, besides: node.settings)
+    let conflicts = try node.conflicts(root: root)
+    let (servers, claims) = try HomeRestore.preview(of: backup, conflicts, node, isNew: stage == nil, &obstacles)
+    // An interrupted run may have chosen ports already.
+    let earlier = node.settings.network.ports == Settings().network.ports ? settings.ports : nil
+    self.node = obstacles.check { () throws(Fault) in try node.withFreePorts(conflicts, earlier: earlier) } ?? node
+    logins = RestoredLogins(claims, conflicts, isShared: servers.sharesLogin, isKeepingWanted: command.keepAccounts)
+    databases = HomeRestore.loads(of: backup, command, logins, at: stage, &obstacles)
+    try obstacles.requireNone()
     account = try node.account(for: PrivateFile.exists(root) ? root : nil)
     advice = databases.flatMap(\.advice).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
 
@@ -69,10 +77,10 @@ struct HomeRestore: SetupPlan {
       "Make this machine the home of \(manifest.network) in \(node.directory). The earlier hosts cannot reach it",
     ]
     let start = [
-      node.startStep(as: account), "Start login-server, char-server and web-server",
+      self.node.startStep(as: account), "Start \(servers.names)",
       "Serve players at \(address)" + (command.address == nil ? ", as before (see --address)" : ""),
     ]
-    steps = (stage == .starting ? [] : preparations) + start + advice.map { "Left to you: " + $0 }
+    steps = (stage == .starting ? [] : preparations + logins.steps) + start + advice.map { "Left to you: " + $0 }
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
@@ -91,6 +99,7 @@ struct HomeRestore: SetupPlan {
       fallthrough
     case .opening:
       try openDatabases()
+      notes += logins.reconcile()
       console.say("restoring the network and the deployed files ...")
       notes += try foundNetwork(signer)
       try replaceAddress()
@@ -142,13 +151,37 @@ struct HomeRestore: SetupPlan {
     return document.world
   }
 
+  /// Checks the backup's rAthena against the other games, in a temporary folder.
+  private static func preview(
+    of backup: Backup, _ conflicts: GameConflicts, _ node: LocalNode, isNew: Bool, _ obstacles: inout Obstacles
+  ) throws(Fault) -> (GameServers, GameClaims) {
+    let scratch = try TemporaryFolder()
+    defer { withExtendedLifetime(scratch) {} }
+    // The pattern must match something, but the largest program need not be written.
+    let selection = ["--wildcards", "--no-wildcards-match-slash", "--exclude=./map-server", "./conf", "./*-server"]
+    try Archive.unpack(.tree, of: backup, into: scratch.path, log: scratch.path + "/log", selection: selection)
+    if backup.manifest.hasFailover { try DatabaseMove.restoreTree(scratch.path) }
+    let servers = try GameServers(root: scratch.path)
+    let claims = try GameClaims(of: scratch.path, servers: servers.installed + [.map])
+    guard isNew else { return (servers, claims) }
+    for fault in conflicts.ofNode(in: node.directory, node.settings, claims) + conflicts.ofDatabases(claims) {
+      var fault = fault
+      fault.notes = ["A backup keeps its settings. Change those of the other game, or use another machine."]
+      obstacles.add(fault)
+    }
+    obstacles.check { () throws(Fault) in try servers.requireFreePorts(command: "restore") }
+    if servers.sharesLogin { obstacles.check { () throws(Fault) in try conflicts.requireSharable(claims) } }
+    return (servers, claims)
+  }
+
   private static func loads(
-    of backup: Backup, _ command: RestoreCommand, at stage: Stage?, _ obstacles: inout Obstacles
+    of backup: Backup, _ command: RestoreCommand, _ logins: RestoredLogins, at stage: Stage?,
+    _ obstacles: inout Obstacles
   ) -> [DatabaseLoad] {
     let loads = backup.manifest.databases.compactMap { entry in
       obstacles.check { () throws(Fault) in
         let options = try Account.root.run { () throws(Fault) in try command.clientOptions.map(PrivateFile.whole) }
-        return try DatabaseLoad(entry, of: backup, clientOptions: options)
+        return try DatabaseLoad(entry, of: backup, clientOptions: options, keeping: logins.keptTables(of: entry))
       }
     }
     for load in loads {
@@ -160,10 +193,12 @@ struct HomeRestore: SetupPlan {
 
   private static func requireNoNetwork(_ node: LocalNode) throws(Fault) {
     let files = node.keyring.files
-    guard !files.hasNetwork, !files.hasOperatorKey, !PrivateFile.exists(files.folder.data + "/store-id") else {
+    guard !files.hasNetwork, !files.hasOperatorKey, !files.folder.hasStore else {
       throw Fault(
         .restoreBlocked, ["reason": "\(node.directory) belongs to a network"],
-        notes: ["Stop its node and move the folder away, or give --dir with a new folder."])
+        notes: [
+          "Stop its node and move the folder away, or give --dir with a new folder. A further game needs --game NAME."
+        ])
     }
   }
 

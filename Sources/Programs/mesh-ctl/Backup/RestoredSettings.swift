@@ -39,8 +39,15 @@ struct RestoredSettings {
   /// The earlier home's public address.
   var address: String? { kept["network.advertise"]?.filter { $0 != "\"" } }
 
+  /// Nil unless they differ from this node's.
+  var ports: PortRange? {
+    let ends = kept["network.port_range"]?.split { !$0.isNumber }.compactMap { UInt16($0) } ?? []
+    return ends.count == 2 && ends[0] <= ends[1] ? PortRange(first: ends[0], last: ends[1]) : nil
+  }
+
+  /// `LocalNode` sets the ports.
   func apply(to configuration: inout NodeConfigurationFile) {
-    for (key, value) in kept { configuration.set(key, value) }
+    for (key, value) in kept where key != "network.port_range" { configuration.set(key, value) }
   }
 
   private static func obstacle(to key: String, _ value: String) -> String? {

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Configuration
 import Control
+import HostSetup
 import KeyStore
 import RathenaTree
 import SecureChannel
@@ -15,7 +16,7 @@ struct ConnectConfigCommand: ParsableCommand {
         mesh-ctl connect-config --server ro.example.org:6900
 
       The file names the login-server and the operator's public keys. It contains no secret, and stays valid for later \
-      worlds.
+      worlds. It also serves this machine's other games on the same login-server.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -29,7 +30,8 @@ struct ConnectConfigCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let network = try Keyring(console).files.network()
+      let keyring = try Keyring(console)
+      let network = try keyring.files.network()
       let settings = try console.setup().settings
       let (host, port) = (try host(settings, console), try port(settings))
       if host == "localhost" || IPv4Range.number(host).map({ $0 >> 24 == 127 }) == true {
@@ -38,10 +40,25 @@ struct ConnectConfigCommand: ParsableCommand {
       let hosts = [host] + (server == nil && settings.home.isEnabled ? try otherHomes(console) : [])
       let reply = ConnectConfigReply(
         network: network.name, server: "\(hosts.joined(separator: ",")):\(port)",
-        operatorKeys: network.operators.map(\.bytes.hex))
+        operatorKeys: try network.operators.map(\.bytes.hex) + sharedKeys(settings, keyring, console))
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.text, ends: false)
       return .ok
     }
+  }
+
+  /// The operator keys of the games between which players choose after the same login.
+  private func sharedKeys(_ settings: Settings, _ keyring: Keyring, _ console: Console) throws(Fault) -> [String] {
+    guard settings.bridge.isEnabled, settings.hasOperatorTree else { return [] }
+    var keys: [String] = []
+    for other in try OtherGame.all(beside: console.game) {
+      guard let folder = other.node?.folder,
+        try other.claims?.hasSameAccounts(as: GameClaims(of: settings.operatorTree, servers: [])) == true
+      else { continue }
+      keys += try Account(ownerOf: other.place).run { () throws(Fault) in
+        try KeyFiles(folder, arena: keyring.arena).network().operators.map(\.bytes.hex)
+      }
+    }
+    return keys
   }
 
   /// The addresses of the other two login doors.
@@ -76,7 +93,11 @@ struct ConnectConfigCommand: ParsableCommand {
     if let port = server?.port { return port }
     let root = settings.operatorTree
     guard settings.bridge.isEnabled, !root.isEmpty else { throw unknown("only home's rAthena tree has its port") }
-    let port = try LoginServerSettings(of: root).port
+    let shared = SharedLogin.isUsed(by: root) ? try CharServerSettings(of: root) : nil
+    if let shared, server == nil, !Reachability.isHere(shared.loginHost) {
+      throw unknown("the shared login-server is on another machine")
+    }
+    let port = if let shared { shared.loginPort } else { try LoginServerSettings(of: root).port }
     guard port != 0 else { throw unknown("rAthena's login_port is not a port") }
     return port
   }

@@ -171,7 +171,7 @@ struct AcceptCommand: ParsableCommand {
       throw fault(error, identity, current)
     }
     // Its shards and votes would be newer than the restored game.
-    if current?.secret.equals(welcome.network.secret) == false, PrivateFile.exists(files.folder.data + "/store-id") {
+    if current?.secret.equals(welcome.network.secret) == false, files.folder.hasStore {
       throw Fault(
         .setupBlocked, ["reason": "the game was restored, and this host has later data", "command": "join"],
         notes: ["Stop this host's node, move \(files.folder.data) away, and repeat the command."])

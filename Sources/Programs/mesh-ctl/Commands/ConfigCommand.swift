@@ -22,7 +22,7 @@ struct ConfigCheckCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console in
       let loaded = NodeSetup.load(
-        directory: global.dir, configuration: file ?? global.config, options: global.settings,
+        directory: console.options.dir, configuration: file ?? global.config, options: global.settings,
         environment: console.environment
       ).loaded
       let messages = loaded.messages

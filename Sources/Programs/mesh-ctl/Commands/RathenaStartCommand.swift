@@ -56,6 +56,7 @@ struct RathenaStartCommand: ParsableCommand {
       fault.notes.append("The units of both servers need:  Environment=LD_PRELOAD=\(SQLErrorLibrary.path)")
       throw fault
     }
+    try servers.requireFreePorts(command: "rathena start")
     for server in wanted.reversed() where restart { try servers.stop(server) }
     let missing = wanted.filter { restart || !servers.initiallyRunning.contains($0) }
     for server in missing { try servers.start(server) }

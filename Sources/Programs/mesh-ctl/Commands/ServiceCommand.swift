@@ -9,6 +9,7 @@ struct ServiceCommand: ParsableCommand {
     discussion: """
         mesh-ctl service | sudo tee /etc/systemd/system/mesh-node.service
         sudo systemctl enable --now mesh-node
+        mesh-ctl service --template | sudo tee /etc/systemd/system/mesh-node@.service
 
       The unit runs in the current folder, as that folder's owner.
       """)
@@ -18,15 +19,25 @@ struct ServiceCommand: ParsableCommand {
   @Option(name: .long, help: ArgumentHelp("User to run the node as (default: the folder's owner).", valueName: "name"))
   var user: String?
 
+  @Flag(name: .long, help: "Print the template for further games, whose units are mesh-node@NAME.")
+  var template: Bool = false
+
   /// The unit of the Debian package.
   @Flag(name: .long, help: .private)
   var packaged: Bool = false
 
+  func validate() throws {
+    guard !template || global.game == nil && global.config == nil else {
+      throw ValidationError("--template takes no --game or --config.")
+    }
+  }
+
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      func print(_ unit: String) { console.print(template ? unit.replacing("@%%i", with: "@%i") : unit) }
       if packaged {
-        let folder = SystemInstallation.folder
-        console.print(
+        let folder = SystemInstallation.folder + (template ? "@%i" : "")
+        print(
           ServiceUnit.text(
             user: SystemInstallation.user, folder: folder, programs: SystemInstallation.programs,
             options: ["--dir", folder]))
@@ -37,10 +48,11 @@ struct ServiceCommand: ParsableCommand {
         console.say(
           "note: nothing here needs root; give the folder to a user of its own (chown -R), or say --user NAME")
       }
-      let options = [("--dir", global.dir), ("--config", global.config)].flatMap { option, value in
+      let directory = template ? console.game.path + "@%i" : console.options.dir
+      let options = [("--dir", directory), ("--config", global.config)].flatMap { option, value in
         value.map { [option, $0] } ?? []
       }
-      console.print(
+      print(
         ServiceUnit.text(
           user: user, folder: try PrivateFile.whole("."), programs: ProgramFolder.path, options: options))
       return .ok

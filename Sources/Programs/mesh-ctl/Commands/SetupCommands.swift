@@ -2,6 +2,7 @@ import ArgumentParser
 import Configuration
 import Control
 import Enrolment
+import KeyStore
 
 struct SetupCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
@@ -9,6 +10,7 @@ struct SetupCommand: ParsableCommand {
     discussion: """
         mesh-ctl setup /srv/rathena --extension
         mesh-ctl setup /srv/rathena --address ro.example.org --set network.profile=wan
+        mesh-ctl setup /srv/low-rate --game low --shared-login
         mesh-ctl setup --undo
 
       Shows a plan and asks once. Creates the network and the world, configures rAthena, restarts its login-server and \
@@ -39,11 +41,16 @@ struct SetupCommand: ParsableCommand {
       "auto N, per-map, or a shard file (default: one shard, or several with the extension).", valueName: "rule"))
   var shards: String?
 
-  @Option(name: .long, help: ArgumentHelp("The name of a new network.", valueName: "name"))
-  var network: NameArgument = NameArgument("rathena")
+  @Option(
+    name: .long,
+    help: ArgumentHelp("The name of a new network (default: that of --game, or rathena).", valueName: "name"))
+  var network: NameArgument?
 
   @Option(name: .long, help: ArgumentHelp("The name of this host in a new network.", valueName: "host"))
   var name: NameArgument = NameArgument("home")
+
+  @Flag(name: .long, help: "Use another game's login-server and accounts, from now until --undo.")
+  var sharedLogin: Bool = false
 
   @Flag(name: .long, help: "Do not stop or start rAthena's servers.")
   var noRestart: Bool = false
@@ -75,16 +82,17 @@ struct SetupCommand: ParsableCommand {
           .setupBlocked, ["reason": "this host takes part in a failover of home", "command": "setup"],
           notes: ["`mesh-ctl deploy` publishes changes. For anything else, run `mesh-ctl home undo` first."])
       }
-      let plan: any SetupPlan = undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes, node, console)
+      let plan: any SetupPlan =
+        undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes(console.game), node, console)
       return try plan.run(order, command: "setup", console)
     }
   }
 
-  private var wishes: HomeSetup.Wishes {
+  private func wishes(_ game: GameFolder) -> HomeSetup.Wishes {
     HomeSetup.Wishes(
       root: root, order: order, operatorOptions: operatorOptions, address: address?.text,
-      buildsExtension: buildsExtension, shards: shards, network: network.text, name: name.text, noRestart: noRestart,
-      noTrial: noTrial)
+      buildsExtension: buildsExtension, shards: shards, network: network?.text ?? game.name ?? "rathena",
+      name: name.text, noRestart: noRestart, noTrial: noTrial, sharesLogin: sharedLogin)
   }
 }
 

@@ -24,6 +24,11 @@ struct HomeConversion {
     HomeConversion.check(home, node, console, &obstacles)
     let survey = obstacles.check { () throws(Fault) in try home.move.survey() }
     for fault in survey?.obstacles ?? [] { obstacles.add(fault) }
+    let shared = obstacles.check { () throws(Fault) in
+      try node.conflicts(root: home.root).ofFailover(
+        GameClaims(of: home.root, servers: home.servers.installed), moving: survey?.databases ?? [])
+    }
+    for fault in shared ?? [] { obstacles.add(fault) }
     let mapTree = obstacles.check { () throws(Fault) in
       try HostTree(
         root: ReceivedTree.root(inNodeFolder: node.directory), isReceived: true, settings: node.settings,

@@ -35,6 +35,9 @@ struct HomeEnabling: SetupPlan {
     guard isSource || isFirst && node.settings.bridge.isEnabled else {
       throw HomePeers.blocked("this host is not home")
     }
+    guard !home.servers.sharesLogin else {
+      throw HomePeers.blocked("this game uses another game's login-server, which cannot move with it")
+    }
     console.say("checking the hosts and the database ...")
     var obstacles = Obstacles()
     let others = command.hosts.compactMap { name in

@@ -22,6 +22,7 @@ struct HomeSetup: SetupPlan {
     var name: String = ""
     var noRestart: Bool = false
     var noTrial: Bool = false
+    var sharesLogin: Bool = false
     /// For `restore`: the world that the first one continues, and the key that is unlocked already.
     var predecessor: (world: World, signer: OperatorSigner)?
   }
@@ -41,11 +42,14 @@ struct HomeSetup: SetupPlan {
   private let extensionBuild: ExtensionBuild?
   let steps: [String]
 
-  init(_ wishes: Wishes, _ node: LocalNode, _ console: Console) throws(Fault) {
-    (self.wishes, self.node, self.console) = (wishes, node, console)
-    guard let root = try node.tree(wishes.root) else {
+  init(_ wishes: Wishes, _ present: LocalNode, _ console: Console) throws(Fault) {
+    (self.wishes, self.console) = (wishes, console)
+    guard let root = try present.tree(wishes.root) else {
       throw Fault(.setupBlocked, ["reason": "the folder of rAthena is missing", "command": "setup"])
     }
+    let conflicts = try present.conflicts(root: root)
+    let node = try present.withFreePorts(conflicts)
+    self.node = node
     let (files, settings) = (node.keyring.files, node.settings)
     let hasNetwork = files.hasNetwork
     if hasNetwork, try !files.certificate().roles.contains(.bridge) {
@@ -59,12 +63,15 @@ struct HomeSetup: SetupPlan {
     let folderOwner = Account.current
     account.adopt()
     defer { folderOwner.adopt() }
-    tree = try HomeTree(root: root, managesServers: !wishes.noRestart)
+    tree = try HomeTree(root: root, managesServers: !wishes.noRestart, sharesLogin: wishes.sharesLogin)
     addresses = try HomeAddresses(given: wishes.address, root: root, settings: settings)
     timeZone = try HomeTimeZone(settings, servers: tree.servers)
     let fresh = try RathenaWriteCommand.newPassword()
     password = (stored ?? tree.charServer.managedPassword ?? fresh, file)
     console.say("checking \(root) ...")
+    let claims = try GameClaims(of: root, servers: tree.servers.installed)
+    try Obstacles(conflicts.ofNode(in: node.directory, settings, claims) + conflicts.ofDatabases(claims)).requireNone()
+    if tree.servers.sharesLogin { try conflicts.requireSharable(claims) }
     try tree.check(password: password.text)
     try tree.checkGame(settings)
     edits = try tree.edits(address: addresses.charAddress, password: password.text, passwordFile: file)
@@ -88,9 +95,10 @@ struct HomeSetup: SetupPlan {
     if !wishes.noRestart {
       steps.append(
         edits.steps.isEmpty
-          ? "Start login-server, char-server and web-server where they are not running"
-          : "Stop the map-server, and restart login-server and char-server. This disconnects all players once")
+          ? "Start \(tree.servers.names) where they are not running"
+          : "Stop the map-server, and restart \(tree.servers.restartedNames). This disconnects all players once")
     }
+    steps += conflicts.loginSteps(claims, isShared: tree.servers.sharesLogin)
     steps.append(timeZone.step)
     steps.append("Serve players at \(addresses.charAddress), through the char door on \(addresses.charDoor.host)")
     steps += addresses.proxy.map { ["Send players to home's map door through the proxy at \($0.text)"] } ?? []
@@ -263,8 +271,8 @@ struct HomeSetup: SetupPlan {
       "Open these ports besides rAthena's own: \(mesh) UDP and TCP (hosts), \(door == 0 ? mesh + 1 : door) TCP (players), "
         + "\(mesh + Int(EnrolmentListener.portOffset)) TCP (invitations).",
       wishes.noRestart
-        ? "Now, and at boot, start login-server, char-server and web-server, but no map-server. "
-          + "Give the first two LD_PRELOAD=\(Quoting.shell(SQLErrorLibrary.path))"
+        ? "Now, and at boot, start \(tree.servers.names), but no map-server. "
+          + "Give \(tree.servers.restartedNames) LD_PRELOAD=\(Quoting.shell(SQLErrorLibrary.path))"
         : "At boot, run `mesh-ctl rathena start` and start web-server, but no map-server.",
       "Back up the game and the keys in \(node.keyring.files.folder.keys):  mesh-ctl backup FOLDER",
     ]

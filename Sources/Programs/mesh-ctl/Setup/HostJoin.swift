@@ -24,13 +24,18 @@ struct HostJoin: SetupPlan {
 
   var needsConfirmation: Bool { game != nil }
 
-  init(_ command: JoinCommand, _ token: InvitationToken, _ node: LocalNode, _ console: Console) throws(Fault) {
+  init(_ command: JoinCommand, _ token: InvitationToken, _ present: LocalNode, _ console: Console) throws(Fault) {
+    let own = try present.tree(command.rathena)
+    let conflicts = try present.conflicts(root: own)
+    let node = try present.withFreePorts(conflicts)
     (self.command, self.token, self.node, self.console) = (command, token, node, console)
     let files = node.keyring.files
     let certificate = files.hasNetwork ? try files.certificate() : nil
     if let certificate, certificate.network != token.network {
       let ours = "\(try files.network().name) (\(certificate.network))"
-      throw Fault(.tokenForeign, ["theirs": "\(token.networkName) (\(token.network))", "ours": ours])
+      throw Fault(
+        .tokenForeign, ["theirs": "\(token.networkName) (\(token.network))", "ours": ours],
+        notes: ["To host a further game on this machine, add --game NAME."])
     }
     guard !files.hasIdentity || (try? files.identity().key.exchange) != token.inviterKey,
       !node.settings.bridge.isEnabled
@@ -41,7 +46,8 @@ struct HostJoin: SetupPlan {
       throw Fault(.tokenExpired, ["time": "\(Timestamp(seconds: token.expiry))"])
     }
     name = command.name?.text ?? certificate?.name ?? ThisMachine.name
-    let (own, received) = (try node.tree(command.rathena), ReceivedTree.root(inNodeFolder: node.directory))
+    try Obstacles(conflicts.ofFolders(directory: node.directory, node.settings)).requireNone()
+    let received = ReceivedTree.root(inNodeFolder: node.directory)
     let root = command.noMaps ? nil : own ?? received
     account = try node.account(for: own)
     let password = try RathenaWriteCommand.newPassword()

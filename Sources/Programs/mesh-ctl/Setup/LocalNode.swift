@@ -8,10 +8,10 @@ import SecureChannel
 /// This machine's node, as it was before `setup` or `join` changed anything.
 struct LocalNode {
   let directory: String
-  let settings: Settings
+  private(set) var settings: Settings
   let keyring: Keyring
   let service: NodeService
-  let configuration: NodeConfigurationFile
+  private(set) var configuration: NodeConfigurationFile
   private let command: String
   private let console: Console
 
@@ -49,6 +49,25 @@ struct LocalNode {
     return try Account.root.run { () throws(Fault) in try PrivateFile.whole(path) }
   }
 
+  func conflicts(root: String?) throws(Fault) -> GameConflicts {
+    try GameConflicts(console.game, root: root, command: command)
+  }
+
+  /// This node with ports that no other game has. It gets others only if it is new, and nobody has chosen any.
+  ///
+  /// - Parameter earlier: the range in a backup.
+  func withFreePorts(_ conflicts: GameConflicts, earlier: PortRange? = nil) throws(Fault) -> LocalNode {
+    let (network, isGiven) = (settings.network, console.options.settings.contains { $0.contains("port_range") })
+    let wanted = isGiven ? network.ports : earlier ?? network.ports
+    let isChosen = isGiven || wanted != Settings().network.ports || network.advertised?.port != nil
+    let ports = try conflicts.ports(
+      wanted, mayChoose: !isChosen && !keyring.files.folder.hasStore && service.status == nil)
+    var node = self
+    node.settings.network.ports = ports
+    if ports != network.ports { node.configuration.set("network.port_range", "\(ports.first)-\(ports.last)") }
+    return node
+  }
+
   /// The user that the node will run as. The package's node runs as the tree's owner.
   func account(for root: String?) throws(Fault) -> Account {
     guard service.isPackaged, let root else { return .current }
@@ -56,8 +75,11 @@ struct LocalNode {
   }
 
   func startStep(as account: Account) -> String {
-    (service.status == nil ? "Start the node" : "If its settings or the map-server have changed, restart the node")
-      + " as the user \(account.name), \(service.method)"
+    let ports = settings.network.ports
+    let place = ports == Settings().network.ports ? "" : " on the ports from \(ports.first)"
+    return
+      (service.status == nil ? "Start the node" : "If its settings or the map-server have changed, restart the node")
+      + "\(place) as the user \(account.name), \(service.method)"
       + (service.isPackaged && account.user == 0
         ? ". To avoid root, first give the tree to another user, such as \(SystemInstallation.user)" : "")
   }

@@ -4,6 +4,10 @@ import Control
 struct Obstacles {
   private var faults: [Fault] = []
 
+  init(_ found: [Fault] = []) {
+    for fault in found { add(fault) }
+  }
+
   mutating func add(_ fault: Fault) {
     if !faults.contains(fault) { faults.append(fault) }
   }

@@ -24,18 +24,22 @@ struct SetupRemoval: SetupPlan {
     root = try node.tree(command.root)
     let stop = "Stop the node" + (node.service.usesSystemd ? " and disable its unit" : "")
     let isHome = files.hasNetwork ? try files.certificate().roles.contains(.bridge) : true
+    let conflicts = try node.conflicts(root: root)
     guard let root, isHome else {
+      try Obstacles(conflicts.ofFolders(directory: node.directory, node.settings)).requireNone()
       home = nil
       let edits = try root.map(HostTree.removal)?.files.map { "Remove the mesh's lines from \($0.path)" } ?? []
       steps = edits.isEmpty && node.service.status == nil ? [] : [stop] + edits
       return
     }
-    let tree = try HomeTree(root: root, managesServers: restarts)
+    let tree = try HomeTree(root: root, managesServers: restarts, sharesLogin: command.sharedLogin)
     home = tree
     guard tree.usesMesh || node.settings.bridge.isEnabled || node.service.status != nil else {
       steps = []
       return
     }
+    let claims = try GameClaims(of: root, servers: tree.servers.installed)
+    try Obstacles(conflicts.ofNode(in: node.directory, node.settings, claims)).requireNone()
     let file = node.settings.bridge.passwordFile
     try tree.check(password: file.isEmpty ? "" : try RathenaWriteCommand.knownPassword(file) ?? "")
     var loss: [String] = ["Give up any saves, items, zeny and companions that the node keeps for players"]
@@ -44,6 +48,9 @@ struct SetupRemoval: SetupPlan {
       try waiting?.requireNone()
       loss = waiting == nil ? [loss[0] + ". They cannot be checked while no bridge serves here"] : []
     }
+    let restart =
+      ["Restart \(tree.servers.restartedNames), and start the map-server"]
+      + conflicts.loginSteps(claims, isShared: tree.servers.sharesLogin)
     steps =
       loss + [
         "Move all shards to this machine", stop + ". This saves and disconnects all players",
@@ -51,7 +58,7 @@ struct SetupRemoval: SetupPlan {
           ? "Close all @autotrade shops. To keep them, start the node first" : "Hand the @autotrade shops to rAthena",
       ]
       + (try tree.removal().steps) + ["Restore the server account's password in the login database"]
-      + (restarts ? ["Restart login-server and char-server, and start the map-server"] : [])
+      + (restarts ? restart : [])
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
@@ -65,7 +72,8 @@ struct SetupRemoval: SetupPlan {
       return ("this host has stopped", [kept, "Its certificate is valid until the operator revokes it."])
     }
     var notes = try switchBack(home) + [kept, "On each other host, run:  mesh-ctl setup --undo"]
-    if !restarts { notes.insert("Restart login-server and char-server, and start the map-server.", at: 0) }
+    try SharedLogin.unmark(home.root)
+    if !restarts { notes.insert("Restart \(home.servers.restartedNames), and start the map-server.", at: 0) }
     if try ExtensionBuild.isBuilt(in: home.root) {
       notes.append("The extension stays, and does nothing without the mesh.")
     }
