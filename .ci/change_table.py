@@ -56,7 +56,7 @@ TABLE: list[Row] = [
     Row("", "Package.swift bootstrap/test bootstrap/requirements Sources/System/C", ALL, ALL, ALL),
     Row("", ".ci/ .gitignore .swift-format extension/.clang-format CONTRIBUTING.md README.md SECURITY.md"),
     Row("bootstrap/", "lint bench fuzz install run"),
-    Row(".ci/", "extension_lint.py clang-tidy.yml", stages=TREE_LINT),
+    Row(".ci/", "extension_adapter.py extension_lint.py clang-tidy.yml", stages=TREE_LINT),
     Row("", "CHANGELOG.md LICENSE Tests/Package/ packaging/debian/", stages="package"),
     Row("", "packaging/layout.sh bootstrap/package bootstrap/rathena bootstrap/npc/", "quickstart", "package"),
     Row("bootstrap/conf/", "", "quickstart", "package", "ConfigurationTests"),
@@ -87,6 +87,7 @@ TABLE: list[Row] = [
     extension("codec.hpp containers.hpp frame.hpp hook.hpp key.hpp message.hpp module play_frames.hpp "
               "scoped_value.hpp store.hpp text.hpp", ALL),
     layer("", "", ALL),
+    extension("rathena/access/adapter.hpp rathena/optional.hpp", ALL, "RathenaTreeTests"),
     # Its pure headers
     extension("commands.inc", "shards crawl", "ScriptAnalysisTests"),
     extension("at_command_table.hpp", "shards deploys"),

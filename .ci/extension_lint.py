@@ -15,6 +15,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+import extension_adapter
+
 # The sources that include the hook files.
 UNITS: tuple[str, ...] = ("atcommand.cpp", "script.cpp")
 # These use what is private to a unit, and cannot compile without it.
@@ -192,6 +194,7 @@ def run_checks(tree: Path, extension: Path, scratch: Path) -> Iterator[tuple[str
     headers = sorted(header.relative_to(extension) for header in (extension / "mesh/rathena").rglob("*.hpp"))
     missed = [f"{header} is not included" for header in headers if view / "src/custom" / header not in included]
     yield "every header of extension/mesh/rathena is compiled", missed
+    yield "no call bypasses the adapter", extension_adapter.check(extension, tree)
     command = [*separate_headers(view), *options]
     yield "each header compiles alone", check(command, scratch / f"{UNITS[0]}.d", extension, view)
     for source, rule in units.items():

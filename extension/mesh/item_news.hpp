@@ -21,9 +21,12 @@ inline std::size_t leading_unit_packets(const std::uint8_t* bytes, std::size_t s
   return offset;
 }
 
+/// The weight is such a parameter. It is sent for each item gained or lost, even one that weighs nothing.
+inline constexpr std::uint16_t parameter_packet = 0x00b0;
+
 /// These ids are the same in all versions that have the packet.
 inline constexpr std::array<std::uint16_t, 9> item_packets = {
-    0x00b0,  // A parameter. The weight is sent for each item gained or lost, even one that weighs nothing.
+    parameter_packet,
     0x00af,  // Item removed
     0x07fa,  // Item removed, with a reason
     0x0121,  // The cart's count and weight
@@ -45,8 +48,9 @@ inline bool has_item_news(const std::uint8_t* bytes, std::size_t size) {
   }();
   for (std::size_t offset = 0; offset + 4 <= size; ++offset) {
     if (!begins_id[bytes[offset]]) continue;
-    const auto found = std::find(item_packets.begin(), item_packets.end(), bytes[offset] | bytes[offset + 1] << 8);
-    if (found == item_packets.begin() ? bytes[offset + 2] == weight : found != item_packets.end()) return true;
+    const int id = bytes[offset] | bytes[offset + 1] << 8;
+    if (id == parameter_packet && bytes[offset + 2] != weight) continue;
+    if (std::find(item_packets.begin(), item_packets.end(), id) != item_packets.end()) return true;
   }
   return false;
 }

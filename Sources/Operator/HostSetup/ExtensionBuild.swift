@@ -6,16 +6,17 @@ package import RathenaTree
 package struct ExtensionBuild {
   /// Usually two sources are recompiled, but a cleaned tree needs all of them.
   private static let buildTime: Duration = .seconds(3 * 3_600)
+  private static let logPath: String = "log/extension-build.log"
 
   private let root: String
   private let sources: ExtensionPlan
 
   /// Returns `nil` if the tree's map-server already has this release's extension.
-  package init?(root: String) throws(Fault) {
+  package init?(root: String, without features: [OptionalFeature] = []) throws(Fault) {
     let folder = ExtensionSources.shippedFolder
     guard try !ExtensionCheck.isCurrent(in: root, extensionFolder: folder) else { return nil }
     self.root = root
-    sources = try ExtensionPlan(installing: ExtensionSources(folder: folder), in: root)
+    sources = try ExtensionPlan(installing: ExtensionSources(folder: folder), in: root, without: features)
   }
 
   package static func isBuilt(in root: String) throws(Fault) -> Bool {
@@ -31,10 +32,11 @@ package struct ExtensionBuild {
     }
   }
 
-  package var log: String { root + "/log/extension-build.log" }
+  package var log: String { "\(root)/\(ExtensionBuild.logPath)" }
 
   package var step: String {
-    "Install the extension in src/custom and rebuild the map-server: \(RebuildCommand.text(for: root))"
+    let omitted = sources.omitted.isEmpty ? "" : " without " + sources.omitted.map(\.name).joined(separator: ", ")
+    return "Install the extension\(omitted) in src/custom and rebuild the map-server: \(RebuildCommand.text(for: root))"
   }
 
   package func run() throws(Fault) {
@@ -45,9 +47,13 @@ package struct ExtensionBuild {
         try Subprocess(["sh", "-c", RebuildCommand.text(for: root)], output: .log(log))
           .finish(within: ExtensionBuild.buildTime)
       } catch {
+        let advice = try OverrideAdvice(
+          buildLog: ExtensionBuild.logPath, sources: ExtensionSources(folder: ExtensionSources.shippedFolder),
+          root: root)
         throw Fault(
           .setupFailed, ["reason": "rAthena does not build with the extension"], at: log, evidence: error.evidence,
-          notes: ["To remove its sources:  mesh-ctl rathena write \(Quoting.shell(root)) --extension --remove"])
+          notes: advice.lines
+            + ["To remove its sources:  mesh-ctl rathena write \(Quoting.shell(root)) --extension --remove"])
       }
     }
     guard try ExtensionBuild.isBuilt(in: root) else {

@@ -19,6 +19,9 @@ func fuzzRathenaConfiguration(_ bytes: UnsafeRawBufferPointer) {
   keep(IgnoredMapLines.warnings(for: content, file: "maps").count)
   for isYAML in [true, false] { keep(MapIndex.names(in: content, isYAML: isYAML).count) }
   keep(ExtensionSources.version(in: content) ?? 0)
+  keep(OptionalFeature.all(in: content).count)
+  keep(OverrideAdvice.names(in: String(decoding: content, as: UTF8.self)).count)
+  keep(OverrideAdvice.draft(of: "f", in: Array("int f(".utf8) + content, isHeader: false)?.count ?? 0)
   if let hook = try? HookFile(content, at: "hook"), hook.block == nil {
     let installed = try? HookFile(hook.content(with: ["line"]), at: "hook")
     precondition(installed?.block == ["line"] && installed?.content(with: nil) == content)

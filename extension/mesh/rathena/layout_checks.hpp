@@ -9,9 +9,6 @@
 #include "scripts/compiled_script.hpp"
 #include "scripts/script_files.hpp"
 
-/// timer.cpp exports this without a declaration.
-const char* search_timer_func_list(TimerFunc function);
-
 namespace mesh {
 
 class LayoutChecks {

@@ -5,10 +5,8 @@
 #include "battlegrounds/battle_pauses.hpp"
 #include "battlegrounds/battleground_queues.hpp"
 #include "battlegrounds/battleground_teams.hpp"
-#include "commands/channel_counts.hpp"
 #include "commands/forwarded_commands.hpp"
 #include "commands/named_players.hpp"
-#include "commands/npc_disguises.hpp"
 #include "commands/script_calls.hpp"
 #include "commands/weddings.hpp"
 #include "crashes/containment.hpp"
@@ -23,6 +21,7 @@
 #include "maps/castle_owners.hpp"
 #include "maps/wars.hpp"
 #include "monsters/monsters.hpp"
+#include "optional.hpp"
 #include "players/addresses.hpp"
 #include "players/character_saves.hpp"
 #include "players/early_clients.hpp"
@@ -39,27 +38,13 @@
 #include "script_state/promotion_events.hpp"
 #include "script_state/scripts.hpp"
 #include "shops/shared_sales.hpp"
-#include "shops/shop_search.hpp"
 #include "shops/shops.hpp"
-#include "social/announcements.hpp"
 #include "social/captcha_uploads.hpp"
-#include "social/channel_notices.hpp"
-#include "social/channels.hpp"
 #include "social/clans.hpp"
-#include "social/divorces.hpp"
-#include "social/duels.hpp"
 #include "social/far_packets.hpp"
-#include "social/friends.hpp"
-#include "social/guild_logins.hpp"
-#include "social/invitations.hpp"
-#include "social/item_announcements.hpp"
-#include "social/name_requests.hpp"
 #include "social/party_roster.hpp"
-#include "social/player_lists.hpp"
 #include "social/presence.hpp"
-#include "social/spies.hpp"
 #include "social/stray_members.hpp"
-#include "social/whispers.hpp"
 #include "sql/script_sql.hpp"
 #include "sql/standby_sql.hpp"
 #include "travel/databases_with_maps.hpp"
@@ -67,8 +52,6 @@
 #include "travel/door_changes.hpp"
 #include "travel/followers.hpp"
 #include "travel/group_warps.hpp"
-#include "travel/private_airship.hpp"
-#include "travel/recall_skills.hpp"
 #include "travel/remote_maps.hpp"
 #include "travel/script_warps.hpp"
 #include "travel/travel_commands.hpp"
@@ -132,33 +115,33 @@ struct Modules : ModuleList {
     add<Sessions>(In::players, players, scripts, SessionFights(ties, monsters.tracker()));
     auto& doors = add<DoorChanges>(In::players);
     add<FarPackets>(In::players);
-    add<Invitations>(In::players);
+    add_optional<class Invitations>("INVITATIONS", In::players);
     add<PartyRoster>(In::players);
-    add<GuildLogins>(In::players);
+    add_optional<class GuildLogins>("GUILD_LOGINS", In::players);
     add<Clans>(In::players);
-    add<Divorces>(In::players);
-    add<ItemAnnouncements>(In::players);
-    add<ChannelNotices>(In::players);
+    add_optional<class Divorces>("DIVORCES", In::players);
+    add_optional<class ItemAnnouncements>("ITEM_ANNOUNCEMENTS", In::players);
+    add_optional<class ChannelNotices>("CHANNEL_NOTICES", In::players);
     add<CaptchaUploads>(In::players);
-    add<Friends>(In::players);
-    add<Whispers>(In::players);
-    add<NameRequests>(In::players);
-    add<Announcements>(In::players);
-    add<Channels>(In::players);
-    add<RecallSkills>(In::players);
-    add<PrivateAirship>(In::players);
-    add<ShopSearch>(In::players);
+    add_optional<class Friends>("FRIENDS", In::players);
+    add_optional<class Whispers>("WHISPERS", In::players);
+    add_optional<class NameRequests>("NAME_REQUESTS", In::players);
+    add_optional<class Announcements>("ANNOUNCEMENTS", In::players);
+    add_optional<class Channels>("CHANNELS", In::players);
+    add_optional<class RecallSkills>("RECALL_SKILLS", In::players);
+    add_optional<class PrivateAirship>("PRIVATE_AIRSHIP", In::players);
+    add_optional<class ShopSearch>("SHOP_SEARCH", In::players);
     auto& teams = add<BattlegroundTeams>(In::players, scripts);
     add<BattlegroundQueues>(In::players, scripts, teams.exits());
     add<BattlePauses>(In::players, teams.seats());
-    add<PlayerLists>(In::players);
+    add_optional<class PlayerLists>("PLAYER_LISTS", In::players);
     add<TravelCommands>(In::players);
     add<Followers>(In::players);
-    add<Duels>(In::players);
-    add<Spies>(In::players);
-    add<NpcDisguises>(In::players);
+    add_optional<class Duels>("DUELS", In::players);
+    add_optional<class Spies>("SPIES", In::players);
+    add_optional<class NpcDisguises>("NPC_DISGUISES", In::players);
     auto& command_answers = add<CommandAnswers>(In::players);
-    add<ChannelCounts>(In::players, command_answers);
+    add_optional<class ChannelCounts>("CHANNEL_COUNTS", In::players, command_answers);
     add<Weddings>(In::players, command_answers);
     add<ForwardedCommands>(In::players, command_answers);
     add<NamedPlayers>(In::players);
@@ -178,6 +161,17 @@ struct Modules : ModuleList {
 
   Addresses* addresses = nullptr;
   FollowingAnswers* answers = nullptr;
+
+ private:
+  /// `class Kind` in a row is an incomplete type if optional.hpp has left its header out.
+  template <typename Kind, typename... Arguments>
+  void add_optional(const char* feature, [[maybe_unused]] Arguments&&... arguments) {
+    if constexpr (std::is_convertible_v<Kind*, Module*>) {
+      add<Kind>(std::forward<Arguments>(arguments)...);
+    } else {
+      report(std::string("Built without the feature ") + feature + ", as src/custom/mesh_adapter.inc asks");
+    }
+  }
 };
 
 }  // namespace mesh

@@ -169,8 +169,8 @@ struct RathenaWriteCommand: ParsableCommand {
       RathenaWriteCommand.warnOfSlip(in: wishes.password?.text, of: passwordFile, console)
       RathenaWriteCommand.warnOfSlip(in: wishes.database?.password, of: databasePasswordFile, console)
       let plan = changesSettings ? try ImportPlan(wishes, root: tree.folder) : nil
-      let sources = try extensionPlan()
-      if !remove, !noCompileCheck, sources?.files.isEmpty == false { try checkCompilation(console) }
+      var sources = try extensionPlan()
+      if !remove, !noCompileCheck, sources?.files.isEmpty == false { sources = try checkedPlan(console) }
       let settings = (plan?.files ?? []).map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) }
       let rebuild = sources?.steps ?? []
       var reply = RathenaReply(
@@ -198,15 +198,21 @@ struct RathenaWriteCommand: ParsableCommand {
     return hasExtension ? try ExtensionPlan(installing: ExtensionSources(folder: folder), in: tree.folder) : nil
   }
 
-  private func checkCompilation(_ console: Console) throws(Fault) {
+  private func checkedPlan(_ console: Console) throws(Fault) -> ExtensionPlan {
     console.say("checking that the extension compiles ...")
-    switch try ExtensionCompilation(of: ExtensionSources(folder: ExtensionSources.shippedFolder), in: tree.folder) {
+    let sources = try ExtensionSources(folder: ExtensionSources.shippedFolder)
+    switch try ExtensionCompilation(of: sources, in: tree.folder) {
     case .compiles: break
     case .unchecked(let reason): console.say("warning: this cannot be checked, because \(reason)")
     case .fails(let obstacle):
-      throw obstacle.fault(
+      let fault = obstacle.fault(
         .extensionFiles, command: "rathena write", alternative: "To install it anyway, add --no-compile-check.")
+      guard !obstacle.dispensable.isEmpty,
+        try obstacle.offerOmission(or: fault, command: "rathena write", order, console)
+      else { throw fault }
+      return try ExtensionPlan(installing: sources, in: tree.folder, without: obstacle.dispensable)
     }
+    return try ExtensionPlan(installing: sources, in: tree.folder)
   }
 
   private func wishes() throws(Fault) -> ImportPlan.Wishes {

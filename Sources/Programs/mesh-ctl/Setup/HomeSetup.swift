@@ -115,9 +115,11 @@ struct HomeSetup: SetupPlan {
     let fault = obstacle.fault(
       .setupBlocked, command: "setup",
       alternative: "To go on without the extension:  mesh-ctl setup \(Quoting.shell(root))")
-    guard console.mayAsk, !order.yes, !order.dryRun else { throw fault }
-    console.say(([obstacle.reason + ":"] + obstacle.evidence.map { "  " + $0 }).joined(separator: "\n"))
-    console.say("Without it there is one shard, and each failover resets monsters, ground items and instances.")
+    if try obstacle.offerOmission(or: fault, command: "setup", order, console) {
+      return try ExtensionBuild(root: root, without: obstacle.dispensable)
+    }
+    console.say(
+      "Without the extension there is one shard, and each failover resets monsters, ground items and instances.")
     let answer = try console.ask("Go on without the extension? [y/N] ", orGive: "-y", command: "setup")
     guard answer == "y" || answer == "yes" else { throw fault }
     return nil

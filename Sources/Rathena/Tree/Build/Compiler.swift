@@ -67,15 +67,18 @@ final class Compiler {
 
   /// Starts a syntax check of a source file, which `finishCheck` waits for.
   func startCheck(of file: String, searchingFirst includes: String) throws(ProbeFailure) {
-    checking = try spawn([command.compiler, "-w", "-I", includes] + command.options + ["-fsyntax-only", file])
+    let options: [String] = command.options + diagnosticOptions.filter { $0.hasPrefix("-f") }
+    checking = try spawn([command.compiler, "-w", "-I", includes] + options + ["-fsyntax-only", file])
   }
 
-  /// The errors; empty only if the compiler has succeeded.
+  /// The errors with their notes; empty only if the compiler has succeeded.
   func finishCheck() throws(ProbeFailure) -> [String] {
     guard let child = checking else { preconditionFailure("a check was started") }
     checking = nil
     guard try wait(for: child) != 0 else { return [] }
-    let errors = try diagnostics().filter { $0.contains("error: ") }
+    let errors = try diagnostics().filter { line in
+      ["error: ", "note: ", " required from "].contains { (mark: String) in line.contains(mark) }
+    }
     return errors.isEmpty ? ["\(command.compiler) has failed without an error message"] : errors
   }
 

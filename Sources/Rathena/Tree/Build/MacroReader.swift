@@ -18,6 +18,8 @@ package struct MacroReader {
     }
   }
 
+  var names: [String] { macros.keys.sorted() }
+
   package func isDefined(_ name: String) -> Bool { macros[name] != nil }
 
   package func number(_ name: String) -> Int? { macros[name].flatMap(value) }

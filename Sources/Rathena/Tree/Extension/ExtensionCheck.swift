@@ -32,7 +32,8 @@ package struct ExtensionCheck {
     }
     let built = try ExtensionSources.builtVersion(in: check.root)
     let installed = try InstalledExtension(root: check.root, hookNames: [])
-    let isCurrent = installed.isPresent ? try matchesRelease() : false
+    let upgrade = installed.isPresent ? try upgradePlan() : nil
+    let isCurrent = upgrade?.files.isEmpty == true
     let rebuild = RebuildCommand.text(for: check.root)
     if let built, built != ExtensionSources.protocolVersion {
       return finding(
@@ -57,7 +58,8 @@ package struct ExtensionCheck {
         .warn, "the extension was updated, but map-server has not been rebuilt", ["\(source) is newer than map-server"],
         fix: rebuild)
     }
-    return finding(.ok, active)
+    guard let omitted = upgrade?.omitted, !omitted.isEmpty else { return finding(.ok, active) }
+    return finding(.ok, "\(active), without \(omitted.map(\.name).joined(separator: ", "))", omitted.map(\.summary))
   }
 
   private var active: String { "the extension is active (version \(ExtensionSources.protocolVersion))" }
@@ -74,8 +76,8 @@ package struct ExtensionCheck {
     return finding(.warn, "the extension is not installed", [ExtensionCheck.consequence], fix: install)
   }
 
-  private func matchesRelease() throws(Fault) -> Bool {
-    try ExtensionPlan(installing: ExtensionSources(folder: check.extensionFolder), in: check.root).files.isEmpty
+  private func upgradePlan() throws(Fault) -> ExtensionPlan {
+    try ExtensionPlan(installing: ExtensionSources(folder: check.extensionFolder), in: check.root)
   }
 
   private func sourceNewerThanProgram(_ installed: InstalledExtension) -> String? {

@@ -13,13 +13,18 @@ package enum ExtensionCompilation: Sendable {
   package struct Obstacle: Sendable {
     package let reason: String
     package let evidence: [String]
-    let remedy: String
+    package let remedy: [String]
+    /// If not empty, the extension compiles without these.
+    package var dispensable: [OptionalFeature] = []
 
     /// - Parameter alternative: what the operator can run instead.
     package func fault(_ code: ErrorCode, command: String, alternative: String) -> Fault {
-      Fault(
+      var notes = remedy
+      if !dispensable.isEmpty { notes.append("Or leave features out, with these lines in \(AdapterFile.path):") }
+      notes += dispensable.map { "  \($0.definition)  // \($0.change)" }
+      return Fault(
         code, ["reason": reason, "command": command], evidence: evidence,
-        notes: [remedy, alternative, "Nothing was changed."])
+        notes: notes + [alternative, "Nothing was changed."])
     }
   }
 
@@ -40,7 +45,7 @@ package enum ExtensionCompilation: Sendable {
         Obstacle(
           reason: "this rAthena is compiled as C++\(option.suffix(2)), but the extension needs C++17",
           evidence: ["\(command.origin ?? "configure.ac")  \(option.printable(limit: 40))"],
-          remedy: "Update to an rAthena of June 2023 or later, and configure it again."))
+          remedy: ["Update to an rAthena of June 2023 or later, and configure it again."]))
       return
     }
     if let missing = ExtensionCompilation.units.first(where: { !tree.has($0) }) {
@@ -51,26 +56,42 @@ package enum ExtensionCompilation: Sendable {
       try ExtensionPlan(installing: sources, in: tree.root),
       try ExtensionPlan(removingFrom: tree.root, sources: sources)
     )
-    guard let errors = try ExtensionCompilation.errors(after: installation, tree, command) else {
+    guard let lines = try ExtensionCompilation.diagnostics(after: installation, tree, command) else {
       self = .compiles
       return
     }
-    if let own = try ExtensionCompilation.errors(after: removal, tree, command) {
-      let first = own.first ?? ""
+    var dispensable = sources.optionalFeatures.filter { feature in
+      lines.contains { $0.contains("/\(feature.header):") }
+    }
+    if !dispensable.isEmpty {
+      let reduced = try ExtensionPlan(installing: sources, in: tree.root, without: dispensable)
+      if try ExtensionCompilation.diagnostics(after: reduced, tree, command) != nil { dispensable = [] }
+    }
+    if dispensable.isEmpty, let own = try ExtensionCompilation.diagnostics(after: removal, tree, command) {
+      let first = ExtensionCompilation.errors(in: own).first ?? ""
       self = .unchecked("the tree's own sources do not compile here: \(first)")
       return
     }
-    let count = ExtensionCompilation.shownErrors
+    let advice = try OverrideAdvice(diagnostics: lines, sources: sources, root: tree.root)
+    let cause = advice.functions.isEmpty ? "" : ", which has changed " + advice.functions.joined(separator: ", ")
+    let general = "The extension needs these parts of rAthena as they are upstream, in any version since June 2023."
     self = .fails(
       Obstacle(
-        reason: "the extension does not compile with this rAthena",
-        evidence: errors.prefix(count) + (errors.count > count ? ["and \(errors.count - count) more"] : []),
-        remedy: "The extension needs these parts of rAthena as they are upstream, in any version since June 2023."))
+        reason: "the extension does not compile with this rAthena" + cause,
+        evidence: ExtensionCompilation.errors(in: lines), remedy: advice.lines.isEmpty ? [general] : advice.lines,
+        dispensable: dispensable))
   }
 
-  /// The compiler's errors, with paths relative to the tree; `nil` if it succeeds.
-  private static func errors(after plan: ExtensionPlan, _ tree: SourceTree, _ command: CompileCommand) throws(Fault)
-    -> [String]?
+  /// The first few, or else why the compiler could not run.
+  private static func errors(in diagnostics: [String]) -> [String] {
+    let errors = diagnostics.filter { $0.contains("error: ") }
+    let shown: [String] = (errors.isEmpty ? diagnostics : errors).prefix(shownErrors).map { $0.printable(limit: 240) }
+    return errors.count > shownErrors ? shown + ["and \(errors.count - shownErrors) more"] : shown
+  }
+
+  /// The compiler's errors and notes, with paths relative to the tree; `nil` if it succeeds.
+  private static func diagnostics(after plan: ExtensionPlan, _ tree: SourceTree, _ command: CompileCommand)
+    throws(Fault) -> [String]?
   {
     let folder = try TemporaryFolder()
     defer { withExtendedLifetime(folder) {} }
@@ -94,7 +115,7 @@ package enum ExtensionCompilation: Sendable {
       lines = [error.reason]
     }
     var seen: Set<String> = []
-    let shown = lines.map { $0.replacing(folder.path + "/", with: "").printable(limit: 240) }
+    let shown = lines.map { $0.replacing(folder.path + "/", with: "") }
     return lines.isEmpty ? nil : shown.filter { seen.insert($0).inserted }
   }
 }
@@ -104,6 +125,6 @@ extension ExtensionCompilation.Obstacle {
   package init(unbuildable cause: String) {
     self.init(
       reason: "the map-server cannot be rebuilt on this machine", evidence: [cause],
-      remedy: "Configure and build rAthena in this folder first.")
+      remedy: ["Configure and build rAthena in this folder first."])
   }
 }

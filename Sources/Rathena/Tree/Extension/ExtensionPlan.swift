@@ -16,16 +16,27 @@ package struct ExtensionPlan: Sendable {
 
   /// What is left for the operator to do, a line each.
   package private(set) var steps: [String] = []
+  /// The features that the installed extension lacks.
+  package private(set) var omitted: [OptionalFeature] = []
   private let root: String
   /// In an order that lets a repeated command finish an interrupted one.
   private var changes: [Change] = []
 
-  package init(installing sources: ExtensionSources, in root: String) throws(Fault) {
+  /// - Parameter features: to leave out, besides those that the tree already omits.
+  package init(installing sources: ExtensionSources, in root: String, without features: [OptionalFeature] = [])
+    throws(Fault)
+  {
     self.root = root
     try TreeFiles.requireTree(root)
     let installed = try InstalledExtension(root: root, hookNames: Set(sources.hooks.keys))
+    let adapter = installed.adapter.omitting(features)
+    omitted = try adapter.omitted(of: sources.optionalFeatures, root: root)
+    if !features.isEmpty {
+      changes.append(
+        Change(path: AdapterFile.path, content: adapter.content, lines: features.map { "+ " + $0.definition }))
+    }
     try planFiles(installed, wanted: sources.files, shipped: sources.files)
-    let manifest = InstalledExtension.manifest(of: sources.files)
+    let manifest = InstalledExtension.manifest(of: sources.files, adapter: adapter)
     let isListed = installed.manifest.map(InstalledExtension.checksum) == InstalledExtension.checksum(manifest)
     // Only a newer hook file makes make recompile the two sources that include the extension.
     try planHooks(installed, wanted: sources.hooks, shipped: sources.hooks, touchesAll: !changes.isEmpty || !isListed)

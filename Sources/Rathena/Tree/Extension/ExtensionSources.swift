@@ -15,6 +15,15 @@ package struct ExtensionSources: Sendable {
   /// The lines for files of `src/custom`, by file name.
   private(set) var hooks: [String: [String]] = [:]
 
+  var optionalFeatures: [OptionalFeature] { OptionalFeature.all(in: files["rathena/optional.hpp"] ?? []) }
+
+  /// The functions of rAthena that an operator can override.
+  var adaptedFunctions: Set<String> {
+    let words = SourceTokens(MacroReader.withoutComments(files["rathena/access/adapter.hpp"] ?? []))
+    guard let list = words.tokens.firstIndex(where: { $0.text == "Adapted" }) else { return [] }
+    return Set(words.items(at: list + 1).map(words.text))
+  }
+
   /// `extension` beside the package's `bin`, or in the checkout whose build folder holds this program.
   package static var shippedFolder: String {
     let package = PrivateFile.folder(of: ProgramFolder.path)

@@ -20,11 +20,7 @@ package struct HookFile: Sendable {
 
   /// - Parameter place: the file's path, for errors.
   package init(_ content: [UInt8], at place: String) throws(Fault) {
-    guard !SavedText.hasUTF16Mark(content), !RuleText.isBinary(content) else {
-      throw Fault(
-        .extensionFiles, ["reason": "\(place) is UTF-16 or binary, which the compiler cannot read"], at: place,
-        notes: ["Save the file as UTF-8."])
-    }
+    try HookFile.requireText(content, at: place)
     let start = SavedText.hasUTF8Mark(content) ? 3 : 0
     let lines = HookFile.lines(of: content[start...])
     let markers = try HookFile.markers(in: lines, at: place)
@@ -35,6 +31,14 @@ package struct HookFile: Sendable {
     otherLines = lines.indices.filter { markers?.contains($0) != true && !lines[$0].text.isEmpty }
       .map { ($0 + 1, HookFile.trimmed(lines[$0].text)) }
     lineEnd = RuleText.offset(of: "\r\n", in: content) == nil ? "\n" : "\r\n"
+  }
+
+  static func requireText(_ content: [UInt8], at place: String) throws(Fault) {
+    guard !SavedText.hasUTF16Mark(content), !RuleText.isBinary(content) else {
+      throw Fault(
+        .extensionFiles, ["reason": "\(place) is UTF-16 or binary, which the compiler cannot read"], at: place,
+        notes: ["Save the file as UTF-8."])
+    }
   }
 
   /// The file with this block, or without a block for `nil`.

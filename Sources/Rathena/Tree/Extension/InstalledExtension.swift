@@ -21,6 +21,7 @@ struct InstalledExtension: Sendable {
   private(set) var manifest: [UInt8]?
   /// The files of `customFolder` that have a block or need one.
   private(set) var hooks: [String: HookFile] = [:]
+  private(set) var adapter: AdapterFile = AdapterFile(content: [])
   private var checksums: [String: String] = [:]
 
   /// - Parameter hookNames: files to read even if they have no block.
@@ -37,6 +38,7 @@ struct InstalledExtension: Sendable {
     let isHook: (String) -> Bool = { $0.hasSuffix(".inc") || $0.hasSuffix(".hpp") }
     try FolderWalk.read([InstalledExtension.customFolder], of: root, wants: isHook) { path, content throws(Fault) in
       let name = String(PrivateFile.name(of: path))
+      if path == AdapterFile.path { adapter = AdapterFile(content: content) }
       guard hookNames.contains(name) || content.contains(text: "athena-mesh extension:") else { return }
       hooks[name] = try HookFile(content, at: "\(root)/\(path)")
     }
@@ -51,8 +53,10 @@ struct InstalledExtension: Sendable {
     return checksums[name] == nil ? .operators : .edited
   }
 
-  static func manifest(of files: [String: [UInt8]]) -> [UInt8] {
-    let lines = files.sorted { $0.key < $1.key }.map { "\(checksum($0.value)) \($0.key)\n" }
+  static func manifest(of files: [String: [UInt8]], adapter: AdapterFile) -> [UInt8] {
+    var lines = files.sorted { $0.key < $1.key }.map { "\(checksum($0.value)) \($0.key)\n" }
+    // make does not watch this file, so an edit must make the installation outdated.
+    if !adapter.content.isEmpty { lines.append("# \(checksum(adapter.content)) \(AdapterFile.path)\n") }
     return Array(("# Written by `mesh-ctl rathena write --extension`. Do not edit.\n" + lines.joined()).utf8)
   }
 

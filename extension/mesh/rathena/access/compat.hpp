@@ -4,7 +4,7 @@
 #include <tuple>
 #include <type_traits>
 
-#include "headers.hpp"
+#include "adapter.hpp"
 
 namespace mesh {
 

@@ -160,7 +160,7 @@ inline map_data& require_map(const std::string& name) {
 template <typename Visit>
 void each_unit(bl_type type, Visit visit) {
   s_mapiterator* iterator = mapit_alloc(MAPIT_NORMAL, type);
-  for (block_list* unit = mapit_first(iterator); mapit_exists(iterator); unit = mapit_next(iterator)) visit(*unit);
+  for (block_list* unit = mapit_first(iterator); unit != nullptr; unit = mapit_next(iterator)) visit(*unit);
   mapit_free(iterator);
 }
 

@@ -37,11 +37,14 @@
 #include <map/battle.hpp>
 #include <map/battleground.hpp>
 #include <map/buyingstore.hpp>
+#include <map/cashshop.hpp>
+#include <map/channel.hpp>
 #include <map/chat.hpp>
 #include <map/chrif.hpp>
 #include <map/clan.hpp>
 #include <map/clif.hpp>
 #include <map/date.hpp>
+#include <map/duel.hpp>
 #include <map/elemental.hpp>
 #include <map/guild.hpp>
 #include <map/homunculus.hpp>
@@ -62,6 +65,7 @@
 #include <map/pet.hpp>
 #include <map/quest.hpp>
 #include <map/script.hpp>
+#include <map/searchstore.hpp>
 #include <map/skill.hpp>
 #include <map/status.hpp>
 #include <map/storage.hpp>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../codec.hpp"
-#include "headers.hpp"
+#include "adapter.hpp"
 
 namespace mesh {
 

@@ -2,7 +2,7 @@
 // compare a variable's type, so each needs a probe in layout_checks.hpp.
 #pragma once
 
-#include "headers.hpp"
+#include "adapter.hpp"
 
 // timer.cpp
 extern struct timer_func_list* tfl_root;

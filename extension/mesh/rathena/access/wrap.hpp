@@ -5,9 +5,6 @@
 #include "access.hpp"
 #include "context.hpp"
 
-/// script.hpp's macros for results need this function, which script.cpp exports without a declaration.
-script_data* push_val2(script_stack* stack, c_op type, int64 value, reg_db* owner);
-
 namespace mesh {
 
 /// Sets the result of a wrapped script command, and returns the status of success.

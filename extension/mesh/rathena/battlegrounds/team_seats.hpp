@@ -24,7 +24,8 @@ class TeamSeats {
       Seat seat;
       seat.member = value.bytes(field::member);
       seat.login = value.number<uint8>(field::login);
-      seat.team = rathena::util::umap_find(bg_team_db, value.number<int32>(field::team));
+      const auto team = bg_team_db.find(value.number<int32>(field::team));
+      if (team != bg_team_db.end()) seat.team = team->second;
       seat.rank = value.number<uint32>(field::rank);
       seat.entry = BattlePlace::decode(value.message(field::entry));
       if (const map_data* found = find_place(value.text(field::place, Key::longest_name))) seat.map = found->m;

@@ -3,9 +3,6 @@
 
 #include "../scripts/call_arguments.hpp"
 
-/// npc.cpp exports this without a declaration.
-int32 npc_parseview(const char* look, const char* start, const char* buffer, const char* path);
-
 namespace mesh {
 
 class GuestLooks {

@@ -4,9 +4,6 @@
 #include "../../call.hpp"
 #include "command_answers.hpp"
 
-/// atcommand.cpp exports this without a declaration.
-void getring(map_session_data* sd);
-
 namespace mesh {
 
 class Weddings : public Module {

@@ -6,9 +6,6 @@
 #include "../scripts/other_shards.hpp"
 #include "../travel/proxy_player.hpp"
 
-/// storage.cpp exports this without a declaration.
-e_guild_storage_log storage_guild_log_read_sub(map_session_data* sd, std::vector<guild_log_entry>& log, uint32 max);
-
 namespace mesh {
 
 class GuildStorageLog : public Module {

@@ -8,11 +8,6 @@
 #include "far_instances.hpp"
 #include "instance_exits.hpp"
 
-/// instance.cpp exports this without a declaration.
-bool instance_startidletimer(std::shared_ptr<s_instance_data> instance, int32 id);
-/// So does script.cpp.
-int32 script_instancegetid(script_state* st, e_instance_mode mode);
-
 namespace mesh {
 
 /// rAthena loads a party, guild or clan only when it is needed, and crashes on an instance whose owner is not loaded.

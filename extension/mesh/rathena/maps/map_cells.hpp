@@ -6,9 +6,6 @@
 #include "../access/wrap.hpp"
 #include "../scripts/places.hpp"
 
-/// map.cpp exports this without a declaration.
-void map_iwall_nextxy(int16 x, int16 y, int8 direction, int32 step, int16* cell_x, int16* cell_y);
-
 namespace mesh {
 
 class MapCells {

@@ -74,9 +74,10 @@ class Wars : public Module {
     add_timer(gettick(), change, outcome == War::Outcome::start, reinterpret_cast<intptr_t>(&edition));
   }
 
-  std::array<Edition, 3> editions_{{{"", agit_flag, guild_agit_start, guild_agit_end},
-                                    {"2", agit2_flag, guild_agit2_start, guild_agit2_end},
-                                    {"3", agit3_flag, guild_agit3_start, guild_agit3_end}}};
+  std::array<Edition, 3> editions_{
+      {{"", agit_flag, [] { return guild_agit_start(); }, [] { return guild_agit_end(); }},
+       {"2", agit2_flag, [] { return guild_agit2_start(); }, [] { return guild_agit2_end(); }},
+       {"3", agit3_flag, [] { return guild_agit3_start(); }, [] { return guild_agit3_end(); }}}};
 };
 
 }  // namespace mesh

@@ -4,10 +4,6 @@
 #include "../scripts/npc_directory.hpp"
 #include "npc_look.hpp"
 
-/// npc.cpp exports this without a declaration. Unlike the `duplicate` command, it takes the name and runs no OnInit.
-const char* npc_parse_duplicate(char* place, char* source, char* name, char* look, const char* start,
-                                const char* buffer, const char* path, map_session_data* owner);
-
 namespace mesh {
 
 inline Writer encode_duplicate(const npc_data& npc, const NpcName& source) {
@@ -47,6 +43,7 @@ class DuplicatePlan {
 
   npc_data& create() {
     const char* const origin = "- restored by athena-mesh -\n";
+    // Unlike the `duplicate` command, this takes the name and runs no OnInit.
     npc_parse_duplicate(place_.data(), source_.data(), unique_name_.data(), look_.data(), origin, origin, "DUPLICATE",
                         nullptr);
     npc_data* npc = npc_name2id(unique_name_.c_str());

@@ -9,9 +9,6 @@
 #include "npc_room.hpp"
 #include "npc_timer.hpp"
 
-/// script.cpp exports this without a declaration, although `script_isstring` needs it.
-script_data* get_val(script_state* st, script_data* data);
-
 namespace mesh {
 
 class Npcs {

@@ -148,12 +148,12 @@ class CompanionState {
     homunculus.homunculus.spiritball = spheres_;
     if (hom_is_active(&homunculus)) hom_init_timers(&homunculus);
     Cooldowns::clear(homunculus);
-    cooldowns_.apply(homunculus, skill_blockhomun_start);
+    cooldowns_.apply(homunculus, [](auto... values) { skill_blockhomun_start(values...); });
   }
 
   void apply_to(s_mercenary_data& mercenary) const {
     Cooldowns::clear(mercenary);
-    cooldowns_.apply(mercenary, skill_blockmerc_start);
+    cooldowns_.apply(mercenary, [](auto... values) { skill_blockmerc_start(values...); });
   }
 
   void apply_to(s_elemental_data& elemental) const {

@@ -54,7 +54,7 @@ class Cooldowns {
         });
   }
 
-  /// `start` is rAthena's function for this kind of unit.
+  /// `start` calls rAthena's function for this kind of unit.
   template <typename Unit, typename Start>
   void apply(Unit& unit, Start start) const {
     const std::int64_t now = unix_now();

@@ -91,7 +91,7 @@ class PlayerState {
   void apply(map_session_data& sd) const {
     const std::int64_t now = unix_now();
     condition_.apply(block(sd));
-    cooldowns_.apply(sd, skill_blockpc_start);
+    cooldowns_.apply(sd, [](auto... values) { skill_blockpc_start(values...); });
     for (const CompanionState& entry : companions_) entry.apply(sd);
     for (std::size_t index = 0; index < item_delays_.size(); ++index) {
       sd.item_delay[index] = {item_delays_[index].id, to_tick(item_delays_[index].deadline)};

@@ -4,10 +4,6 @@
 #include "../../call.hpp"
 #include "other_shards.hpp"
 
-// script.cpp exports these without a declaration.
-script_data* push_str(script_stack* stack, c_op type, char* text);
-script_data* get_val(script_state* st, script_data* data);
-
 namespace mesh {
 
 inline std::size_t argument_count(const script_state* st) { return st->end - st->start - 2; }

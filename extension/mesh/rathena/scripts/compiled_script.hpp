@@ -5,10 +5,6 @@
 #include "../../fingerprint.hpp"
 #include "script_values.hpp"
 
-// script.cpp exports these without a declaration.
-c_op get_com(unsigned char* code, int32* position);
-int64 get_num(unsigned char* code, int32* position);
-
 namespace mesh {
 
 class CompiledScript {

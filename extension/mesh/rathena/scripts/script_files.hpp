@@ -8,7 +8,7 @@
 
 #include "../../codec.hpp"
 #include "../../scoped_value.hpp"
-#include "../access/headers.hpp"
+#include "../access/adapter.hpp"
 #include "../access/opened_files.hpp"
 
 namespace mesh {

@@ -3,9 +3,6 @@
 
 #include "../travel/proxy_player.hpp"
 
-/// intif.cpp exports this without a declaration.
-int32 intif_wis_reply(int32 whisper, int32 result);
-
 namespace mesh {
 
 /// Between map-servers, rAthena lets players ignore GMs, reports `/exall` like `/ex`, overlooks autotraders, and leaves
