@@ -246,10 +246,13 @@ struct DatabaseMoveTests {
           CREATE TABLE mail (id INT KEY, send_id INT, send_name TEXT, dest_id INT, time INT, zeny INT);
           CREATE TABLE mail_attachments (id INT KEY); CREATE TABLE char_reg_num (char_id INT, `key` TEXT, `index` INT, value INT)
           """)
-        _ = try GameTables(HomeGame(root: lab.bench.tree, ports: replica.ports), on: new.connection).reconcileMail()
+        let tables = try GameTables(HomeGame(root: lab.bench.tree, ports: replica.ports), on: new.connection)
+        _ = try tables.reconcileMail()
+        try new.run("ALTER TABLE mail_attachments ADD durability INT")
+        try tables.followAttachments()
         try new.run(
           """
-          INSERT INTO mail VALUES (1, 1, '', 2, 0, 50); INSERT INTO mail_attachments VALUES (1);
+          INSERT INTO mail VALUES (1, 1, '', 2, 0, 50); INSERT INTO mail_attachments VALUES (1, 9);
           INSERT INTO char_reg_num VALUES (2, 'mesh_mail', 1, 3); UPDATE mail SET zeny = 0; DELETE FROM mail_attachments
           """)
         #expect(try move.surveyReturn(from: replica).obstacles == [])
@@ -264,6 +267,7 @@ struct DatabaseMoveTests {
         }
       }
       #expect(try site.values("SELECT zeny, best.* FROM best, mail JOIN mail_attachments USING (id)") == ["50", "4"])
+      #expect(try site.values("SELECT durability FROM mail_attachments") == ["9"])
       #expect(site.isFenced("DELETE FROM votes"))
       try lab.running(replica) { new throws in #expect(try new.content() == content) }
       try move.cleanUp()

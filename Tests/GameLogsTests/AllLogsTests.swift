@@ -44,18 +44,23 @@ extension ForwardingTests {
     #expect(try bench.receipt?.reason == "" && bench.text("SELECT message FROM home.chatlog") == ["hello"])
   }
 
-  @Test("a private database gets a fork's columns from home, and their values arrive")
+  @Test("the values of columns that are added or widened during play arrive")
   func forkColumns() throws {
     let bench = try LogBench()
     try bench.create(.chatlog, in: "home", "volunteer")
     try bench.run(
-      "ALTER TABLE home.chatlog ADD `it``em` INT NOT NULL DEFAULT 5, MODIFY src_charid VARCHAR(30), ADD twice INT AS (type_id * 2)",
       "ALTER TABLE volunteer.chatlog ADD own INT DEFAULT 1", "INSERT INTO volunteer.chatlog SET src_charid = 9")
-    bench.source = bench.makeSource(isPrivate: true)
     try bench.forward()
+    for database in ["home", "volunteer"] {
+      try bench.run(
+        "ALTER TABLE \(database).chatlog ADD `it``em` INT NOT NULL DEFAULT 5, MODIFY src_charid VARCHAR(30), ADD twice INT AS (type_id * 2)",
+        "ALTER TABLE \(database).zenylog MODIFY amount BIGINT, MODIFY map VARCHAR(24)")
+    }
+    try bench.run("INSERT INTO volunteer.zenylog VALUES (1, NOW(), 1, 2, 'T', -5000000000, 'a_map_with_a_long_name')")
     try bench.run("INSERT INTO volunteer.chatlog SET `it``em` = -501, src_charid = 'A name of 23 characters'")
     try bench.forward()
     #expect(try bench.text("SELECT `it``em`, src_charid FROM home.chatlog") == ["5|9", "-501|A name of 23 characters"])
+    #expect(try bench.text("SELECT amount, map FROM home.zenylog") == ["-5000000000|a_map_with_a_long_name"])
   }
 
   @Test("the guild storage log goes to the game's database once, whenever that connection is lost")

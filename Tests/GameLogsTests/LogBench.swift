@@ -101,10 +101,9 @@ final class LogBench {
   }
 
   func makeSource(
-    _ database: String = "volunteer", timeZone: String = "SYSTEM", codePage: CodePage = .utf8mb4,
-    isPrivate: Bool = false
+    _ database: String = "volunteer", timeZone: String = "SYSTEM", codePage: CodePage = .utf8mb4
   ) -> LogSource {
-    LogSource(isPrivate: isPrivate) { () throws(DatabaseFailure) in
+    LogSource { () throws(DatabaseFailure) in
       let connection = try LogBench.connect(database)
       try connection.execute("SET time_zone = '\(timeZone)'")
       return LogConnection(connection, codePage: codePage) { _ in nil }

@@ -50,7 +50,9 @@ struct ShopTransferTests {
     #expect(try transfer.count(in: Array(shards.keys)) == 0)
 
     // The tables of a shard that home has not served may be outdated.
+    _ = try rows("UPDATE stalls SET note = 501")
     #expect(try transfer.toShards(shards) == 3 && transfer.fromShards([north]) == 1)
+    #expect(try rows("SELECT note FROM stalls") == ["501"])
     #expect(try transfer.count(in: [south]) == 0)
     #expect(throws: ShopTransfer.Failure.self) { try use(password: "wrong").toShards(shards) }
   }

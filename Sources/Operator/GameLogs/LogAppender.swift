@@ -19,8 +19,9 @@ struct LogAppender {
       let columns = table.columns
       (self.entry, values, literals) = (entry, row.values, [])
       for index in layout.stock {
-        guard let literal = columns[index].literal(row.values[index]) else { return nil }
-        literals.append(columns[index].isInteger ? literal : exact(columns[index].name) ?? literal)
+        let (column, value) = (columns[index], row.values[index])
+        guard let literal = column.literal(value) ?? layout.actual[column.name]?.literal(value) else { return nil }
+        literals.append(column.isInteger ? literal : exact(column.name) ?? literal)
       }
       literals += layout.extras.map { name in
         exact(name) ?? columns.firstIndex { $0.name == name }.map { SQL.text(row.values[$0]) } ?? "DEFAULT"

@@ -56,21 +56,8 @@ package final class LogConnection {
 
   func forgetLayouts() { layouts = [:] }
 
-  /// Gives a private database's table the name and the columns that the operator's has, which the map-server relies on.
-  func adapt(_ table: LogTable, toHave extras: [String]) throws(DatabaseFailure) {
-    if layouts[table] == nil, name(of: table) != Quoting.sqlName(table.rawValue), try database.hasTable(table.rawValue)
-    {
-      try database.execute("CREATE TABLE IF NOT EXISTS \(name(of: table)) LIKE \(table.rawValue)")
-    }
-    guard let layout = try layout(of: table), layout.extras.count < LogLayout.extraLimit else { return }
-    let changes = extras.filter { !layout.extras.contains($0) }.map { name in
-      (layout.stock.contains { table.columns[$0].name == name } ? "MODIFY " : "ADD ")
-        + "\(Quoting.sqlName(name)) VARCHAR(255) CHARACTER SET \((codePage == .binary ? .latin1 : codePage).rawValue)"
-    }
-    guard !changes.isEmpty else { return }
-    try database.execute("ALTER TABLE \(name(of: table)) \(changes.joined(separator: ", "))")
-    layouts[table] = nil
-  }
+  /// Call before rows are copied, because the table may have been altered.
+  func forgetLayout(of table: LogTable) { layouts[table] = nil }
 
   func highestID(in table: LogTable) throws(DatabaseFailure) -> UInt64 {
     try holder(of: table).database.integer("SELECT GREATEST(MAX(`\(table.idColumn)`), 0) FROM \(name(of: table))")

@@ -8,6 +8,8 @@ struct LogLayout {
   let extras: [String]
   /// The indices of the stock columns that are present and not among `extras`.
   let stock: [Int]
+  /// By name, with the types that they have here.
+  let actual: [String: LogColumn]
 
   init(_ table: LogTable, columns: [(name: String, type: String)]) {
     let known = table.columns
@@ -17,6 +19,7 @@ struct LogLayout {
         ?? (name != table.idColumn && name != table.timeColumn)
     }.prefix(LogLayout.extraLimit).map(\.name)
     (self.presence, self.extras) = (presence, extras)
+    actual = columns.reduce(into: [:]) { $0[$1.name] = LogColumn($1.name, sqlType: $1.type) }
     stock = known.indices.filter { presence[$0] && !extras.contains(known[$0].name) }
   }
 }

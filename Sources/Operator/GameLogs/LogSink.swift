@@ -122,6 +122,7 @@ package final class LogSink {
     _ rows: [LogRow], in table: LogTable, _ codePage: CodePage, _ host: HostID, _ name: String,
     _ connection: LogConnection
   ) throws(DatabaseFailure) {
+    connection.forgetLayout(of: table)
     guard let layout = try connection.layout(of: table) else { throw DatabaseFailure("\(table.rawValue) is missing") }
     // FROM_UNIXTIME converts to the operator's time zone, and returns NULL beyond the server's range.
     let entries = rows.map {

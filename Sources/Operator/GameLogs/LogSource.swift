@@ -20,13 +20,9 @@ package final class LogSource {
   private var lastReceipt: LogReceipt?
   private var isShared: Bool = false
   private var horizons: [LogTable: Horizon] = [:]
-  private let isPrivate: Bool
   private var connectedAt: UInt64 = 0
 
-  /// - Parameter isPrivate: the node runs this database, so it may add the columns that the operator's tables have.
-  package init(isPrivate: Bool = false, connect: @escaping LogConnection.OpenIfUsed) {
-    (self.isPrivate, self.connect) = (isPrivate, connect)
-  }
+  package init(connect: @escaping LogConnection.OpenIfUsed) { self.connect = connect }
 
   /// - Parameter receipt: the answer to the previous upload. Without one, the upload has the backlog but no rows.
   package func upload(after receipt: LogReceipt?, now: UInt64) -> LogUpload {
@@ -64,9 +60,9 @@ package final class LogSource {
       {
         continue
       }
-      if isPrivate { try connection.adapt(table, toHave: position.extras) }
       guard try connection.layout(of: table) != nil else { continue }
       let highest = try connection.highestID(in: table)
+      if highest != position.id { connection.forgetLayout(of: table) }
       let settled = settledID(of: table, highest: highest, now: now)
       let waiting = highest == 0 ? [] : try rows(after: position, in: table, connection)
       guard let first = waiting.first else { continue }
@@ -150,7 +146,8 @@ package final class LogSource {
         id: id, localTime: cells[1] ?? "", unixTime: cells[2].flatMap { UInt32($0) } ?? 0, values: values)
       for case (let name, let cell?) in zip(exact, cells.suffix(exact.count)) {
         let bytes = SQL.bytes(hexadecimal: cell)
-        if layout.extras.contains(name) || bytes.contains(where: { $0 > 0x7f }) { row.exact[name] = bytes }
+        let isCut = table.columns.contains { $0.name == name && bytes.count >= $0.readLimit }
+        if isCut || layout.extras.contains(name) || bytes.contains(where: { $0 > 0x7f }) { row.exact[name] = bytes }
       }
       return (row, cells[3].flatMap { UInt64($0) } ?? 0)
     }

@@ -119,6 +119,22 @@ package struct LogColumn: Sendable {
 }
 
 extension LogColumn {
+  /// `nil` for a type that is neither an integer nor text.
+  init?(_ name: String, sqlType: String) {
+    let words = sqlType.split { !$0.isLetter && !$0.isNumber }
+    let unusedBits: [Substring: Int] = ["tinyint": 56, "smallint": 48, "mediumint": 40, "int": 32, "bigint": 0]
+    guard let type = words.first else { return nil }
+    if let shift = unusedBits[type] {
+      let sign = words.contains("unsigned") ? 0 : 1
+      self.init(
+        name: name, kind: .integer(lowest: sign == 0 ? 0 : Int64.min >> shift, highest: UInt64.max >> (shift + sign)))
+    } else if type.hasSuffix("char") || type.hasSuffix("text") {
+      self.init(name: name, kind: .text(characters: words.dropFirst().first.flatMap { Int($0) } ?? Cell.sizeLimit))
+    } else {
+      return nil
+    }
+  }
+
   fileprivate init<Value: FixedWidthInteger>(_ name: String, _ type: Value.Type) {
     self.init(name: name, kind: .integer(lowest: Int64(Value.min), highest: UInt64(Value.max)))
   }

@@ -61,6 +61,16 @@ package struct GameTables {
     try connection.execute("DELETE FROM \(items) WHERE id NOT IN (SELECT mail_id FROM \(escrow) WHERE part = 2)")
   }
 
+  /// Gives the escrow the columns that the operator has changed since `reconcileMail`, and keeps its rows.
+  package func followAttachments() throws(DatabaseFailure) {
+    let old = try TableDefinition(of: GameTables.items, in: connection)
+    guard let change = try TableDefinition(of: game.attachments, in: connection).change(of: GameTables.items, from: old)
+    else { return }
+    // In this order, an interrupted change is repeated.
+    try installTriggers()
+    try connection.execute(change)
+  }
+
   /// The login-server clears all web tokens when it starts, although the players stay in the game.
   package func keepWebTokens() throws(DatabaseFailure) {
     guard try columns(of: game.accounts).contains("`web_auth_token_enabled`") else { return }
@@ -89,13 +99,19 @@ package struct GameTables {
   }
 
   private func installEscrow() throws(DatabaseFailure) {
-    let (escrow, items, mail, attachments) = (GameTables.escrow, GameTables.items, game.mail, game.attachments)
+    let (escrow, items, attachments) = (GameTables.escrow, GameTables.items, game.attachments)
     try connection.execute(
       """
       CREATE TABLE IF NOT EXISTS \(escrow) (mail_id BIGINT UNSIGNED, part TINYINT UNSIGNED, char_id INT UNSIGNED,
       zeny BIGINT UNSIGNED, taken_at TIMESTAMP, PRIMARY KEY (mail_id, part))
       """)
     try connection.execute("CREATE OR REPLACE TABLE \(items) LIKE \(attachments)")
+    try installTriggers()
+  }
+
+  private func installTriggers() throws(DatabaseFailure) {
+    let (escrow, items, mail, attachments) = (GameTables.escrow, GameTables.items, game.mail, game.attachments)
+    let names = try columns(of: attachments).joined(separator: ", ")
     try connection.execute(
       """
       CREATE OR REPLACE TRIGGER \(game.characterDatabase).\(GameTables.triggers[0]) AFTER INSERT ON \(game.variables)
@@ -110,7 +126,7 @@ package struct GameTables {
               WHERE id = NEW.`index` AND zeny > 0 AND NEW.value & 1;
             REPLACE INTO \(escrow) SELECT DISTINCT id, 2, NEW.char_id, 0, NOW() FROM \(attachments)
               WHERE id = NEW.`index` AND NEW.value & 2;
-            REPLACE INTO \(items) SELECT * FROM \(attachments) WHERE id = NEW.`index` AND NEW.value & 2;
+            REPLACE INTO \(items) (\(names)) SELECT \(names) FROM \(attachments) WHERE id = NEW.`index` AND NEW.value & 2;
           END IF;
         END IF;
       END IF

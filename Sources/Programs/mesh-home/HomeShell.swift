@@ -90,7 +90,13 @@ final class HomeShell {
     }
     if count % 240 == 0, let game = servers.readyGame {
       // The table exists only after the bridge's first link.
-      servers.useTables(of: game, { tables in try? tables.expireEscrow() }) { _ in }
+      servers.useTables(
+        of: game,
+        { tables in
+          try? tables.expireEscrow()
+          try? tables.followAttachments()
+        }
+      ) { _ in }
     }
     around.after(HomeReplica.tickPeriod) { [unowned self] in tick(count + 1) }
   }

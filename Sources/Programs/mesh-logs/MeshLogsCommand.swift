@@ -33,7 +33,13 @@ struct MeshLogsCommand: ParsableCommand {
   @Flag(help: "Answer each message with whether the char-server's database accepts writes.")
   var checkWrites: Bool = false
 
-  @Flag(help: "Add the columns that the operator's log tables have to this database.")
+  @Flag(help: "Report the definitions of the operator's tables.")
+  var readTables: Bool = false
+
+  @Flag(help: "Make the shop tables of this host's shards like the operator's, and compare the other tables.")
+  var writeTables: Bool = false
+
+  @Flag(help: "With --write-tables: change the other tables too.")
   var adapt: Bool = false
 
   @Flag(help: "Report the shops in the tables of this host's shards.")
@@ -71,7 +77,19 @@ struct MeshLogsCommand: ParsableCommand {
       let sink = ShopSink { () throws(DatabaseFailure) in try openGame().map { ($0, $1.shopTables) } }
       return try serve { sink.store(try ShopChanges($0)).bytes }
     }
+    if readTables || writeTables { return try serve { try tableReport($0).bytes } }
     try forwardLogs()
+  }
+
+  private func tableReport(_ message: [UInt8]) throws(WireError) -> TableReport {
+    // Unreadable settings keep map-servers from starting, which has its own warning.
+    guard let databases = try? CopiedTables.all(of: rathena, interConfiguration: interConfig) else {
+      var report = TableReport()
+      report.isIncomplete = true
+      return report
+    }
+    if readTables { return TableSource.report(of: databases) }
+    return TableSink.follow(try TableReport(message), in: databases, isPrivate: adapt)
   }
 
   private var now: UInt64 {
@@ -82,7 +100,7 @@ struct MeshLogsCommand: ParsableCommand {
 
   private func forwardLogs() throws {
     guard let collect else {
-      let source = LogSource(isPrivate: adapt) { () throws(DatabaseFailure) in try connect(isCollector: false) }
+      let source = LogSource { () throws(DatabaseFailure) in try connect(isCollector: false) }
       return try serve { source.upload(after: $0.isEmpty ? nil : try LogReceipt($0), now: now).bytes }
     }
     let sink = LogSink(dailyLimit: collect) { () throws(DatabaseFailure) in

@@ -89,7 +89,9 @@ struct AccountCheck {
   private func grant(
     _ rights: String = "SELECT, INSERT, UPDATE, DELETE", on table: String, of prefix: String = "map_server",
     to user: String
-  ) -> String { "GRANT \(rights) ON \(name(table, of: prefix)) TO \(user);" }
+  ) -> String {
+    "GRANT \(rights)\(ShopTables.belongsToShard(table) ? ", ALTER" : "") ON \(name(table, of: prefix)) TO \(user);"
+  }
 
   private func grantee(_ user: String, _ host: String) -> String { "\(Quoting.sqlName(user))@\(Quoting.sqlName(host))" }
 

@@ -34,6 +34,11 @@ package struct MapServerDatabases {
     return try state + StaticTables(of: root, inter: inter).names + shops.all + [MapServerDatabases.marketCopy]
   }
 
+  /// Apart from shops and the log database.
+  var writtenTables: [String] {
+    MapServerDatabases.stateTables.filter { $0.key != "roulette_table" }.map { inter[$0]?.value ?? $1 }
+  }
+
   package var marketTable: String { inter["market_table"]?.value ?? "market" }
 
   package func logTables() throws(Fault) -> [String] {

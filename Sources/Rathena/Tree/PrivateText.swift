@@ -11,14 +11,18 @@ package struct PrivateText {
 
   package init(of root: String, interConfiguration: String) throws(Fault) {
     let inter = try ServerConfiguration(inter: ServerConfiguration.interFile(interConfiguration), of: root)
-    // A client library's default is latin1 or UTF-8, and utf8mb4 holds both.
-    let codePage = VariableDatabase(inter)?.codePage ?? .utf8mb4
-    characterSet = (codePage == .binary ? .latin1 : codePage).rawValue
+    characterSet = PrivateText.characterSet(inter)
     let databases = try MapServerDatabases(of: root, interConfiguration: interConfiguration)
     let gameData = try StaticTables(of: root, inter: inter).names
     tables =
       try databases.logTables() + ShopTables(inter).all
       + databases.ownTables(shard: "").filter { !gameData.contains($0) }
+  }
+
+  static func characterSet(_ inter: ServerConfiguration) -> String {
+    // A client library's default is latin1 or UTF-8, and utf8mb4 holds both.
+    let codePage = VariableDatabase(inter)?.codePage ?? .utf8mb4
+    return (codePage == .binary ? .latin1 : codePage).rawValue
   }
 
   /// For MariaDB's client. A table with characters that the game's set lacks becomes utf8mb4, so no row changes.

@@ -86,6 +86,10 @@ package struct ShopTransfer {
         let target = Kind.all(of: ShopTables(shard: shard))[index]
         for (from, to) in zip(ShopTables(inter).all, ShopTables(shard: shard).all) {
           try database.execute("CREATE TABLE IF NOT EXISTS \(Quoting.sqlName(to)) LIKE \(Quoting.sqlName(from))")
+          // An earlier `setup` may have made the table.
+          let old = try TableDefinition(of: Quoting.sqlName(to), in: database)
+          let wanted = try TableDefinition(of: Quoting.sqlName(from), in: database)
+          if let change = wanted.change(of: Quoting.sqlName(to), from: old) { try database.execute(change) }
         }
         try copy(ids, from: source, to: target, adding: 0, database)
       }
@@ -133,7 +137,9 @@ package struct ShopTransfer {
   }
 
   private func columns(of table: String, _ database: MariaDBConnection) throws(DatabaseFailure) -> [String] {
-    try database.rows("SHOW COLUMNS FROM \(Quoting.sqlName(table))").compactMap { $0[0] }
+    try database.rows("SHOW COLUMNS FROM \(Quoting.sqlName(table)) WHERE Extra NOT LIKE '% GENERATED%'").compactMap {
+      $0[0]
+    }
   }
 
   private func tables(_ database: MariaDBConnection) throws(DatabaseFailure) -> [String] {

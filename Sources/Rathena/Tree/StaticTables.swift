@@ -25,6 +25,7 @@ struct StaticTables {
   private var tables: [Table] { gameData + (roulette.map { [$0] } ?? []) }
   var names: [String] { tables.map(\.name) }
   private var rouletteFile: String { Quoting.shell(root + "/sql-files/roulette_default_data.sql") }
+  var rouletteName: String? { roulette?.name }
   var hasGameData: Bool { !gameData.isEmpty }
   var dump: String {
     "mariadb-dump DATABASE \(tables.map { Quoting.shell($0.name) }.joined(separator: " ")) > static-tables.sql"

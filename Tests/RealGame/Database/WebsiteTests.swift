@@ -1,3 +1,4 @@
+import Control
 import MeshLab
 
 /// What a website reads in the operator's tables is the same as on the single map-server.
@@ -34,7 +35,7 @@ struct WebsiteTests {
   let game: Game
 
   func play() throws {
-    for (name, scene) in [("logs", logs), ("mapreg", variables), ("shops", shops)] {
+    for (name, scene) in [("logs", logs), ("mapreg", variables), ("shops", shops), ("column", addedColumn)] {
       game.test("website." + name, tolerating: KnownLine.lostLinks, scene)
       for stage in game.stages { stage.dismissAll() }
     }
@@ -109,6 +110,57 @@ struct WebsiteTests {
           + stored
       }
     }
+  }
+
+  /// The stock program stands for a mod whose member the extension does not know: it reopens a shop with the default.
+  private func addedColumn() throws {
+    let (mesh, stage, town) = (game.mesh, game.meshed, Stage.Place.geffen)
+    func awaitCurrencies(_ wanted: [Substring]) throws {
+      try mesh.wait(for: "the currencies \(wanted)") {
+        try stage.rathena.query("SELECT currency FROM vendings ORDER BY 1") == wanted
+      }
+    }
+    let listing =
+      "SELECT table_name FROM information_schema.columns WHERE table_name LIKE 'vendings_%' AND column_name ="
+    func query(_ statements: String, at host: Host) throws -> [Substring] {
+      let words = ["mariadb", "--no-defaults", "--socket=./socket", "-BN", "-uroot", "-e", statements, "ragnarok"]
+      let command = host.machine.command(words, in: host.nodeFolder + "/data/database/data")
+      return try Command.run(command, folder: host.machine.folder).demand(statements).split(separator: "\n")
+    }
+    try stage.rathena.query("ALTER TABLE vendings ADD currency INT NOT NULL DEFAULT 7 AFTER title")
+    defer { _ = try? stage.rathena.query("ALTER TABLE vendings DROP currency") }
+    let (first, second) = (mesh.hosts[1], mesh.hosts[2])
+    for host in [first, second] {
+      try mesh.wait(for: "the column on \(host.name)") {
+        try Set(query(listing + " 'currency'", at: host)) == Set(query(listing + " 'title'", at: host))
+      }
+    }
+    // A new map-server has the column from its start, as after the deploy of a mod.
+    try mesh.pin("geffen", to: second)
+    try mesh.pin("geffen", to: first)
+    try mesh.settle()
+    let cast = try stage.newPlayers(
+      (0..<3).map {
+        .init(place: .init(town.map, town.x + 2 + $0, town.y + 1), skills: [39, 41], items: [Self.item: 60])
+      })
+    for keeper in cast.prefix(2) {
+      try keeper.ask("site_cart")
+      try keeper.openShop("Wares", selling: 50, of: Self.item, at: 10)
+    }
+    try awaitCurrencies(["7", "7"])
+    for table in try query(listing + " 'currency'", at: first) {
+      _ = try query("UPDATE \(table) SET currency = 501 WHERE char_id = \(cast[0].character)", at: first)
+    }
+    try cast[2].buy(1, fromShopOf: cast[0])
+    try cast[2].ask("zeny")
+    try awaitCurrencies(["7", "501"])
+    try mesh.pin("geffen", to: second)
+    try stage.awaitAnswers()
+    try mesh.wait(for: "the notice about the closed shop") {
+      (try mesh.home.ask(.status) as StatusReply).warnings.contains { $0.isOne(of: [.shopValueLost]) }
+    }
+    try awaitCurrencies(["7"])
+    try cast[2].buy(1, fromShopOf: cast[1])
   }
 
   private func shops() throws {

@@ -1,4 +1,5 @@
 import GameLogs
+import RathenaTree
 import Wire
 
 /// The messages of log forwarding, shops and `$` variables, and the SQL literals made from their values.
@@ -24,7 +25,11 @@ enum GameLogsFuzz {
     changes.shops[Shop.Key(.buying, account: 1, character: 2)] = shop
     report.shards[ShardID(rawValue: 1)] = changes
     let rows = [MapregChanges.Row(name: [0x24, 0xb0], index: 1, value: [0x27])].compactMap { $0 }
+    var tables = TableReport()
+    let definition = "CREATE TABLE `a` (\n  `b` int(1),\n  `c` text,\n  PRIMARY KEY (`b`)\n) DEFAULT CHARSET=latin1"
+    tables.tables = [TableReport.Table(name: "a", isLog: true, definition: definition, rows: "(1)")]
     return [
+      tables.bytes, TableRequest(having: [], problem: "é").bytes,
       newer.bytes, receipt.bytes, shop, report.bytes, ShopReceipt(continues: [ShardID(rawValue: 1): true]).bytes,
       MapregChanges(rows, onlyUpdates: true).bytes,
       upload.bytes, LogReceipt(.collecting).bytes, SizedFrames.framed(delivery.bytes), bucket.encoded.bytes,
@@ -40,6 +45,13 @@ enum GameLogsFuzz {
     if let shop = try? Shop(message), let again = shop.bytes { precondition((try? Shop(again)) == shop) }
     if let report = try? ShopReport(message) { precondition((try? ShopReport(report.bytes)) == report) }
     if let receipt = try? ShopReceipt(message) { precondition((try? ShopReceipt(receipt.bytes)) == receipt) }
+    if let request = try? TableRequest(message) { precondition((try? TableRequest(request.bytes)) == request) }
+    if let report = try? TableReport(message) {
+      precondition((try? TableReport(report.bytes)) == report)
+      for table in report.tables.map({ TableDefinition($0.definition) }) {
+        keep(table.using("euckr").change(of: "a", from: table) ?? "")
+      }
+    }
     if let mail = WriteCheck.mail(in: message) { precondition(message.count == 4 + 12 * mail.count) }
     precondition(WriteCheck.Answer(WriteCheck.Answer(message).bytes) == WriteCheck.Answer(message))
     var framing = SizedFrames(limit: LogDelivery.sizeLimit)

@@ -1,3 +1,4 @@
+import Configuration
 import Control
 import EventLoop
 import HostReports
@@ -18,6 +19,9 @@ final class ConsoleService: Service {
   private var queue: UploadQueue = UploadQueue(at: Timestamp(nanoseconds: SystemClock.wall))
   private var gates: [HostID: UploadGate] = [:]
   private var nextEvent: UInt64 = 1
+  private var alarms: ConsoleWarnings = ConsoleWarnings()
+  private var logs: [ServerLog] = []
+  private lazy var reading: Lane = loop.lane(atOnce: 1, waiting: 0)
 
   init(_ shell: Shell, witness: MapServerWitness, crashes: CrashService) {
     self.shell = shell
@@ -33,10 +37,19 @@ final class ConsoleService: Service {
     uploads && shell.ending.phase != .closing && shell.node.rathena.bridge != identity.host && shell.canSendRequest
   }
 
+  var warnings: [Warning] { alarms.warnings }
+
+  func start() {
+    guard settings.hasOperatorTree else { return }
+    logs = ["login-server", "char-server", "web-server"].map { ServerLog(of: $0, in: settings.operatorTree) }
+  }
+
   func tick(_ count: UInt64) {
     guard shell.rathena != nil else { return }
     let (lines, log) = (witness.takeLines(), shell.output.events)
     book.add(lines, of: hostName(identity.host))
+    alarms.add(lines, of: hostName(identity.host), at: now)
+    if isBridge, !logs.isEmpty, !shell.ending.hasBegun { readLogs() }
     if uploads {
       queue.add(lines)
       queue.add(log.events(from: nextEvent, limit: EventLog.capacity).events)
@@ -46,6 +59,16 @@ final class ConsoleService: Service {
     nextEvent = log.nextSequence
     if canSend { queue.tick().forEach(send) }
     for host in Array(gates.keys) { gates[host]?.tick(count) }
+  }
+
+  private func readLogs() {
+    reading.run({ [logs, now] in logs.map { $0.advanced(at: now) } }) { [weak self] advanced in
+      guard let self, let advanced else { return }
+      logs = advanced
+      for log in logs {
+        alarms.add(log.errors, of: hostName(identity.host), server: (log.server, log.command), at: now)
+      }
+    }
   }
 
   /// The report leaves before the news that the map-server is gone, which starts the failover.
@@ -73,6 +96,7 @@ final class ConsoleService: Service {
       return
     }
     book.add(upload.lines, of: name)
+    alarms.add(upload.lines, of: name, at: time)
     for event in upload.events { shell.output.events.append(event) }
     if !upload.events.isEmpty { shell.output.control?.eventHappened() }
     if let crash = upload.crash { crashes.take(crash, of: host) }

@@ -33,6 +33,8 @@ final class MapServerService: Service {
   weak var treeKeeper: (any TreeKeeper)?
   /// Called when `canStart` has changed.
   var abilityChanged: () -> Void = {}
+  /// The first map-servers wait until the private database has the operator's tables.
+  var awaitsTables: () -> Bool = { false }
   /// `nil` on a host that runs no map-servers.
   private let supervisor: Supervisor?
   private let database: PrivateDatabase?
@@ -131,8 +133,8 @@ final class MapServerService: Service {
   }
 
   private func wishMapServers() {
-    guard let supervisor, let (world, _) = activeWorld(), !shell.ending.hasBegun, canServe,
-      database?.isStarting != true, sql.ports != nil
+    guard let supervisor, let (world, _) = activeWorld(), !shell.ending.hasBegun, hasTreeAndDatabase,
+      sql.ports != nil, !awaitsTables() || !reports.isEmpty
     else { return }
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
@@ -198,6 +200,7 @@ final class MapServerService: Service {
 
   var runsAny: Bool { supervisor != nil }
   var canServe: Bool { runsAny && treeKeeper?.isTreeReady != false }
+  var hasTreeAndDatabase: Bool { canServe && database?.isStarting != true }
   var canStart: Bool { ability.canStart }
   var reports: [MapServerReport] { supervisor?.reports ?? [] }
   var loadingSeconds: Double { supervisor?.loadingSeconds ?? 0 }

@@ -95,7 +95,7 @@ struct VariableScript {
       \treturn .@id[.@count - 1];
       L_Record:
       \tquery_sql "/*mesh-local*/UPDATE \(own) SET value = LEFT('" + escape_sql(getarg(1)) + "', 255), changed = GREATEST(changed + 1, UNIX_TIMESTAMP()), arrived = UNIX_TIMESTAMP() WHERE id = " + getarg(0);
-      \tif (getarg(1) != "") query_sql "/*mesh-local*/REPLACE INTO \(mapreg) (varname, `index`, value) SELECT varname, `index`, value FROM \(own) WHERE id = " + getarg(0);
+      \tif (getarg(1) != "") query_sql "/*mesh-local*/INSERT INTO \(mapreg) (varname, `index`, value) SELECT varname, `index`, value FROM \(own) WHERE id = " + getarg(0) + " \(VariableTable.update)";
       \telse query_sql "/*mesh-local*/DELETE FROM \(mapreg)" + getarg(2);
       \treturn;
       }

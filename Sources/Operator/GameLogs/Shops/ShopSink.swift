@@ -12,7 +12,6 @@ package final class ShopSink {
 
   private let open: Open
   private var connection: (database: any DatabaseConnection, tables: ShopTables)?
-  private var columns: [String: [String]] = [:]
   private var stored: Set<Shop.Key> = []
 
   package init(open: @escaping Open) { self.open = open }
@@ -24,7 +23,7 @@ package final class ShopSink {
     do throws(DatabaseFailure) {
       if changes.step == 0 {
         connection.take()?.database.close()
-        (connection, columns, stored) = (try open(), [:], [])
+        (connection, stored) = (try open(), [])
         try connection?.database.execute("SET SESSION sql_mode = '', autocommit = 1")
       }
       guard let (database, tables) = connection else {
@@ -78,8 +77,7 @@ package final class ShopSink {
     _ database: any DatabaseConnection
   ) throws(DatabaseFailure) {
     guard !parts.isEmpty else { return }
-    if columns[table] == nil { columns[table] = try database.columns(of: table).map(\.name) }
-    let names = columns[table] ?? []
+    let names = try database.columns(of: table).map(\.name)
     let literals = parts.flatMap { rows, codePage, fixed in
       rows.cells.map { row in
         names.map { name -> String in

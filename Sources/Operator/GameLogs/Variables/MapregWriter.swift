@@ -56,7 +56,7 @@ package final class MapregWriter {
       try database.execute("UPDATE \(table) SET value = CASE \(cases) END WHERE \(condition(kept))")
     } else {
       let rows = SQL.tuples(kept.map { [text($0.name), "\($0.index)", text($0.value)] })
-      try database.execute("REPLACE INTO \(table) (varname, `index`, value) VALUES \(rows)")
+      try database.execute("INSERT INTO \(table) (varname, `index`, value) VALUES \(rows) \(VariableTable.update)")
     }
   }
 }

@@ -125,7 +125,8 @@ package final class VariableStore {
     let rows = versions.map { (version: $1, cells: [SQL.text($0.name), "\($0.index)", SQL.text($1.value)]) }
     let kept = rows.filter { !$0.version.value.isEmpty }.map(\.cells)
     if !kept.isEmpty {
-      try database.execute("REPLACE INTO \(table.mapreg) (varname, `index`, value) VALUES \(SQL.tuples(kept))")
+      try database.execute(
+        "INSERT INTO \(table.mapreg) (varname, `index`, value) VALUES \(SQL.tuples(kept)) \(VariableTable.update)")
     }
     let deleted = rows.filter(\.version.value.isEmpty).map {
       "(varname = \($0.cells[0]) COLLATE utf8mb4_bin AND `index` = \($0.cells[1]))"

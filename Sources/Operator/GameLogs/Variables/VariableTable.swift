@@ -5,6 +5,8 @@ import RathenaTree
 /// `arrived` is when this database got the version.
 package struct VariableTable: Sendable {
   package static let name: String = "p2p_variables"
+  /// Ends an `INSERT` into `mapreg`. Unlike `REPLACE`, it keeps the operator's own columns.
+  package static let update: String = "ON DUPLICATE KEY UPDATE value = VALUES(value)"
 
   /// Quoted for SQL.
   let mapreg: String

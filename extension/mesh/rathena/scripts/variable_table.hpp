@@ -64,7 +64,11 @@ class VariableTable {
         replaced += (replaced.empty() ? "(" : ",(") + name + "," + index + "," + text + ")";
       }
     }
-    if (!replaced.empty()) run("REPLACE INTO `" + name_ + "` (`varname`,`index`,`value`) VALUES " + replaced);
+    if (!replaced.empty()) {
+      // Unlike REPLACE, this keeps the operator's own columns.
+      run("INSERT INTO `" + name_ + "` (`varname`,`index`,`value`) VALUES " + replaced +
+          " ON DUPLICATE KEY UPDATE value = VALUES(value)");
+    }
     if (!deleted.empty()) run("DELETE FROM `" + name_ + "` WHERE " + deleted);
     return !stale_.empty();
   }

@@ -3,7 +3,7 @@
 
 #include "../../fingerprint.hpp"
 #include "../../player_key.hpp"
-#include "../access/item_codec.hpp"
+#include "shop_mod.hpp"
 
 namespace mesh {
 
@@ -15,17 +15,21 @@ class Shop {
   static std::uint64_t fingerprint(const map_session_data& sd) {
     Fingerprint print;
     print.add(sd.vender_id, sd.buyer_id, sd.state.autotrade, sd.ud.dir, sd.head_dir, pc_issit(&sd), sd.mapindex);
+    std::apply([&](auto... member) { (print.add(member), ...); }, ShopMembers::of(sd));
     if (sd.state.vending) return print.add_bytes(sd.vending, sd.vend_num * sizeof sd.vending[0]).value();
     return print.add_bytes(&sd.buyingstore, sizeof sd.buyingstore).value();
   }
 
-  static Writer encode(const map_session_data& sd) {
+  static Writer encode(const map_session_data& sd, ShopColumns& columns) {
     Writer value;
     value.number(Field::account, sd.status.account_id).number(Field::sex, sd.status.sex).text(Field::title, sd.message);
     value.flag(Field::is_buying, sd.state.buyingstore).flag(Field::is_autotrade, sd.state.autotrade);
     value.number(Field::direction, sd.ud.dir).number(Field::head, sd.head_dir).flag(Field::sits, pc_issit(&sd));
     value.text(Field::map, map_getmapdata(block(sd).m)->name);
     if (!sd.state.autotrade) value.number(Field::login, login_digest(sd.status.char_id, sd.login_id1));
+    value.message(Field::members, ShopMembers::encode(sd));
+    for (const auto& [name, cells] : columns.of(sd))
+      value.message(Field::column, Writer().text(1, name).text(2, cells));
     const auto add = [&](item goods, int amount, uint32 price) {
       goods.amount = static_cast<int16>(amount);
       if (amount > 0) value.message(Field::offer, Writer().message(1, encode_item(goods)).number(2, price));
@@ -59,8 +63,14 @@ class Shop {
         sits_(value.flag(Field::sits)),
         budget_(value.number<int32>(Field::budget)),
         title_(value.text(Field::title, MESSAGE_SIZE - 1)),
-        map_(value.text(Field::map, MAP_NAME_LENGTH_EXT)) {
+        map_(value.text(Field::map, MAP_NAME_LENGTH_EXT)),
+        members_(value.bytes(Field::members)),
+        is_plain_(value.has(Field::members) && members_.empty()) {
     require_map(map_);
+    for (const Reader& column : value.messages(Field::column, ShopColumns::most)) {
+      columns_[column.text(1, ShopColumns::longest)] = column.text(2, ShopColumns::longest);
+      is_plain_ &= !column.has(2);
+    }
     for (const Reader& offer : value.messages(Field::offer, is_buying_ ? MAX_BUYINGSTORE_SLOTS : MAX_VENDING)) {
       offers_.push_back({decode_item(offer.message(1)), offer.number<uint32>(2, 0, MAX_ZENY)});
     }
@@ -85,8 +95,9 @@ class Shop {
   }
 
   /// Opens the shop as the client would, so rAthena checks skills, stock and limits. Returns false if it refuses.
-  bool open(map_session_data& sd) const {
+  bool open(map_session_data& sd, ShopColumns& columns) const {
     if (is_open(sd) || map_ != map_getmapdata(block(sd).m)->name) return false;
+    if (!restore_members(sd)) return false;
     pc_setdir(&sd, direction_, head_);
     clif_changed_dir(either(block(sd)), AREA_WOS);
     if (sits_ && !pc_issit(&sd)) {
@@ -95,7 +106,7 @@ class Shop {
       clif_sitting(either(block(sd)));
     }
     remember_shop_posture(sd);
-    return is_buying_ ? open_buying_store(sd) : open_vending(sd);
+    return (is_buying_ ? open_buying_store(sd) : open_vending(sd)) && keep_if_unchanged(sd, columns);
   }
 
  private:
@@ -113,6 +124,8 @@ class Shop {
       login,
       budget,
       offer,
+      members,
+      column,
     };
   };
 
@@ -125,6 +138,33 @@ class Shop {
     goods.amount = 1;
     goods.favorite = 0;
     return encode_item(goods).bytes();
+  }
+
+  /// The node shows a line with this beginning in `status`.
+  static void report_loss(const std::string& what) { report("Closed a shop that has lost " + what); }
+
+  bool restore_members(map_session_data& sd) const {
+    try {
+      if (!is_plain_) ShopMembers::restore(sd, Reader(members_));
+      return true;
+    } catch (const BadRecord& error) {
+      report_loss(std::string("a mod's value: ") + error.what());
+      return false;
+    }
+  }
+
+  /// Without a mod's value, the shop could sell at a wrong price. No customer has had a turn yet.
+  bool keep_if_unchanged(map_session_data& sd, ShopColumns& columns) const {
+    if (columns_.empty() || ShopMembers::are_listed) return true;
+    ShopColumns::Values present = columns.of(sd);
+    for (const auto& [name, cells] : columns_) {
+      if (present[name] == cells) continue;
+      report_loss("the value of its column " + name);
+      vending_closevending(either(sd));
+      buyingstore_close(either(sd));
+      return false;
+    }
+    return true;
   }
 
   /// Slots and row ids change when a cart is loaded, so each offer looks for an item with exactly its properties.
@@ -182,6 +222,10 @@ class Shop {
   int32 budget_;
   std::string title_;
   std::string map_;
+  std::string members_;
+  /// It has no value of a mod, so it also suits a program that has got one since. A record of 0.2.0 does not tell.
+  bool is_plain_;
+  ShopColumns::Values columns_;
   std::vector<Offer> offers_;
 };
 

@@ -64,7 +64,8 @@ class Shops : public Module {
         ++shop;
         continue;
       }
-      if (!is_ready || !shop->second.open(*sd)) give_up(shop->first, sd, is_ready || shop->second.is_autotrade());
+      if (!is_ready || !shop->second.open(*sd, columns_))
+        give_up(shop->first, sd, is_ready || shop->second.is_autotrade());
       to_enter_.erase(shop->first);
       shop = closed_.erase(shop);
       if (budget.spent()) return;
@@ -104,7 +105,7 @@ class Shops : public Module {
   void keep_for_return(map_session_data& sd) {
     if (!Shop::is_open(sd)) return;
     try_or_report(std::string("Did not keep the shop of ") + sd.status.name, [&] {
-      const Writer value = Shop::encode(sd);
+      const Writer value = Shop::encode(sd, columns_);
       closed_.insert_or_assign(sd.status.char_id, Shop(sd.status.char_id, Reader(value.bytes())));
       context.records.put(key_of(sd.status.char_id), value);
       claim_deadline_ = gettick() + longest_absence;
@@ -150,7 +151,7 @@ class Shops : public Module {
       recorded.round = round_;
       const std::uint64_t fingerprint = Shop::fingerprint(sd);
       if (std::exchange(recorded.fingerprint, fingerprint) != fingerprint) {
-        context.records.put(key_of(sd.status.char_id), Shop::encode(sd));
+        context.records.put(key_of(sd.status.char_id), Shop::encode(sd, columns_));
       }
     });
   }
@@ -163,6 +164,7 @@ class Shops : public Module {
   /// By character.
   std::unordered_map<std::uint32_t, Recorded> open_;
   std::uint64_t round_ = 0;
+  ShopColumns columns_;
 };
 
 }  // namespace mesh

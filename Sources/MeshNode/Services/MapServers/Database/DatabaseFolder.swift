@@ -75,14 +75,7 @@ struct DatabaseFolder {
       try load(tables.schemaFiles)
       try PrivateFile.replace(path + "/schema", with: [])
     }
-    if let dump = tables.dump, case .found(_, let bytes) = SystemFiles().read(dump, limit: 1 << 30) {
-      let hash = bytes.withUnsafeBytes { Digest(of: $0) }.withBytes { Array($0) }
-      if try PrivateFile.read(path + "/dump", limit: hash.count, { Array($0) }) != hash {
-        try administer("DROP USER IF EXISTS \(account);")
-        try load([dump])
-        try PrivateFile.replace(path + "/dump", with: hash)
-      }
-    }
+    if let dump = tables.dump { try load(dump: dump, after: "DROP USER IF EXISTS \(account);") }
     try administer(text.conversion)
     try administer(
       """
@@ -90,6 +83,18 @@ struct DatabaseFolder {
         PASSWORD(\(Quoting.sqlBytes(password.utf8))), "'");
       GRANT ALL ON \(PrivateTables.database).* TO \(account);
       """)
+  }
+
+  /// Does nothing if the file is missing, or was the last to be loaded.
+  func load(dump: String, after preparation: String = "") throws(Fault) {
+    guard case .found(_, let bytes) = SystemFiles().read(dump, limit: 1 << 30) else { return }
+    let hash = bytes.withUnsafeBytes { Digest(of: $0) }.withBytes { Array($0) }
+    guard try PrivateFile.read(path + "/dump", limit: hash.count, { Array($0) }) != hash else { return }
+    // After a failure, the earlier dump must be loaded again too.
+    unlink(path + "/dump")
+    try administer(preparation)
+    try load([dump])
+    try PrivateFile.replace(path + "/dump", with: hash)
   }
 
   /// The files come from the operator, so they run with rights on the game's database only.

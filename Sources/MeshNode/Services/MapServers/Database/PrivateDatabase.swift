@@ -1,5 +1,6 @@
 import Configuration
 import Control
+import EventLoop
 import Glibc
 import KeyStore
 import Logging
@@ -22,6 +23,8 @@ final class PrivateDatabase: Sendable {
     var startedZone: GameTimeZone?
     var needsRestart: Bool = false
     var isStarting: Bool = true
+    /// Of the dump of game data that the running server has.
+    var dump: TreeStamp?
   }
 
   /// Below the 90 s that systemd waits for a service.
@@ -73,8 +76,8 @@ final class PrivateDatabase: Sendable {
     }
   }
 
-  /// Until the server answers or fails, after each start. A map-server could not start meanwhile.
-  var isStarting: Bool { state.withLock { $0.isStarting } }
+  /// Until the server answers or fails, after each start and each new dump. A map-server could not start meanwhile.
+  var isStarting: Bool { state.withLock { $0.isStarting || $0.dump?.isCurrent == false } }
 
   private var isStopping: Bool { state.withLock { $0.isStopping } }
 
@@ -110,6 +113,17 @@ final class PrivateDatabase: Sendable {
     state.withLock { $0.hasStopped = true }
   }
 
+  /// A faulty dump does not stop the server, which running map-servers still need.
+  private func loadDump() {
+    let (file, start) = (supervisor.rathenaDirectory + "/" + StaticTableDump.path, SystemClock.wall)
+    var fault: Fault?
+    do throws(Fault) { try folder.load(dump: file) } catch {
+      fault = Fault(.privateDatabaseDown, ["reason": "\(StaticTableDump.path) is not loaded: \(error.sentence)"])
+    }
+    let stamp = TreeStamp(of: [file], readSince: start)
+    state.withLock { [fault] in ($0.dump, $0.fault) = (stamp, fault) }
+  }
+
   /// Returns when the node stops or the time zone changes.
   private func runServer() throws(Fault) {
     let tables = try PrivateTables(
@@ -135,8 +149,10 @@ final class PrivateDatabase: Sendable {
       log.notice("the private database is ready on 127.0.0.1:\(folder.port)", metadata: ["event": "database.ready"])
       state.withLock { ($0.hasTried, $0.fault, $0.isStarting) = (true, nil, $0.needsRestart) }
     }
+    defer { state.withLock { $0.dump = nil } }
     while !isOver() {
       if state.withLock({ $0.needsRestart }) { return }
+      if state.withLock({ $0.dump })?.isCurrent != true { loadDump() }
       usleep(250_000)
     }
     if !isStopping { throw Fault(.setupFailed, ["reason": "mariadbd has ended"], evidence: server.failure().evidence) }
