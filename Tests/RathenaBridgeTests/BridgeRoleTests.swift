@@ -52,8 +52,9 @@ struct BridgeRig {
   }
 
   mutating func commit() {
-    for barrier in effects.barriers { bridge.commit(through: barrier.number, into: &effects) }
-    effects.barriers = []
+    while !effects.barriers.isEmpty {
+      bridge.commit(through: effects.barriers.removeFirst().number, in: mesh, into: &effects)
+    }
   }
 
   mutating func charServer(_ input: SocketInput) {

@@ -87,6 +87,16 @@ import Wire
     #expect(ready?.hasMail == (seconds == 0))
   }
 
+  @Test mutating func anAttachmentThatIsBeingClaimedIsInFlight() {
+    var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.attachment) })
+    announcement.actor = player.character
+    rig.receive(.relay(stream: 1, announcement))
+    rig.up(Made.frame(Command.takeAttachment, [2: player.character, 6: 5], u8: [10: 1]))
+    confirm()
+    makeReady()
+    #expect(ready?.hasMail == true)
+  }
+
   @Test(arguments: ["save", "crash", "link"])
   mutating func aShardThatDoesNotStandStillIsLeftOut(event: String) {
     makeReady()

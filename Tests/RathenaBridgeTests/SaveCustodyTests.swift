@@ -461,7 +461,7 @@ import Wire
   @Test func eachEntryWaitsForItsOwnRow() {
     var rig = uncommittedEntry()
     rig.enter(Made.player(2), group: 0)
-    rig.bridge.commit(through: rig.effects.barriers[0].number, into: &rig.effects)
+    rig.bridge.commit(through: rig.effects.barriers[0].number, in: rig.mesh, into: &rig.effects)
     #expect(commands(&rig) == [Command.authAccepted, Command.kick])
     rig.commit()
     #expect(commands(&rig) == [Command.authAccepted])

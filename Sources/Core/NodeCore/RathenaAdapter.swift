@@ -448,7 +448,7 @@ extension Node {
     let outcomes = waitingWrites.takeOutcomes(from: &effects.shards)
     for outcome in outcomes {
       switch outcome {
-      case .logged(.bridge, let barrier): rathena.commitBridgeState(through: barrier, &effects.rathena)
+      case .logged(.bridge, let barrier): run(now, &effects) { $0.commitBridgeState(through: barrier, $1, &$2) }
       // The bridge repeats its recent writes when the shard acts again.
       case .dropped(.bridge):
         waitingWrites.forget(.bridge)
@@ -456,7 +456,7 @@ extension Node {
       // As with a shard's saves, play goes on without the log, and the node warns.
       case .failed(.bridge):
         rathena.countLostEntry()
-        rathena.commitBridgeState(through: .max, &effects.rathena)
+        run(now, &effects) { $0.commitBridgeState(through: .max, $1, &$2) }
       case .logged(let shard, let barrier): run(now, &effects) { $0.tell(.logged(shard, barrier: barrier), $1, &$2) }
       case .dropped(let shard): run(now, &effects) { $0.tell(.writesDropped(shard), $1, &$2) }
       case .failed(let shard):

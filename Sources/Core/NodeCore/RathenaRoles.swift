@@ -311,8 +311,8 @@ package struct RathenaRoles {
     ownBridge?.handle(input, in: mesh, into: &effects)
   }
 
-  mutating func commitBridgeState(through barrier: UInt64, _ effects: inout RathenaEffects) {
-    ownBridge?.commit(through: barrier, into: &effects)
+  mutating func commitBridgeState(through barrier: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    ownBridge?.commit(through: barrier, in: mesh, into: &effects)
   }
 
   /// A host that cannot activate any world yet still serves as a door, by the newest world that it has.

@@ -3,8 +3,6 @@ import RathenaProtocol
 /// Frames that only the ends of a char-link must understand; for the others `Command` has the names.
 extension Command {
   static let characterSelectAnswer: UInt16 = 0x2b03
-  static let askCooldowns: UInt16 = 0x2b0a
-  static let askMail: UInt16 = 0x3048
   static let mail: UInt16 = 0x3848
   static let castles: UInt16 = 0x3840
 }

@@ -45,8 +45,11 @@ package struct Bridge {
   }
 
   /// Sends the messages that have waited for the writes up to this barrier.
-  package mutating func commit(through barrier: UInt64, into effects: inout RathenaEffects) {
-    outgoing.commitGate.release(through: barrier, &effects)
+  package mutating func commit(through barrier: UInt64, in mesh: any MeshView, into effects: inout RathenaEffects) {
+    guard let ticket = outgoing.commitGate.release(through: barrier, &effects) else { return }
+    let first = effects.toHosts.count
+    run(.committed(ticket: ticket), mesh, &effects)
+    gateMessages(from: first, mesh, &effects)
   }
 
   private mutating func gateMessages(from first: Int, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -85,6 +88,7 @@ package struct Bridge {
     case .hostChanged(let host):
       updateTrust(of: mesh.host(host), mesh, &effects)
       if mesh.host(host).roles.contains(.bridge) { BridgeState.shareLogins(of: multiplexer, mesh, &effects) }
+      if isActive { run(.onlyBridge(mesh.otherBridges.isEmpty), mesh, &effects) }
       replayDeferredMessages(of: [host], mesh, &effects)
     case .linkDown(let host):
       admission.linkDown(host)
@@ -248,7 +252,7 @@ package struct Bridge {
     var inputs = BridgeState.restore(
       from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, settings, &effects)
     if let beginning { inputs += BridgeState.adopt(beginning, settings, &effects) }
-    for input in inputs + [.active(true)] { run(input, mesh, &effects) }
+    for input in inputs + [.onlyBridge(mesh.otherBridges.isEmpty), .active(true)] { run(input, mesh, &effects) }
     BridgeState.shareLogins(of: multiplexer, mesh, &effects)
     events.append(.active(true))
     for host in mesh.linkedHosts {

@@ -81,10 +81,10 @@ struct BridgeOutput {
       effects.commands.append(.announceQuarantines)
     }
     if isActive { recentWrites.note(effects.writes[firstWrite...]) }
-    if !output.awaitingCommit.isEmpty, effects.writes.count > firstWrite,
+    if !output.awaitingCommit.isEmpty || output.commitTicket != nil, effects.writes.count > firstWrite,
       !multiplexer.settings.breaks(.entryNotCommitted)
     {
-      commitGate.hold(output.awaitingCommit, &effects)
+      commitGate.hold(output.awaitingCommit, ticket: output.commitTicket, &effects)
     }
   }
 

@@ -14,6 +14,7 @@ struct BridgeParts {
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   var creations: Creations = Creations()
+  var claims: AttachmentClaims = AttachmentClaims()
   var postponedLoads: PostponedLoads = PostponedLoads()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
@@ -158,7 +159,8 @@ struct BridgeParts {
     backend.upstream.link.announce(presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
     announceUserCount(&step)
     AnswerDelivery.endEscrow(of: answers.all, self, &step)
-    creations.ask(answers.all.filter(\.isRequest), &backend.upstream, &step)
+    creations.ask(answers.all.filter { PaidRequest($0.command)?.isForCompanion == true }, &backend.upstream, &step)
+    claims.advance(&answers, &backend, &step)
   }
 
   mutating func announceUserCount(_ step: inout Step) {

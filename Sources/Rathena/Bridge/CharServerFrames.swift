@@ -44,6 +44,7 @@ struct CharServerFrames {
     guard parts.backend.upstream.link.connection == connection else { return }
     self.cutter = cutter
     if parts.backend.upstream.releaseProven(shards: parts.backend.shards, &step) { parts.flush(&step) }
+    parts.claims.advance(&parts.answers, &parts.backend, &step)
     parts.creations.sendLoads(parts.sessions, &parts.backend, &step)
   }
 
@@ -126,6 +127,7 @@ struct CharServerFrames {
     }
     parts.sessions.doors.forgetAnnouncements()
     parts.creations.charServerLost()
+    parts.claims.charServerLost()
     parts.chat.charServerLost()
     parts.policy.charServerLost()
     for neighbour in loss.neighbours { parts.backend.servers.forget(neighbour, &step) }
@@ -150,7 +152,7 @@ struct CharServerFrames {
   private mutating func receive(
     _ frame: Frame, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {
-    if SaveKeeping.takes(answer: frame, &parts, &step) { return }
+    if AnswerDelivery.takes(claimed: frame, &parts, &step) || SaveKeeping.takes(answer: frame, &parts, &step) { return }
     if parts.backend.upstream.takes(ownAnswer: frame, &step) || probe.takes(frame) { return }
     if parts.gate.takes(answer: frame, &parts.sessions, &parts.backend, &step) { return }
     // A frame that the operator's build has added names no known receiver.

@@ -19,13 +19,16 @@ struct CommitGate {
 
   private var lines: [HostID: Line] = [:]
   private var lastBarrier: UInt64 = 0
+  /// Of the multiplexer. Each has a write that waits, so the limits of those apply.
+  private var tickets: Deque<(barrier: UInt64, ticket: UInt64)> = []
 
   /// Makes the hosts' next messages wait for the last write in `effects`.
-  mutating func hold(_ hosts: [HostID], _ effects: inout RathenaEffects) {
+  mutating func hold(_ hosts: [HostID], ticket: UInt64?, _ effects: inout RathenaEffects) {
     assert(effects.writes.last?.shard == .bridge, "the caller has written what the messages depend on")
     lastBarrier += 1
     effects.barriers.append((effects.writes.count - 1, lastBarrier, isDurable: true))
     for host in hosts { lines[host, default: Line()].latest = lastBarrier }
+    if let ticket { tickets.append((lastBarrier, ticket)) }
   }
 
   /// Takes the messages that must wait out of `effects`, from index `first` on. Returns the hosts whose line has overflowed.
@@ -49,14 +52,19 @@ struct CommitGate {
     return overflowed.sorted()
   }
 
-  mutating func release(through barrier: UInt64, _ effects: inout RathenaEffects) {
+  /// Returns the last ticket that has waited for these writes.
+  mutating func release(through barrier: UInt64, _ effects: inout RathenaEffects) -> UInt64? {
     for host in lines.keys.sorted() { drain(host, through: barrier, &effects) { _ in true } }
+    var last: UInt64?
+    while let first = tickets.first, first.barrier <= barrier { last = tickets.removeFirst().ticket }
+    return last
   }
 
   /// The writes may never count, so entries and acknowledgements are dropped. Other answers can carry items, and are sent.
   ///
   /// - Parameter host: nil for all hosts.
   mutating func abandon(_ host: HostID?, _ effects: inout RathenaEffects) {
+    if host == nil { tickets = [] }
     for host in host.map({ [$0] }) ?? lines.keys.sorted() {
       drain(host, through: .max, &effects) { message in
         switch try? CharLinkMessage.FromBridge(message) {

@@ -32,7 +32,7 @@ package struct Multiplexer {
   /// Whether a mail or an attachment has left the database or a character's save, and has not reached the other.
   func hasMailInFlight(in reigns: [Reign], at wall: UInt64) -> Bool {
     hosts.hasParkedMail || parts.attachments.contains { reigns.contains($0.reign) }
-      || parts.answers.hasRecentAttachment(at: wall)
+      || parts.answers.hasRecentAttachment(at: wall) || !parts.claims.isIdle
   }
 
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
@@ -74,7 +74,7 @@ package struct Multiplexer {
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
-    case .vacate, .nextDoor, .probeServers: break
+    case .vacate, .nextDoor, .probeServers, .onlyBridge, .committed: break
     case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable, .restoreAnswer: break
     default: step.wakesMapServers = true
     }
@@ -149,7 +149,12 @@ package struct Multiplexer {
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
     case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
     case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
+    case .onlyBridge(let isOnly): parts.claims.isExclusive = isOnly && !settings.isDatabaseReplicated
+    case .committed(let ticket):
+      parts.claims.noteCommit(through: ticket)
+      parts.claims.advance(&parts.answers, &parts.backend, &step)
     case .restoreAnswer(let answer):
+      parts.claims.restore(answer)
       parts.answers.restore(answer)
       answer.frame.asFrame(.toMapServer) {
         parts.backend.upstream.storedMail.note(answer: $0, layout: step.dialect.mail)
@@ -205,6 +210,7 @@ package struct Multiplexer {
     parts.attachments = UnsavedAttachments()
     parts.answers = KeptAnswers()
     parts.creations.stopServing()
+    parts.claims.stopServing()
     parts.postponedLoads = PostponedLoads()
     parts.relay = Relay()
     hosts.stopServing()

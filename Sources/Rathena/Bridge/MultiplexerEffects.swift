@@ -74,6 +74,8 @@ package struct MultiplexerEffects {
   package var answers: [(number: UInt64, answer: KeptAnswer?)] = []
   /// Hosts that must hear nothing more until the replicas have these changes.
   package var awaitingCommit: [HostID] = []
+  /// To be answered with `MultiplexerInput.committed` when the replicas have these changes.
+  package var commitTicket: UInt64?
   /// To be kept like `presence`: account records; nil erases one.
   package var accounts: [(account: UInt32, record: AccountRecord?)] = []
   /// The same of what is known of logins. Secrets: for bridges only.
@@ -112,6 +114,7 @@ package struct MultiplexerEffects {
     creationMarks.clear()
     answers.clear()
     awaitingCommit.clear()
+    commitTicket = nil
     accounts.clear()
     logins.clear()
     doors.clear()

@@ -80,6 +80,11 @@ package enum MultiplexerInput {
   /// Answers a `DoorQuestion`. Nil: the player stays at this door.
   case nextDoor(DoorID, DoorAddress?)
 
+  /// Whether no other host has the role of a bridge.
+  case onlyBridge(Bool)
+  /// The replicas have all changes up to this `MultiplexerEffects.commitTicket`.
+  case committed(ticket: UInt64)
+
   case upstreamOpened
   /// Bytes of the char-server, as they came.
   case upstream(UnsafeRawBufferPointer)

@@ -16,6 +16,7 @@ package enum Command {
   package static let othersMaps: UInt16 = 0x2b04
   package static let askName: UInt16 = 0x2b08
   package static let nameAnswer: UInt16 = 0x2b09
+  package static let askCooldowns: UInt16 = 0x2b0a
   package static let sexChanged: UInt16 = 0x2b0d
   package static let ownAddress: UInt16 = 0x2b13
   package static let banned: UInt16 = 0x2b14
@@ -58,7 +59,11 @@ package enum Command {
   package static let guildMessage: UInt16 = 0x3037
   package static let askCastles: UInt16 = 0x3040
   package static let saveCastle: UInt16 = 0x3041
+  package static let askInbox: UInt16 = 0x3048
+  package static let readMail: UInt16 = 0x3049
   package static let takeAttachment: UInt16 = 0x304a
+  package static let deleteMail: UInt16 = 0x304b
+  package static let returnMail: UInt16 = 0x304c
   package static let sendMail: UInt16 = 0x304d
   package static let openAuction: UInt16 = 0x3051
   package static let bid: UInt16 = 0x3055

@@ -29,8 +29,8 @@ package struct KeptAnswer: Hashable, Sendable {
   }
 
   package var command: UInt16 { frame.withUnsafeBytes(Command.of) }
-  /// The frame is still the request, which holds the place and the number of its answer.
-  package var isRequest: Bool { PaidRequest(command)?.isForCompanion == true }
+  /// The frame is still the request or an `AttachmentClaim`, which holds the place and the number of its answer.
+  package var isRequest: Bool { PaidRequest(command) != nil }
 
   /// The same at every bridge, so that a map-server recognises the answer to a repeated request. It has 60 bits, to stay
   /// below the numbers that are times. The secret keeps a host from choosing another answer's number.

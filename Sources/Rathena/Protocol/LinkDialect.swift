@@ -72,6 +72,10 @@ package struct CharacterLayout: Sendable {
 
 /// Field offsets in `mail_message`. The defaults hold for clients since 2015-05-13.
 package struct MailLayout: Sendable {
+  /// `MAIL_MAX_INBOX`, for a build whose size of a mail has not been measured.
+  private static let inboxSlots: Int = 30
+  private static let inboxHeader: Int = 18
+
   /// Nil when the build has not been measured.
   package let size: Int?
   package let senderName: Int
@@ -81,6 +85,7 @@ package struct MailLayout: Sendable {
   let timestamp: Int
   /// The items follow.
   let zeny: Int
+  let itemSize: Int
 
   package init(_ measured: [String: Int]) {
     size = measured["mail_message"]
@@ -90,6 +95,15 @@ package struct MailLayout: Sendable {
     body = measured["mail_message.body"] ?? 100
     timestamp = measured["mail_message.timestamp"] ?? 624
     zeny = measured["mail_message.zeny"] ?? 632
+    itemSize = max(1, measured["item"] ?? 77)
+  }
+
+  /// The slots of a 3848. Each begins with its mail's id, or with 0.
+  package func mails(in inbox: Frame) -> [UnsafeRawBufferPointer] {
+    let size = max(4, size ?? (inbox.count - MailLayout.inboxHeader) / MailLayout.inboxSlots)
+    return stride(from: MailLayout.inboxHeader, to: inbox.count, by: size).map {
+      UnsafeRawBufferPointer(rebasing: inbox.bytes[$0...].prefix(size))
+    }
   }
 }
 

@@ -3,6 +3,7 @@ import Glibc
 import MeshLab
 
 /// Players buy an egg, hatch one and send a mail, and the char-server ends without having read the requests.
+/// It has removed another player's attachment, and has not answered.
 struct PaidRequestRaces {
   static let (egg, apple): (Int, Int) = (9_001, 512)
 
@@ -33,10 +34,16 @@ struct PaidRequestRaces {
     let sender = try game.meshed.newPlayer(.init(place: .prontera))
     try sender.ask("parcel")
     let mail = try sender.writeMail("Apple", to: player.name, zeny: 0, item: PaidRequestRaces.apple, amount: 1)
-    let players = [player, breeder, sender]
+    let collector = try game.meshed.newPlayer(.init(place: .prontera, statements: PaidRequestRaces.mailWithApples))
+    let players = [player, breeder, sender, collector]
     guard let charServer = mesh.rathena.process(of: .char) else { throw LabError("home has no char-server") }
-    kill(charServer, SIGSTOP)
+    try stop(charServer, duringCollectionBy: collector)
     let purchase = Result {
+      try game.loop.wait(for: "the attachment's removal", every: 0.1) {
+        try mesh.rathena.query(
+          "SELECT id FROM mail_attachments WHERE id = \(PaidRequestRaces.mail(of: collector.character))"
+        ).isEmpty
+      }
       breeder.send(hatching)
       sender.send(mail)
       try player.ask("buy_egg")
@@ -51,7 +58,7 @@ struct PaidRequestRaces {
       try Host.stopNodes(of: [mesh.home])
       try mesh.home.startNode()
     }
-    try mesh.rathena.start([.char])
+    try mesh.startAtHome([.char])
     try mesh.settle()
     try purchase.get()
     if restartingBridge {
@@ -61,15 +68,43 @@ struct PaidRequestRaces {
 
     let expected = "1 \(Stage.startingZeny - 100)"
     try game.loop.wait(for: "the egg", every: 0.5) { try player.insist("eggs_and_zeny") == expected }
+    func apples() throws -> String { try collector.insist("count \(PaidRequestRaces.apple)") }
+    try game.loop.wait(for: "the attachment", every: 0.5) { try apples() != "0" }
     // An answer without a receipt would be given again after this entry.
-    try player.logOut()
-    try logInAgain([player])
+    for client in [player, collector] { try client.logOut() }
+    try logInAgain([player, collector])
+    let collected = try apples()
+    guard collected == "3" else { throw LabError("the attachment has brought \(collected) apples instead of 3") }
     let found = try player.insist("eggs_and_zeny")
     guard found == expected else { throw LabError("the eggs and zeny are \(found) instead of \(expected)") }
     try game.loop.wait(for: "the pet", every: 0.5) { try breeder.insist("hatched") == "1002" }
     try game.loop.wait(for: "exactly one mail", every: 0.5) {
       try mesh.rathena.query("SELECT id FROM mail WHERE send_id = \(sender.character)").count == 1
     }
+  }
+
+  /// Leaves room for the ids that the database gives to the following mails.
+  private static func mail(of character: Int) -> Int { 100 * character }
+
+  private static func mailWithApples(to character: Int) -> String {
+    """
+    INSERT INTO mail SET id = \(mail(of: character)), dest_id = \(character), title = 'Gift', time = UNIX_TIMESTAMP(), status = 2;
+    INSERT INTO mail_attachments SET id = \(mail(of: character)), nameid = \(apple), amount = 3, identify = 1;
+    """
+  }
+
+  /// The database then carries out the removal for which the char-server has waited.
+  private func stop(_ charServer: pid_t, duringCollectionBy collector: GameClient) throws {
+    let id = PaidRequestRaces.mail(of: collector.character)
+    try collector.openMailbox(containing: id)
+    let unlock = try mesh.rathena.lock("mail_attachments READ")
+    defer { unlock() }
+    collector.send(GamePacket(0x09f3, .u64(id), .u8(0)))
+    let removal = "SELECT id FROM information_schema.processlist WHERE info LIKE 'DELETE%mail_attachments%'"
+    try game.loop.wait(for: "the char-server to remove the attachment", every: 0.1) {
+      try !mesh.rathena.query(removal).isEmpty
+    }
+    kill(charServer, SIGSTOP)
   }
 
   private func logInAgain(_ players: [GameClient]) throws {

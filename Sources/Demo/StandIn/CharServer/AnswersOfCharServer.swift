@@ -42,7 +42,7 @@ extension StockCharServer {
         $0.u32(account)
         $0.u32(character)
       }
-    case Command.askMail: try answerEmpty(Command.mail, StockCharServer.mailboxSize, frame, link, into: &effects)
+    case Command.askInbox: try answerEmpty(Command.mail, StockCharServer.mailboxSize, frame, link, into: &effects)
     case Command.askQuests: try answerEmpty(Command.quests, 8, frame, link, into: &effects)
     case Command.askAchievements: try answerEmpty(Command.achievements, 8, frame, link, into: &effects)
     case Command.askName:

@@ -189,7 +189,7 @@ extension StockMapServer {
       $0.u32(character)
       $0.command(Command.askBonusScripts)
       $0.u32(character)
-      $0.command(Command.askMail)
+      $0.command(Command.askInbox)
       $0.u32(character)
       $0.u16(0)
       $0.command(Command.askQuests)

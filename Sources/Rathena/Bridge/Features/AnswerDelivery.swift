@@ -14,17 +14,22 @@ enum AnswerDelivery {
   static func takes(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     guard let answer = parts.answers.keep(frame, &step) else { return false }
     endEscrow(of: [answer], parts, &step)
-    if let stream = server(of: answer.player, parts) { send(answer, to: stream, &parts, &step) }
+    send(answer, &parts, &step)
     return true
   }
 
   /// True if the frame answers a request that the bridge has kept, and must not be forwarded.
   static func takes(creation frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     guard let request = parts.creations.takeRequest(answeredBy: frame) else { return false }
-    if let answer = parts.answers.complete(request, with: frame, &step), let stream = server(of: answer.player, parts) {
-      send(answer, to: stream, &parts, &step)
-    }
+    if let answer = parts.answers.complete(request, with: Array(frame.bytes), &step) { send(answer, &parts, &step) }
     return true
+  }
+
+  /// True if `AttachmentClaims` has asked for the frame, which must not be forwarded.
+  static func takes(claimed frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+    let (isOwn, answer) = parts.claims.receive(frame, &parts.answers, &parts.backend, &step)
+    if let answer { send(answer, &parts, &step) }
+    return isOwn
   }
 
   /// For a frame from a link that the bridge has abandoned. A request whose answer reaches nobody stays open.
@@ -91,6 +96,10 @@ enum AnswerDelivery {
       return nil
     }
     return parts.backend.shards.servingStream(of: row.reign).flatMap { parts.backend.servers[$0] }
+  }
+
+  private static func send(_ answer: KeptAnswer, _ parts: inout BridgeParts, _ step: inout Step) {
+    if let stream = server(of: answer.player, parts) { send(answer, to: stream, &parts, &step) }
   }
 
   private static func send(_ answer: KeptAnswer, to stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)

@@ -35,7 +35,9 @@ struct KeptAnswers {
     waiting(for: character).contains { $0.number == number }
   }
 
-  /// An attachment's number is the time of its arrival.
+  func contains(_ answer: KeptAnswer) -> Bool { waiting(for: answer.player.character).contains(answer) }
+
+  /// An attachment's number is the time of its claim or arrival.
   func hasRecentAttachment(at wall: UInt64) -> Bool {
     answers.values.joined().contains { $0.command == Command.attachment && wall < $0.number + KeptAnswers.deliveryTime }
   }
@@ -65,8 +67,13 @@ struct KeptAnswers {
     guard let ids = frame.beneficiary, let player = takeAnnouncement(of: frame.command, for: ids),
       !KeptAnswers.confirmations.contains(frame.command) || (try? frame.u32(at: 4)) == 0
     else { return nil }
+    return add(Array(frame.bytes), for: player, &step)
+  }
+
+  /// Under a new number. Nil without room.
+  mutating func add(_ frame: [UInt8], for player: PlayerKey, _ step: inout Step) -> KeptAnswer? {
     // A map-server remembers the numbers of earlier bridges too.
-    let answer = KeptAnswer(number: max(lastNumber + 1, step.now.wall), player: player, frame: Array(frame.bytes))
+    let answer = KeptAnswer(number: max(lastNumber + 1, step.now.wall), player: player, frame: frame)
     return add(answer, &step) ? answer : nil
   }
 
@@ -84,13 +91,24 @@ struct KeptAnswers {
   }
 
   /// Puts the answer in its request's place. Nil if an earlier answer has been kept or given.
-  mutating func complete(_ request: KeptAnswer, with frame: Frame, _ step: inout Step) -> KeptAnswer? {
-    let character = request.player.character
-    guard waiting(for: character).contains(request), remove(request.number, of: character) else { return nil }
-    let answer = KeptAnswer(number: request.number, player: request.player, frame: Array(frame.bytes))
+  mutating func complete(_ request: KeptAnswer, with frame: [UInt8], _ step: inout Step) -> KeptAnswer? {
+    guard contains(request), remove(request.number, of: request.player.character) else { return nil }
+    let answer = KeptAnswer(number: request.number, player: request.player, frame: frame)
     restore(answer)
     step.effects.answers.append((answer.number, answer))
     return answer
+  }
+
+  /// Erases a request that gets no answer. False if it has been answered.
+  @discardableResult
+  mutating func withdraw(_ request: KeptAnswer, _ step: inout Step) -> Bool {
+    contains(request) && noteReceipt(request.number, of: request.player.character, &step)
+  }
+
+  /// Repeats the entry's last write, which may be its erasure.
+  func storeAgain(_ number: UInt64, of character: UInt32, _ step: inout Step) {
+    guard step.effects.answers.last?.number != number else { return }
+    step.effects.answers.append((number, waiting(for: character).first { $0.number == number }))
   }
 
   mutating func takeAnnouncement(of command: UInt16, for ids: PlayerIDs) -> PlayerKey? {

@@ -31,6 +31,11 @@ enum PaidRequests {
   static func receive(_ frame: Frame, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
     -> Outcome
   {
+    if let stream,
+      parts.claims.takes(request: frame, stream: stream, reign: reign, &parts.answers, &parts.backend, &step)
+    {
+      return .handled
+    }
     guard let kind = PaidRequest(frame.command) else { return .send }
     // The attachment of a recovered request is still in its mail, and the player can ask again.
     if kind == .attachment { return stream == nil ? .handled : .send }

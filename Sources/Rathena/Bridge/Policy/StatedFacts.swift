@@ -22,9 +22,6 @@ struct Identity {
 
 /// The char-server's answers that hand a companion or mail to a character.
 enum PossessionFrames {
-  /// `MAIL_MAX_INBOX`, for a build whose size of a mail has not been measured.
-  private static let inboxSlots: Int = 30
-
   /// Nil for any other frame, and for an answer that reports a failure.
   static func read(_ frame: Frame, receiver: PlayerKey?, layout: MailLayout) throws(WireError) -> (
     character: UInt32, kind: Possession.Kind, ids: [UInt32]
@@ -39,8 +36,10 @@ enum PossessionFrames {
     case 0x3870 where try frame.u8(at: 4) == 1: return (try frame.u32(at: 9), .mercenary, [try frame.u32(at: 5)])
     case 0x387c where try frame.u8(at: 4) == 1: return (try frame.u32(at: 9), .elemental, [try frame.u32(at: 5)])
     case Command.inbox:
-      let size = max(4, layout.size ?? (frame.count - 18) / inboxSlots)
-      let ids = stride(from: 18, to: frame.count, by: size).compactMap { try? frame.u32(at: $0) }
+      let ids: [UInt32] = layout.mails(in: frame).compactMap {
+        var reader = Reader($0)
+        return try? reader.u32()
+      }
       return (try frame.u32(at: 4), .mail, ids.filter { $0 != 0 })
     default: return nil
     }

@@ -13,12 +13,10 @@ enum CacheStanding {
   /// The cache is answering an entry.
   case entering
 
-  static let (askCooldowns, askInbox): (UInt16, UInt16) = (0x2b0a, 0x3048)
-
   /// True for the frames of ordinary play. The answer to any other frame about a player could arrive during a re-entry.
   static func isUnaffected(by frame: Frame) -> Bool {
     switch frame.command {
-    case Command.saveQuests, Command.saveAchievements, Command.authRequest, askInbox: return true
+    case Command.saveQuests, Command.saveAchievements, Command.authRequest, Command.askInbox: return true
     default: break
     }
     switch SaveUrgency(frame) {

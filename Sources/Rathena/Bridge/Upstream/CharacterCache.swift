@@ -18,7 +18,7 @@ struct CharacterCache {
 
   /// The player of a question that belongs to an entry from the cache. The inbox changes without the bridge.
   func enteringPlayer(of frame: Frame, _ presence: Presence) -> PlayerKey? {
-    guard EntryQuestion.all.contains(frame.command), frame.command != CacheStanding.askInbox,
+    guard EntryQuestion.all.contains(frame.command), frame.command != Command.askInbox,
       let ids = try? frame.subject(), let player = presence.row(of: ids)?.player
     else { return nil }
     return kept[standing: player] == .entering ? player : nil
@@ -148,7 +148,7 @@ struct CharacterCache {
     let answers = try answers(to: frame)
     switch frame.command {
     // The char-server says nothing if it has none. It has deleted the cooldowns that it loaded.
-    case CacheStanding.askCooldowns, Command.askBonusScripts: return answers ?? []
+    case Command.askCooldowns, Command.askBonusScripts: return answers ?? []
     // The rest of the entry must follow the char-server's answer.
     case _ where answers == nil: doubt(player)
     case Command.askStatusChanges:

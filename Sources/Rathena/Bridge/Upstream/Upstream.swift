@@ -77,6 +77,10 @@ struct Upstream {
   /// Whether the backlog only waits for its next slice, and has nothing that changes this player.
   func mayOvertakeBacklog(_ player: PlayerKey) -> Bool { progress.pace.isPacing && !waiting.changes(player) }
 
+  func backlogHas(_ commands: [UInt16], where isMatch: (Frame) -> Bool) -> Bool {
+    waiting.contains(anyOf: commands, where: isMatch)
+  }
+
   func hasUnprovenStorage(ofGuild guild: UInt32) -> Bool {
     let kind = SaveKind(guildStorage: guild)
     return waiting.contains(kind) || sent.contains(kind) || hasRejectedStorage(ofGuild: guild)
@@ -248,7 +252,7 @@ struct Upstream {
   /// successor's castles and rosters. The char-server announces later changes of a roster, but not those of a castle.
   func overtakesBacklog(_ frame: Frame, _ presence: Presence) -> Bool {
     if frame.command == Command.askParty || frame.command == Command.askGuild { return true }
-    if frame.command == Command.askCastles { return !waiting.contains(command: Command.saveCastle) }
+    if frame.command == Command.askCastles { return !waiting.contains(anyOf: [Command.saveCastle]) }
     guard progress.pace.isPacing else { return false }
     let player: PlayerKey? =
       if frame.command == Command.authRequest {

@@ -28,9 +28,12 @@ struct UpstreamRequests {
     expected.hasAuth(account: account, stream: stream)
   }
 
-  mutating func ping(as entry: ExpectedAnswers.Entry = ExpectedAnswers.Entry(.keepalive), _ step: inout Step) {
-    guard expect(entry, &step) else { return }
+  /// Returns the request's number, or nil without room.
+  @discardableResult
+  mutating func ping(as entry: ExpectedAnswers.Entry = .init(.keepalive), _ step: inout Step) -> UInt64? {
+    guard expect(entry, &step) else { return nil }
     step.sendUp(upTo: 2) { $0.command(Command.keepalive) }
+    return asked
   }
 
   /// Sends a frame and notes the answer to expect.
@@ -58,7 +61,8 @@ struct UpstreamRequests {
       // Its answers are unknown, but they precede that of a keepalive.
       entry.customRequest = frame.count <= CustomEntries.longestRequest ? [UInt8](frame.bytes) : []
       step.sendUp(upTo: frame.count) { $0.append(frame.bytes) }
-      return ping(as: entry, &step)
+      ping(as: entry, &step)
+      return
     default:
       if frame.command == Command.characterOffline, let ids = try? frame.subject(), let account = ids.account,
         let character = ids.character

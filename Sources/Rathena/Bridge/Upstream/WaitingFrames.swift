@@ -61,7 +61,12 @@ struct WaitingFrames {
 
   func contains(_ kind: SaveKind) -> Bool { newest[kind] != nil }
 
-  func contains(command: UInt16) -> Bool { entries.contains { $0?.frame.bytes.withUnsafeBytes(Command.of) == command } }
+  func contains(anyOf commands: [UInt16], where isMatch: (Frame) -> Bool = { _ in true }) -> Bool {
+    entries.contains {
+      guard let frame = $0?.frame, commands.contains(frame.bytes.withUnsafeBytes(Command.of)) else { return false }
+      return (try? frame.unpacked(table: .toCharServer) { isMatch($0) }) ?? true
+    }
+  }
 
   /// Whether a frame would change what a load of this player finds.
   func changes(_ player: PlayerKey) -> Bool { accounts[player.account] != nil || characters[player.character] != nil }
