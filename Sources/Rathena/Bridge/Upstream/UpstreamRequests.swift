@@ -30,7 +30,8 @@ struct UpstreamRequests {
 
   /// Returns the request's number, or nil without room.
   @discardableResult
-  mutating func ping(as entry: ExpectedAnswers.Entry = .init(.keepalive), _ step: inout Step) -> UInt64? {
+  mutating func ping(as entry: ExpectedAnswers.Entry = ExpectedAnswers.Entry(.keepalive), _ step: inout Step) -> UInt64?
+  {
     guard expect(entry, &step) else { return nil }
     step.sendUp(upTo: 2) { $0.command(Command.keepalive) }
     return asked
