@@ -11,12 +11,6 @@ final class Couple {
     case guildStorage = "guild storage"
   }
 
-  /// A mail that was collected, whether or not the client saw that succeed.
-  struct Delivery {
-    let content: Economy.Holdings
-    let time: ClosedRange<Double>
-  }
-
   /// Seconds until an action is given up. A fault ends trades and closes windows without a word.
   private static let patience: Double = 6
   /// Seconds between two warps or logins. A door allows 8 changes of map-server a minute, and faults need some of them.
@@ -24,7 +18,6 @@ final class Couple {
   /// rAthena allows one mail a second.
   private static let mailPause: Double = 1.1
 
-  private(set) var deliveries: [Delivery] = []
   /// Why each action failed the last time.
   private(set) var failures: [Action: String] = [:]
 
@@ -225,13 +218,6 @@ final class Couple {
 
   // MARK: Mail
 
-  private func deliver(title: String, _ body: () throws -> Void) rethrows {
-    let (start, numbers) = (LabClock.now, title.split(separator: " ").compactMap { Int($0) })
-    let content = numbers.count == 3 ? [numbers[0]: numbers[1], Economy.zeny: numbers[2]] : [:]
-    defer { deliveries.append(Delivery(content: content, time: start...LabClock.now)) }
-    try body()
-  }
-
   private func sendMail(from player: GameClient) throws -> Bool {
     let receiver = everyone[chance.below(everyone.count)]
     guard LabClock.now > lastMail + Couple.mailPause, receiver != player.name,
@@ -250,15 +236,13 @@ final class Couple {
     let list = try player.receive(0x0ac2)
     var (offset, hasCollected) = (5, false)
     while offset < list.bytes.count {
-      let (id, flags, title) = (list.u32(at: offset + 1), list.u8(at: offset + 10), list.text(at: offset + 41))
+      let (id, flags) = (list.u32(at: offset + 1), list.u8(at: offset + 10))
       offset += 41 + list.u16(at: offset + 39)
       guard flags & 0x6 != 0 else {
         player.send(GamePacket(0x09f5, .u8(0), .u64(id)))
         continue
       }
-      try deliver(title: title) {
-        try player.collectMail(id, hasZeny: flags & 0x2 != 0, hasItems: flags & 0x4 != 0)
-      }
+      try player.collectMail(id, hasZeny: flags & 0x2 != 0, hasItems: flags & 0x4 != 0)
       hasCollected = true
     }
     return hasCollected

@@ -6,7 +6,6 @@ import Wire
 final class Crowd {
   struct Summary {
     var actions: [Couple.Action: Int] = [:]
-    var deliveries: [Couple.Delivery] = []
     var failures: [Couple.Action: String] = [:]
   }
 
@@ -33,7 +32,7 @@ final class Crowd {
             shared.progress.withLock { $0[index] += 1 }
           }
           couple.leave()
-          return Summary(actions: actions, deliveries: couple.deliveries, failures: couple.failures)
+          return Summary(actions: actions, failures: couple.failures)
         })
     }
   }
@@ -56,7 +55,6 @@ final class Crowd {
     shared.isWanted.store(false, ordering: .relaxed)
     return try jobs.map { try $0.finish() }.reduce(into: Summary()) { all, own in
       all.actions.merge(own.actions, uniquingKeysWith: +)
-      all.deliveries += own.deliveries
       all.failures.merge(own.failures) { first, _ in first }
     }
   }

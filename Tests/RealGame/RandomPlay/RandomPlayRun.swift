@@ -5,14 +5,9 @@ import Wire
 
 /// Fifty players move items and zeny about while faults strike. After each round, they log out and everything is counted.
 final class RandomPlayRun {
-  private typealias Strike = (fault: Saboteur.Fault, time: Double)
-
   static var plan: GamePlan {
     GamePlan(shards: ShardLayout.towns, contents: [Economy.content, Saboteur.content, BackupRun.content])
   }
-
-  /// Seconds around a crash in which a mail counts as under way.
-  private static let mailWindow: Double = 1
 
   private let game: Game
   private let economy: Economy
@@ -77,12 +72,12 @@ final class RandomPlayRun {
 
   private func playRound(_ name: String, faults: [Saboteur.Fault]) throws {
     let crowd = try Crowd(economy, server: game.meshed.server, chance: &chance)
-    var (strikes, problems) = ([Strike](), [String]())
+    var problems: [String] = []
     do {
       try crowd.awaitActions(3, on: game.loop)
       for fault in faults {
         Report.note("\(name): \(fault.rawValue)")
-        strikes.append((fault, try saboteur.cause(fault)))
+        _ = try saboteur.cause(fault)
         Report.note("\(name): the mesh has settled")
         try crowd.awaitActions(3, on: game.loop)
       }
@@ -97,24 +92,14 @@ final class RandomPlayRun {
     for (action, failure) in summary.failures where !problems.isEmpty || summary.actions[action] == nil {
       Report.note("\(action.rawValue) has failed: \(failure)")
     }
-    problems += try audit(atRisk: mailAtRisk(summary.deliveries, strikes))
+    problems += try audit()
     game.record(
       name,
       problems: problems.map { "seed \(game.options.seed), \(faults.map(\.rawValue).joined(separator: ", ")): \($0)" })
   }
 
-  /// The stated exception: the bridge's crash may lose an attachment that is being collected.
-  private func mailAtRisk(_ deliveries: [Couple.Delivery], _ strikes: [Strike]) -> Economy.Holdings {
-    let window = RandomPlayRun.mailWindow
-    return deliveries.filter { delivery in
-      strikes.contains { fault, time in
-        fault == .homePower && delivery.time.overlaps(time - window...time + window)
-      }
-    }.reduce([:]) { $0.merging($1.content, uniquingKeysWith: +) }
-  }
-
   /// The next round starts from what this one has left, so that each fault is blamed only for its own damage.
-  private func audit(atRisk: Economy.Holdings) throws -> [String] {
+  private func audit() throws -> [String] {
     let count = try economy.count(expecting: expected)
     let total = count.total
     defer { expected = total }
@@ -122,10 +107,6 @@ final class RandomPlayRun {
       let change = (total[key] ?? 0) - (expected[key] ?? 0)
       guard change != 0 else { return nil }
       let what = "\(abs(change)) " + (key == Economy.zeny ? "zeny" : "of item \(key)")
-      guard change > 0 || -change > atRisk[key] ?? 0 else {
-        Report.write("figure: \(what) lost in an attachment that was being collected at home's crash")
-        return nil
-      }
       return "\(what) \(change > 0 ? "DUPLICATED" : "lost") (now: \(count.whereabouts(of: key)))"
     }
   }
