@@ -228,7 +228,7 @@ struct ExitCodesTests {
       + MessageCode.allCases.map { ($0.rawValue, $0.helpCommand) }
     var seen: Set<String> = []
     for (code, command) in commands where seen.insert(command).inserted {
-      var words = command.prefix { $0 != "#" }.split(separator: " ").map(String.init)
+      var words = command.prefix { $0 != "#" }.matches(of: /'([^']*)'|\S+/).map { String($0.1 ?? $0.0) }
       guard words.removeFirst() == "mesh-ctl", words.first != "lab" else { continue }
       words = words.map { ["{host}": "prt-1", "NAME": "prt-1", "{command}": "admit", "{class}": "1", "{id}": "1"][$0] ?? $0 }
       if words.last == "--help" {

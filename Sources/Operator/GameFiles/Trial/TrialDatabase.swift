@@ -16,6 +16,7 @@ final class TrialDatabase {
   private var known: Set<TrialStatement> = []
   /// Each once, in their order.
   private(set) var statements: [TrialStatement] = []
+  private(set) var lastProblem: String?
 
   init(_ site: TrialSite, log: String) throws(Fault) {
     let (own, other) = try PolledSocket.pair()
@@ -24,13 +25,10 @@ final class TrialDatabase {
     var user = ProxyUser(number: 1, shard: ShardID(rawValue: 1), token: token)
     user.hasOwnedShard = true
     own.send(SizedFrames.framed(ProxyOrder.user(user).bytes))
-    let words = [
-      ProgramFolder.path + "/mesh-sql", "--home", "--hold-writes", "--rathena", site.root, "--inter-config",
-      site.interFile,
-    ]
-    process = try Subprocess(
-      words + (site.hasFailover ? ["--operator-tree", site.root] : []), input: other.descriptor, output: .log(log),
-      isDetached: true)
+    var words = [ProgramFolder.path + "/mesh-sql", "--home", "--hold-writes", "--rathena=\(site.root)"]
+    if !site.interFile.isEmpty { words.append("--inter-config=\(site.interFile)") }
+    if site.hasFailover { words.append("--operator-tree=\(site.root)") }
+    process = try Subprocess(words, input: other.descriptor, output: .log(log), isDetached: true)
   }
 
   deinit { process.kill() }
@@ -54,6 +52,7 @@ final class TrialDatabase {
       }
       for report in list {
         if case .listening(let ports) = report { self.ports = ports }
+        if case .problem(_, let text) = report { lastProblem = text }
         if case .trial(let statement) = report, known.insert(statement).inserted { statements.append(statement) }
       }
       guard statements.count <= TrialDatabase.statementLimit else {

@@ -8,6 +8,7 @@ import RathenaTree
 /// The tree that is on trial.
 package struct TrialSite {
   let root: String
+  /// Absolute, or empty for the tree's own.
   let interFile: String
   let hasFailover: Bool
   let timeZone: String
@@ -21,7 +22,7 @@ package struct TrialSite {
     throws(Fault)
   {
     (self.root, self.hasFailover, self.timeZone) = (root, hasFailover, timeZone)
-    interFile = interConfiguration.isEmpty ? "conf/inter_athena.conf" : try PrivateFile.whole(interConfiguration)
+    interFile = interConfiguration.isEmpty ? "" : try PrivateFile.whole(interConfiguration)
     try store.create()
     folder = try PrivateFile.whole(store.folder)
   }
@@ -50,7 +51,8 @@ final class TrialServer {
     unlink(log)
     charServer = try TrialCharServer()
     database = try TrialDatabase(site, log: log)
-    let inter = "import: \(site.interFile)\n" + (try database.access().interText)
+    let original = site.interFile.isEmpty ? "conf/inter_athena.conf" : site.interFile
+    let inter = "import: \(original)\n" + (try database.access().interText)
     let settings = [
       "import: conf/map_athena.conf", "bind_ip: 127.0.0.1", "map_ip: 127.0.0.1",
       "map_port: \(try PolledSocket.listen().port)", "char_ip: 127.0.0.1", "char_port: \(charServer.port)",
@@ -84,10 +86,13 @@ final class TrialServer {
   func serve() throws(Fault) {
     charServer.serve()
     try database.serve()
-    guard process.status == nil else { throw process.failure() }
-    if timeOnline == nil, .now > deadline {
-      throw process.failure("has not started within \(TrialServer.startTime.shown)")
-    }
+    if let status = process.status { throw failure("has ended with status \(status)") }
+    if timeOnline == nil, .now > deadline { throw failure("has not started within \(TrialServer.startTime.shown)") }
+  }
+
+  private func failure(_ reason: String) -> Fault {
+    let evidence = process.failure().evidence + (database.lastProblem.map { [$0.printable(limit: 240)] } ?? [])
+    return Fault(.programFailed, ["program": "map-server", "reason": reason], at: log, evidence: evidence)
   }
 
   func admit() { charServer.admit(otherMaps: maps?.elsewhere ?? []) }
