@@ -22,8 +22,7 @@ struct RehearsalTests {
 
   static var plan: GamePlan {
     GamePlan(
-      hosts: [], shards: shards, contents: [SceneContent(maps: ["geffen"], script: script)], startsPlain: true,
-      startsSingle: false)
+      hosts: [], shards: shards, contents: [SceneContent(maps: ["geffen"], script: script)], startsPlain: true)
   }
 
   let game: Game
