@@ -21,8 +21,8 @@ class ShopMembers {
   template <typename Character>
   static auto of(Character& sd) {
     return first_valid(
-        sd, [](auto& s) -> decltype(std::tie(s.vend_loot)) { return std::tie(s.vend_loot); },
-        [](auto& s) -> decltype(std::tie(s.extended_vend.nameid)) { return std::tie(s.extended_vend.nameid); },
+        sd, [](auto& s) -> std::tuple<decltype((s.vend_loot))> { return std::tie(s.vend_loot); },
+        [](auto& s) -> std::tuple<decltype((s.extended_vend.nameid))> { return std::tie(s.extended_vend.nameid); },
         [](auto&) { return std::tie(); });
   }
 #endif
