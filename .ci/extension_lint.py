@@ -161,7 +161,7 @@ def separate_headers(view: Path) -> list[str]:
     sources, copy = view / "src/custom/mesh", view / "separate"
     shutil.copytree(sources, copy)
     texts = {file: file.read_text() for file in sorted(copy.rglob("*.hpp")) if file.name not in PARTS_OF_UNITS}
-    system = {line for text in texts.values() for line in re.findall(r"(?m)^#include <.*(?<!\.hpp)>\n", text)}
+    system = {line for text in texts.values() for line in re.findall(r"(?m)^#include <(?!custom/).*(?<!\.hpp)>\n", text)}
     library = copy / "standard_library.h"
     library.write_text("".join(sorted(system)))
     for file, text in texts.items():
