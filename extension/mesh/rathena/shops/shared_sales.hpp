@@ -178,18 +178,24 @@ class SharedSales : public Module {
   /// rAthena adds only a sale that is not in the table and starts in the future.
   static sale_item_data* add(t_itemid item, const Sale& sale) {
     if (cash_shop_db.findItemInTab(CASHSHOP_TAB_SALE, item) == nullptr) return nullptr;
+    // A host's map-servers share the table, and all hear of a sale at the same moment.
+    run("/*mesh-local*/SELECT GET_LOCK('athena-mesh sales', 2)");
     query("DELETE FROM `" + std::string(sales_table) + "`", item);
-    if (sale_add_item(item, sale.amount, std::max(sale.start, time(nullptr) + 1), sale.end) != SALE_ADD_SUCCESS) {
-      return nullptr;
-    }
+    const auto result = sale_add_item(item, sale.amount, std::max(sale.start, time(nullptr) + 1), sale.end);
+    run("/*mesh-local*/SELECT RELEASE_LOCK('athena-mesh sales')");
+    if (result != SALE_ADD_SUCCESS) return nullptr;
     sale_item_data* local = sale_find_item(item, false);
     local->start = sale.start;
     return local;
   }
 
   static void query(const std::string& statement, t_itemid item) {
-    const std::string whole = statement + " WHERE `nameid`=" + std::to_string(item);
-    if (Sql_QueryStr(mmysql_handle, whole.c_str()) == SQL_ERROR) Sql_ShowDebug(mmysql_handle);
+    run(statement + " WHERE `nameid`=" + std::to_string(item));
+  }
+
+  static void run(const std::string& statement) {
+    if (Sql_QueryStr(mmysql_handle, statement.c_str()) == SQL_ERROR) Sql_ShowDebug(mmysql_handle);
+    Sql_FreeResult(mmysql_handle);
   }
 
   /// The end of each sale that this process had at the last scan.
