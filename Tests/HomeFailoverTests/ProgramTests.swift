@@ -193,6 +193,25 @@ final class HomeProgramTests {
     #expect(rows(states, at: number) == ["daily DISABLED", "often ENABLED", "paused DISABLED"])
   }
 
+  private func expectEscrowToFollowBeforeTheReply() throws {
+    let connection = try connect(through: 0)
+    defer { connection.close() }
+    let tables = [
+      "mail (id INT KEY, send_id INT, send_name TEXT, dest_id INT, time INT, zeny INT)",
+      "char_reg_num (char_id INT, `key` TEXT, `index` INT, value INT)", "mail_attachments (id INT KEY, nameid TINYINT)",
+    ]
+    for table in tables { try connection.execute("CREATE TABLE " + table) }
+    let game = try HomeGame(root: "\(folder)/0/tree", ports: nil)
+    _ = try GameTables(game, on: connection).reconcileMail()
+    let statements = [
+      "ALTER TABLE mail_attachments MODIFY nameid INT, ADD durability INT",
+      "INSERT INTO mail VALUES (1, 1, '', 2, 0, 0)", "INSERT INTO mail_attachments VALUES (1, 70000, 9)",
+      "INSERT INTO char_reg_num VALUES (2, 'mesh_mail', 1, 2)",
+    ]
+    for statement in statements { try connection.execute(statement) }
+    #expect(rows("SELECT CONCAT(nameid, ' ', durability) FROM mesh_home.escrow_items", at: 0) == ["70000 9"])
+  }
+
   @Test func replicasOfTheDatabaseAloneFollowAWholeHomeWithoutAnotherClone() throws {
     for number in 0..<3 { try start(number, isDatabaseOnly: true) }
     relay.send(.owner(epoch: 1, address: ""), to: hosts[0])
@@ -235,6 +254,7 @@ final class HomeProgramTests {
     if geteuid() == 0 {
       #expect(try awaitGreeting(at: server(1).ports.source, asOtherUser: true).waitForEnding(within: 60) == .exited(1))
     }
+    try expectEscrowToFollowBeforeTheReply()
     try createEvents()
 
     // Without a replica, a write gets no answer.

@@ -96,7 +96,7 @@ package struct DatabaseMove {
       // This transaction is never committed, so only the copy gets the attachments.
       try source.use { connection throws(DatabaseFailure) in
         try connection.begin()
-        _ = try GameTables(game, on: connection).returnAttachments()
+        try GameTables(game, on: connection).returnAttachments()
       }
       let copies = try ReturnCopy.all(from: source, to: servers)
       for copy in copies { try copy.copyTables(naming: server.clientPort, progress: progress) }

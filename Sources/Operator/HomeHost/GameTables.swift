@@ -12,6 +12,10 @@ package struct GameTables {
   package static let triggers: [String] = ["mesh_escrow_marks", "mesh_escrow_returns"]
   /// A host that sends no receipts could otherwise get its attachments again at any later takeover.
   private static let escrowSeconds: Int = 600
+  /// The game waits meanwhile, and the lock's holder may itself wait for a held reply.
+  private static let lockSeconds: Int = 2
+  /// MariaDB's error number.
+  private static let unknownColumn: Int = 1_054
   private static let (escrow, items): (String, String) = (
     ReplicaServer.schema + ".escrow", ReplicaServer.schema + ".escrow_items"
   )
@@ -25,22 +29,21 @@ package struct GameTables {
 
   /// While no link of the bridge is open: puts unacknowledged attachments back, and returns the newest mail.
   package func reconcileMail() throws(DatabaseFailure) -> [HomeNote.Mail] {
+    // This keeps the values of a renamed column. A table that cannot be altered is replaced once it is empty.
+    let altered: Void? = try? alterEscrow()
     try connection.begin()
-    let kept = try returnAttachments()
+    try returnAttachments()
     try connection.execute("COMMIT")
-    let installed = try connection.rows("SHOW TRIGGERS FROM \(game.characterDatabase)").compactMap { $0[0] }
-    if try kept != columns(of: game.attachments) || !GameTables.triggers.allSatisfy(installed.contains) {
-      try installEscrow()
-    }
+    if altered == nil { try createEscrow() }
+    try updateTriggers()
     return try connection.newestMail(in: game.mail).map { HomeNote.Mail(sender: $0, receiver: $1, time: $2) }
   }
 
-  /// Empties the escrow within the caller's transaction, and returns the columns that it keeps of items.
-  package func returnAttachments() throws(DatabaseFailure) -> [String] {
+  /// Empties the escrow within the caller's transaction.
+  package func returnAttachments() throws(DatabaseFailure) {
     let (escrow, items) = (GameTables.escrow, GameTables.items)
-    let known = try connection.rows("SHOW TABLES FROM \(ReplicaServer.schema)").compactMap { $0[0] }
-    let kept = known.contains("escrow_items") ? try columns(of: items) : []
-    if !kept.isEmpty {
+    if try hasEscrow() {
+      let kept = try columns(of: items)
       let names = kept.filter(try columns(of: game.attachments).contains)
       try connection.execute(
         "UPDATE \(game.mail) m JOIN \(escrow) e ON e.mail_id = m.id AND e.part = 1 SET m.zeny = e.zeny")
@@ -52,7 +55,6 @@ package struct GameTables {
         """)
       for table in [escrow, items] { try connection.execute("DELETE FROM \(table)") }
     }
-    return kept
   }
 
   package func expireEscrow() throws(DatabaseFailure) {
@@ -61,14 +63,18 @@ package struct GameTables {
     try connection.execute("DELETE FROM \(items) WHERE id NOT IN (SELECT mail_id FROM \(escrow) WHERE part = 2)")
   }
 
+  /// Nil while the table is locked or missing, for which held replies must not wait.
+  package func definitionOfAttachments() -> String? {
+    try? TableDefinition.text(of: game.attachments, in: connection, waits: false)
+  }
+
   /// Gives the escrow the columns that the operator has changed since `reconcileMail`, and keeps its rows.
   package func followAttachments() throws(DatabaseFailure) {
-    let old = try TableDefinition(of: GameTables.items, in: connection)
-    guard let change = try TableDefinition(of: game.attachments, in: connection).change(of: GameTables.items, from: old)
-    else { return }
-    // In this order, an interrupted change is repeated.
-    try installTriggers()
-    try connection.execute(change)
+    guard try hasEscrow() else { return }
+    try connection.execute("SET SESSION lock_wait_timeout = \(GameTables.lockSeconds)")
+    defer { try? connection.execute("SET SESSION lock_wait_timeout = DEFAULT") }
+    try alterEscrow()
+    try updateTriggers()
   }
 
   /// The login-server clears all web tokens when it starts, although the players stay in the game.
@@ -98,7 +104,18 @@ package struct GameTables {
     }
   }
 
-  private func installEscrow() throws(DatabaseFailure) {
+  private func hasEscrow() throws(DatabaseFailure) -> Bool {
+    try connection.rows("SHOW TABLES FROM \(ReplicaServer.schema)").contains { $0[0] == "escrow_items" }
+  }
+
+  /// Fails if there is no escrow yet.
+  private func alterEscrow() throws(DatabaseFailure) {
+    let old = try TableDefinition(of: GameTables.items, in: connection)
+    let new = try TableDefinition(of: game.attachments, in: connection)
+    if let change = new.change(of: GameTables.items, from: old) { try connection.execute(change) }
+  }
+
+  private func createEscrow() throws(DatabaseFailure) {
     let (escrow, items, attachments) = (GameTables.escrow, GameTables.items, game.attachments)
     try connection.execute(
       """
@@ -106,12 +123,15 @@ package struct GameTables {
       zeny BIGINT UNSIGNED, taken_at TIMESTAMP, PRIMARY KEY (mail_id, part))
       """)
     try connection.execute("CREATE OR REPLACE TABLE \(items) LIKE \(attachments)")
-    try installTriggers()
   }
 
-  private func installTriggers() throws(DatabaseFailure) {
-    let (escrow, items, mail, attachments) = (GameTables.escrow, GameTables.items, game.mail, game.attachments)
-    let names = try columns(of: attachments).joined(separator: ", ")
+  /// Leaves current triggers alone, because a replacement must wait for every transaction that has used their tables.
+  private func updateTriggers() throws(DatabaseFailure) {
+    let (escrow, mail, attachments) = (GameTables.escrow, game.mail, game.attachments)
+    let copying = statementCopyingItems(columns: try columns(of: attachments))
+    let installed = try connection.rows("SHOW TRIGGERS FROM \(game.characterDatabase)")
+    let bodies: [String] = GameTables.triggers.compactMap { name in installed.first { $0[0] == name }?[3] }
+    if bodies.count == GameTables.triggers.count, bodies[0].contains(copying) { return }
     try connection.execute(
       """
       CREATE OR REPLACE TRIGGER \(game.characterDatabase).\(GameTables.triggers[0]) AFTER INSERT ON \(game.variables)
@@ -126,7 +146,7 @@ package struct GameTables {
               WHERE id = NEW.`index` AND zeny > 0 AND NEW.value & 1;
             REPLACE INTO \(escrow) SELECT DISTINCT id, 2, NEW.char_id, 0, NOW() FROM \(attachments)
               WHERE id = NEW.`index` AND NEW.value & 2;
-            REPLACE INTO \(items) (\(names)) SELECT \(names) FROM \(attachments) WHERE id = NEW.`index` AND NEW.value & 2;
+            IF NEW.value & 2 THEN \(copying); END IF;
           END IF;
         END IF;
       END IF
@@ -139,6 +159,33 @@ package struct GameTables {
         DELETE FROM \(escrow) WHERE char_id = NEW.dest_id;
       END IF
       """)
+  }
+
+  /// The char-server deletes the attachment even if the trigger fails. So if a column has just been dropped or renamed,
+  /// the statement copies the other columns one by one.
+  private func statementCopyingItems(columns: [String]) -> String {
+    let (items, attachments) = (GameTables.items, game.attachments)
+    let keys = columns.filter { $0 == "`id`" || $0 == "`index`" }
+    func insertion(of names: [String]) -> String {
+      let list = names.joined(separator: ", ")
+      return "REPLACE INTO \(items) (\(list)) SELECT \(list) FROM \(attachments) WHERE id = NEW.`index`;"
+    }
+    // Aliases would make each write of a variable open two more tables.
+    func equation(_ column: String) -> String { "\(items).\(column) = \(attachments).\(column)" }
+    let sameRow: String = keys.map(equation).joined(separator: " AND ")
+    let updates: [String] = columns.filter { !keys.contains($0) }.map {
+      "UPDATE \(items) JOIN \(attachments) ON \(sameRow) SET \(equation($0)) WHERE \(items).`id` = NEW.`index`;"
+    }
+    return """
+      BEGIN
+        DECLARE CONTINUE HANDLER FOR \(GameTables.unknownColumn) BEGIN
+          DECLARE CONTINUE HANDLER FOR \(GameTables.unknownColumn) BEGIN END;
+          \(insertion(of: keys))
+          \(updates.joined(separator: " "))
+        END;
+        \(insertion(of: columns))
+      END
+      """
   }
 
   /// Quoted.

@@ -28,6 +28,8 @@ final class DatabaseRunner {
   private var term: (number: UInt32, base: LogPosition)?
   private var hasServed: Bool = false
   private var recordedEvents: ScheduledEvents.State?
+  /// The definition of the attachments' table when the mail escrow was last told to follow it.
+  private var seenAttachments: String?
 
   init(_ around: Surroundings) {
     self.around = around
@@ -116,7 +118,7 @@ final class DatabaseRunner {
   }
 
   func promote(term number: UInt32, from log: SealedLog) {
-    (phase, hasServed, recordedEvents) = (phase + 1, true, nil)
+    (phase, hasServed, recordedEvents, seenAttachments) = (phase + 1, true, nil, nil)
     run { [site = around.site] session throws(DatabaseFailure) in
       let base = try session.promote(term: number, from: log)
       return (base, site.isDatabaseOnly ? [] : try session.events.resume(runsAtFirst: site.server.charter.runsEvents))
@@ -128,11 +130,19 @@ final class DatabaseRunner {
   }
 
   /// A change of an event is recorded first, so that the gate confirms the two together.
-  func measure() {
+  /// The mail escrow follows an `ALTER TABLE` first too, so no player can see an item that the escrow cannot hold.
+  func measure(_ game: HomeGame?) {
     guard let term else { return }
     run(on: measuring) { [isDatabaseOnly = around.site.isDatabaseOnly] session throws(DatabaseFailure) in
-      (try session.end(of: term.number, base: term.base), isDatabaseOnly ? nil : session.events.state())
-    } then: { [unowned self] (end: UInt64, events: ScheduledEvents.State?) in
+      let end: UInt64 = try session.end(of: term.number, base: term.base)
+      let events: ScheduledEvents.State? = isDatabaseOnly ? nil : session.events.state()
+      let attachments: String? = game.flatMap { GameTables($0, on: session.connection).definitionOfAttachments() }
+      return (end, events, attachments)
+    } then: { [unowned self] (end: UInt64, events: ScheduledEvents.State?, attachments: String?) in
+      if let game, let attachments, attachments != seenAttachments {
+        seenAttachments = attachments
+        return followAttachments(of: game)
+      }
       guard let events, events != recordedEvents else { return report(.measured(end)) }
       recordedEvents = events
       run { session throws(DatabaseFailure) in
@@ -141,6 +151,19 @@ final class DatabaseRunner {
       } then: { [unowned self] in
         report(.measured($0))
       }
+    }
+  }
+
+  /// Continues the measurement even after a failure, because the shell tries again every minute.
+  private func followAttachments(of game: HomeGame) {
+    control.run { session throws(DatabaseFailure) in
+      try GameTables(game, on: session.connection).followAttachments()
+    } then: { [unowned self, phase] result in
+      guard phase == self.phase else { return }
+      if case .failure(let failure) = result {
+        around.tell(.event(isProblem: true, "the mail escrow cannot be updated yet: \(failure.description)"))
+      }
+      measure(game)
     }
   }
 

@@ -137,7 +137,7 @@ final class HomeShell {
       gate.discard()
       doors.resetDatabase()
       servers.stop()
-    case .measure: database.measure()
+    case .measure: database.measure(servers.readyGame ?? fitness.game)
     case .flush(let sequence): database.flush(upTo: sequence)
     case .pass(let ticket): gate.pass(upTo: ticket)
     case .handOver(let host): around.tell(.handOver(host))

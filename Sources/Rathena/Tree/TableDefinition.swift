@@ -25,9 +25,14 @@ package struct TableDefinition {
   /// The table's options `CHARSET` and `COLLATE`.
   private var characters: String = ""
 
-  /// - Parameter table: quoted.
-  package static func text(of table: String, in database: any DatabaseConnection) throws(DatabaseFailure) -> String {
-    let text = try database.rows("SHOW CREATE TABLE \(table)").first?.dropFirst().first.flatMap(\.self) ?? ""
+  /// - Parameters:
+  ///   - table: quoted.
+  ///   - waits: false fails at once while the table is locked. Only MariaDB supports that.
+  package static func text(of table: String, in database: any DatabaseConnection, waits: Bool = true)
+    throws(DatabaseFailure) -> String
+  {
+    let query = (waits ? "" : "SET STATEMENT lock_wait_timeout = 0 FOR ") + "SHOW CREATE TABLE \(table)"
+    let text = try database.rows(query).first?.dropFirst().first.flatMap(\.self) ?? ""
     guard text.hasPrefix("CREATE TABLE") else { throw DatabaseFailure("\(table) is not a table") }
     // The counter changes with every row.
     guard let counter = RuleText.offset(of: " AUTO_INCREMENT=", in: Array(text.utf8)) else { return text }
