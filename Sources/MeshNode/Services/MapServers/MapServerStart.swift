@@ -40,7 +40,8 @@ struct MapServerStart: Sendable {
       let rathena = try place.installation(deployed: tree.deployedRoot)
       try MapServerStart.checkProgram(rathena.programPath)
       try checkTree(rathena.root)
-      guard MapServerStart.isFree(server.port) else { return .portTaken }
+      // A map-server that cannot listen would only say so on its console.
+      guard !ServerPort.isTaken(server.port, at: 0x7f00_0001) else { return .portTaken }
       // First: whatever happens to the rest, no later process has this number.
       try place.keep(server.process)
       let access = try proxy.map { ports throws(Fault) in ProxyAccess(ports: try ports.get(), token: login.password) }
@@ -118,26 +119,6 @@ struct MapServerStart: Sendable {
         "Use a local database: mesh-ctl rathena write \(root) --map-host --database 127.0.0.1/ragnarok"
           + " --database-password-file FILE. Only hosts admitted with --class 0 may use a remote database."
       ])
-  }
-
-  /// A map-server could not listen, and would end with a word that nobody reads.
-  private static func isFree(_ port: UInt16) -> Bool {
-    let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-    guard descriptor >= 0 else { return false }
-    defer { close(descriptor) }
-    // As rAthena does: what an earlier process has left behind is no obstacle.
-    var isOn: Int32 = 1
-    setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = port.bigEndian
-    address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-    let isBound = withUnsafePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-        bind(descriptor, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
-      }
-    }
-    return isBound && listen(descriptor, 1) == 0
   }
 
   private func write(

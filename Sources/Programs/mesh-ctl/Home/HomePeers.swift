@@ -1,4 +1,3 @@
-import ArgumentParser
 import Configuration
 import Control
 import Glibc
@@ -166,8 +165,7 @@ struct HomePeers {
     guard Set(before.voters.map(\.host.id)) != Set(ids) || before.voters.contains(where: { $0.state == .lost }) else {
       return nil
     }
-    guard let command = try? VotersSetCommand.parse(ids) else { preconditionFailure("three ids are valid voters") }
-    return try command.next(before, (console.connect().ask(.members) as MembersReply).members)
+    return try VoterChoice(hosts: ids).next(before, (console.connect().ask(.members) as MembersReply).members)
   }
 
   func changeVoters(to set: VoterSetDescription, by signer: OperatorSigner) throws(Fault) {

@@ -1,4 +1,3 @@
-import ArgumentParser
 import Configuration
 import Control
 import Enrolment
@@ -134,12 +133,12 @@ final class Inviter: EnrolmentAuthority {
       \.host.id)
     let others = before.candidates.map(\.host.id).filter { running.contains($0) && ready.contains($0) && $0 != first }
       .prefix(2)
-    guard others.count == 2, let command = try? VotersSetCommand.parse([first] + others) else {
+    guard others.count == 2 else {
       let invited = store.invitations.filter { $0.terms.trustClass == 0 && console.now.seconds < $0.expiry }
       return running.union(invited.compactMap { $0.redemption?.host.hostID.description }).count >= 3
     }
-    let reply = try VotersSetCommand.publish(
-      command.next(before, members), reason: "a third class 0 host has joined", signer: signer, console)
+    let set = try VoterChoice(hosts: [first] + others).next(before, members)
+    let reply = try VotersSetCommand.publish(set, reason: "a third class 0 host has joined", signer: signer, console)
     log("voters: \(reply.voters.map(\.host.shown).joined(separator: " "))")
     return false
   }
