@@ -17,5 +17,7 @@ import Testing
     report.tiedGroup?.lacksExtension = true
     let text: String = ScriptReportScreen.text(report, isComplete: false)
     #expect(text.hasSuffix("cleanmap b\nThis tree lacks the current extension, which removes most ties.\n"))
+    report.tiedGroup?.loadShare = 0.004
+    #expect(ScriptReportScreen.largestShard(report) == [lines[0]])
   }
 }

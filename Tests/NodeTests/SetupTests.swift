@@ -54,6 +54,19 @@ extension NodeTests {
       }
     }
 
+    @Test func setupOnATerminalNamesTheHostAndSparesAWrapperScript() async throws {
+      try await onOwnThread {
+        guard let scene = try SetupScene(name: "tty") else { return }
+        let words: [String] = scene.command(0, ["setup", scene.tree(0), "--no-pager"])
+        let line: String = words.map { "'\($0)'" }.joined(separator: " ")
+        let outcome = try scene.run(["sh", "-c", "echo y | script --quiet --return --command \"$0\" /dev/null", line])
+        try #require(outcome.code == 0, outcome.comment)
+        #expect(outcome.output.contains("the extension is not offered, because"), outcome.comment)
+        let status: StatusReply? = scene.ask(0, .status)
+        #expect(status?.own.name == "host1")
+      }
+    }
+
     private func checkUndoWithoutAnAnswer(_ scene: SetupScene) throws {
       let unusable = scene.folder + "/" + String(repeating: "x", count: ControlClient.pathLimit)
       try scene.expect(.socketPathTooLong, 0, "setup", "--undo", "--dry-run", "--socket", unusable)

@@ -36,7 +36,8 @@ package enum ScriptReportScreen {
       return []
     }
     var lines: [String] = ["largest shard: \(largest.name), \(percent(largest.loadShare)) of the expected load"]
-    guard let group = report.tiedGroup else { return lines }
+    // Ties that would be shown as 0 % are not worth changing a script.
+    guard let group = report.tiedGroup, group.loadShare >= 0.005 else { return lines }
     lines.append("scripts tie \(percent(group.loadShare)) of all load together in it, mainly at:")
     lines += group.lines.map(line)
     if group.lacksExtension { lines.append("This tree lacks the current extension, which removes most ties.") }

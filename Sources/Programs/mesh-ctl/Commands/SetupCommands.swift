@@ -8,12 +8,15 @@ struct SetupCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "setup", abstract: "Put this machine's rAthena on the mesh, or return to plain rAthena.",
     discussion: """
-        mesh-ctl setup /srv/rathena --extension
+        mesh-ctl setup /srv/rathena
         mesh-ctl setup /srv/rathena --address ro.example.org --set network.profile=wan
         mesh-ctl setup /srv/low-rate --game low --shared-login
         mesh-ctl setup --undo
 
-      Shows a plan and asks once. Creates the network and the world, configures rAthena, restarts its login-server and \
+      Offers the extension, shows a plan and asks for confirmation. With --yes or --dry-run, and on a game that already \
+      runs on the mesh, only --extension adds the extension.
+
+      Creates the network and the world, configures rAthena, restarts its login-server and \
       char-server, replaces its map-server and starts the node. Players are disconnected once. The command can be \
       repeated, also after an interruption. Settings given with --set are kept.
       """)
@@ -46,8 +49,11 @@ struct SetupCommand: ParsableCommand {
     help: ArgumentHelp("The name of a new network (default: that of --game, or rathena).", valueName: "name"))
   var network: NameArgument?
 
-  @Option(name: .long, help: ArgumentHelp("The name of this host in a new network.", valueName: "host"))
-  var name: NameArgument = NameArgument("home")
+  @Option(
+    name: .long,
+    help: ArgumentHelp(
+      "The name of this host in a new network (default: host1, or home with --yes).", valueName: "host"))
+  var name: NameArgument?
 
   @Flag(name: .long, help: "Use another game's login-server and accounts, from now until --undo.")
   var sharedLogin: Bool = false
@@ -83,16 +89,20 @@ struct SetupCommand: ParsableCommand {
           notes: ["`mesh-ctl deploy` publishes changes. For anything else, run `mesh-ctl home undo` first."])
       }
       let plan: any SetupPlan =
-        undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes(console.game), node, console)
+        undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes(console), node, console)
       return try plan.run(order, command: "setup", console)
     }
   }
 
-  private func wishes(_ game: GameFolder) -> HomeSetup.Wishes {
-    HomeSetup.Wishes(
+  private func wishes(_ console: Console) -> HomeSetup.Wishes {
+    // Scripts for earlier releases expect a first host named `home`.
+    let hostName: String = name?.text ?? (order.yes ? "home" : "host1")
+    let asks: Bool = console.mayAsk && !order.yes && !order.dryRun
+    return HomeSetup.Wishes(
       root: root, order: order, operatorOptions: operatorOptions, address: address?.text,
-      buildsExtension: buildsExtension, shards: shards, network: network?.text ?? game.name ?? "rathena",
-      name: name.text, noRestart: noRestart, noTrial: noTrial, sharesLogin: sharedLogin)
+      buildsExtension: buildsExtension, offersExtension: asks, shards: shards,
+      network: network?.text ?? console.game.name ?? "rathena", name: hostName, noRestart: noRestart, noTrial: noTrial,
+      sharesLogin: sharedLogin)
   }
 }
 

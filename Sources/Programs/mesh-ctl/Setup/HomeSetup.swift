@@ -17,6 +17,8 @@ struct HomeSetup: SetupPlan {
     let operatorOptions: OperatorOptions
     var address: String?
     var buildsExtension: Bool = false
+    /// Whether the operator is asked about the extension when plain rAthena moves to the mesh.
+    var offersExtension: Bool = false
     var shards: String?
     var network: String = ""
     var name: String = ""
@@ -75,7 +77,14 @@ struct HomeSetup: SetupPlan {
     try tree.check(password: password.text)
     try tree.checkGame(settings)
     edits = try tree.edits(address: addresses.charAddress, password: password.text, passwordFile: file)
-    extensionBuild = wishes.buildsExtension ? try HomeSetup.checkedBuild(in: root, wishes.order, console) : nil
+    let choice = ExtensionChoice(root: root, order: wishes.order, console: console)
+    if wishes.buildsExtension {
+      extensionBuild = try choice.demanded()
+    } else if wishes.offersExtension, !tree.usesMesh {
+      extensionBuild = try choice.offered()
+    } else {
+      extensionBuild = nil
+    }
 
     var steps: [String] = []
     if !hasNetwork {
@@ -103,26 +112,6 @@ struct HomeSetup: SetupPlan {
     steps.append("Serve players at \(addresses.charAddress), through the char door on \(addresses.charDoor.host)")
     steps += addresses.proxy.map { ["Send players to home's map door through the proxy at \($0.text)"] } ?? []
     self.steps = steps
-  }
-
-  /// `nil` if the map-server has the extension, or if it does not compile and the operator goes on without it.
-  private static func checkedBuild(in root: String, _ order: OrderOptions, _ console: Console) throws(Fault)
-    -> ExtensionBuild?
-  {
-    guard let build = try ExtensionBuild(root: root) else { return nil }
-    console.say("checking that the extension compiles ...")
-    guard let obstacle = try build.obstacle() else { return build }
-    let fault = obstacle.fault(
-      .setupBlocked, command: "setup",
-      alternative: "To go on without the extension:  mesh-ctl setup \(Quoting.shell(root))")
-    if try obstacle.offerOmission(or: fault, command: "setup", order, console) {
-      return try ExtensionBuild(root: root, without: obstacle.dispensable)
-    }
-    console.say(
-      "Without the extension there is one shard, and each failover resets monsters, ground items and instances.")
-    let answer = try console.ask("Go on without the extension? [y/N] ", orGive: "-y", command: "setup")
-    guard answer == "y" || answer == "yes" else { throw fault }
-    return nil
   }
 
   private static func worldStep(_ shards: String?, hasExtension: Bool, isFirst: Bool) -> String {
