@@ -178,6 +178,40 @@ struct ShardCommandsTests {
     #expect(outcome.errors.contains("waits: no voter is there"))
   }
 
+  private static func onlyBridge(shards: Int, copies: Int) -> DrainPlanReply {
+    var plan: DrainPlanReply = ShardSamples.drainPlan
+    plan.forecast?.staying = ["@bridge"]
+    (plan.shards, plan.copies) = (shards, copies)
+    return plan
+  }
+
+  @Test func aDrainOfTheOnlyBridgeEndsWithTheReason() async throws {
+    let plan: DrainPlanReply = Self.onlyBridge(shards: 1, copies: 1)
+    let stuck = try FakeNode(
+      .answer { request in
+        switch request {
+        case .members: [Samples.members.line()]
+        case .shards(.ring): [ShardSamples.ring.line()]
+        case .shards(.drainPlan): [plan.line()]
+        default: [ShardSamples.drain(1, 1).line()]
+        }
+      })
+    let outcome = try await Program.run(["--socket", stuck.path, "drain", "mor-1", "-y"])
+    #expect(outcome.code == 3 && outcome.errors.contains("error[M510]"))
+    #expect(outcome.errors.contains("|   no other host may own @bridge\n"))
+    let patient = try await Program.run(["--socket", stuck.path, "drain", "mor-1", "-y", "--for", "300ms"])
+    #expect(patient.code == 6)
+  }
+
+  @Test func aDrainGoesOnWhileAnythingCanMove() {
+    #expect(!Self.onlyBridge(shards: 2, copies: 2).hasReachedLimits)
+    #expect(!ShardSamples.drainBlind.hasReachedLimits)
+    var plan: DrainPlanReply = Self.onlyBridge(shards: 1, copies: 3)
+    #expect(!plan.hasReachedLimits)
+    plan.obstacle = "a replica has to stay"
+    #expect(plan.hasReachedLimits)
+  }
+
   @Test func whoIsNotTheStewardSaysSoBeforeAsking() async throws {
     var ring = ShardSamples.ringElsewhere
     ring.steward = ShardSamples.prt1

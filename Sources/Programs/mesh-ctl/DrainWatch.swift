@@ -10,15 +10,14 @@ struct DrainWatch {
   private let console: Console
   /// `nil`: until it is over.
   private let patience: Duration?
-  /// Seconds that the whole should take; `nil`: nobody knows.
-  private let expected: Double?
+  private let plan: DrainPlanReply
   private let isTerminal = isatty(STDERR_FILENO) == 1
   private let began = ContinuousClock.now
 
-  init(_ console: Console, patience: Duration?, expected: Double?) {
+  init(_ console: Console, patience: Duration?, plan: DrainPlanReply) {
     self.console = console
     self.patience = patience
-    self.expected = expected
+    self.plan = plan
   }
 
   var seconds: Double { (ContinuousClock.now - began) / .seconds(1) }
@@ -51,8 +50,19 @@ struct DrainWatch {
       return true
     } catch {
       guard error.code == ErrorCode.noAnswer.rawValue else { throw error }
+      try requireWorkLeft()
       return false
     }
+  }
+
+  /// Ends a wait that would never end. The plan must have announced a limit, because a host that is only slow for a
+  /// moment also takes no shards.
+  private func requireWorkLeft() throws(Fault) {
+    guard patience == nil, !plan.limits.isEmpty, let client = try? console.connect() else { return }
+    client.onSlow = nil
+    guard let rest: DrainPlanReply = try? client.ask(.shards(.drainPlan(host: plan.host.id))), rest.hasReachedLimits
+    else { return }
+    throw Fault(.drainIncomplete, ["host": rest.host.shown], evidence: rest.limits)
   }
 
   private func gone() -> Fault {
@@ -64,7 +74,7 @@ struct DrainWatch {
   private func tell(_ reply: DrainReply, _ lastTold: inout ContinuousClock.Instant, _ lastTenth: inout Int) {
     guard !console.options.quiet, !console.options.json else { return }
     let now = ContinuousClock.now
-    let progress = DrainScreen.progress(reply, seconds: seconds, expected: expected)
+    let progress = DrainScreen.progress(reply, seconds: seconds, expected: plan.forecast?.seconds)
     if isTerminal {
       Console.write("\r\(progress)\u{1b}[K", to: STDERR_FILENO)
       return

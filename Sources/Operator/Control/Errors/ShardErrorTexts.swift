@@ -3,8 +3,17 @@ extension ErrorCode {
   static let shardErrors: [ErrorCode] = [
     .mapUnknown, .shardElsewhere, .shardHeld, .shardStopped, .belowMinimum, .stateConflict, .stateTooLarge, .shardBusy,
     .noWorld, .notSteward, .storeHasFailed, .moveNotMade, .mapsUnowned, .mapsHeld, .copiesShort, .orderNotConfirmed,
-    .snapshotMissing, .planChanged,
+    .snapshotMissing, .planChanged, .drainIncomplete,
   ]
+
+  package static let drainIncomplete: ErrorCode = ErrorCode(
+    "M510", "drain incomplete", "{host} has given away all that other hosts can take, but is not empty",
+    help: "mesh-ctl undrain {host}  # after the maintenance", exit: .degraded,
+    """
+    The drain stays in force, and the rest moves when another host can take it. Without failover of home, the shard \
+    `@bridge` stays at home, so logins and changes of shard wait while home's node is stopped. In a mesh of two hosts, \
+    the replicas stay too. `mesh-ctl drain --for TIME` keeps waiting instead.
+    """)
 
   package static let mapUnknown = ErrorCode(
     "M100", "no such map or shard", "no map and no shard is called `{name}` in the active world", help: "mesh-ctl maps",

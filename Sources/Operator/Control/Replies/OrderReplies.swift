@@ -76,6 +76,24 @@ package struct DrainPlanReply: Reply, Hashable {
     self.obstacle = obstacle
     self.steward = steward
   }
+
+  /// What no other host can take, a sentence each. Empty if the drain is expected to empty the host.
+  package var limits: [String] {
+    let staying: [String] = forecast?.staying ?? []
+    var sentences: [String] = []
+    if !staying.isEmpty {
+      let names: String = Plural.named(staying) { $0.printable(limit: 31) }
+      sentences.append("no other host may own \(names)")
+    }
+    if let obstacle { sentences.append(obstacle.printable(limit: 200)) }
+    return sentences
+  }
+
+  /// Whether the host has nothing left but what `limits` names. An owner also holds a replica of its shard.
+  package var hasReachedLimits: Bool {
+    guard let forecast, !limits.isEmpty, copies > 0, shards <= forecast.staying.count else { return false }
+    return obstacle != nil || copies <= shards
+  }
 }
 
 /// `mesh-ctl drain`, `undrain`: how far it is. One line each time something changes, the last with `done`.

@@ -68,7 +68,8 @@ struct DrainCommand: ParsableCommand {
 
       Shows the plan and asks for confirmation. The host stays empty, across restarts, until `mesh-ctl undrain`. \
       Ctrl-C stops only the progress display. To drain another host, run this on the steward (the placement \
-      coordinator, named by `mesh-ctl ring`).
+      coordinator, named by `mesh-ctl ring`). If no other host can take a part, such as the only bridge, the command \
+      moves the rest and exits with 3, unless --for is given.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -99,20 +100,20 @@ struct DrainCommand: ParsableCommand {
       let shown = DrainScreen.plan(plan, for: console.errorTerminal).dropLast()
       _ = try order.confirm(String(shown), command: "drain", console)
       // The connection may have been closed while the question was read.
-      return try carryOut(target, expected: plan.forecast?.seconds, try console.connect(), console)
+      return try carryOut(target, plan: plan, try console.connect(), console)
     }
   }
 
   private func carryOut(
-    _ target: MemberReport, expected: Double?, _ client: ControlClient, _ console: Console
+    _ target: MemberReport, plan: DrainPlanReply, _ client: ControlClient, _ console: Console
   ) throws(Fault) -> ExitCode {
     try client.send(.shards(.drain(host: target.isSelf ? nil : target.id)))
-    let watch = DrainWatch(console, patience: detach ? .zero : patience?.duration, expected: expected)
+    let watch = DrainWatch(console, patience: detach ? .zero : patience?.duration, plan: plan)
     guard let reply = try watch.follow(client, until: global.timeout.duration) else {
       throw Fault(
         .actionGoesOn, ["action": "draining \(target.host.shown)", "time": (patience?.duration ?? .zero).shown])
     }
-    let sentence = DrainScreen.result(reply, seconds: watch.seconds, expected: expected)
+    let sentence = DrainScreen.result(reply, seconds: watch.seconds, expected: plan.forecast?.seconds)
     console.show(reply, text: sentence, plain: reply.plain, verdict: sentence)
     return .ok
   }
