@@ -11,11 +11,13 @@ struct CommandsDocumentTests {
     let help = try await Program.run(path + ["--help"], environment: ["COLUMNS": "120"]).output
     let sections = help.components(separatedBy: "\n\n").map { $0.trimmingCharacters(in: .newlines) }
     var text = "\n\(path.count < 2 ? "##" : "###") \((["mesh-ctl"] + path).joined(separator: " "))\n"
+    var below: String = ""
     for section in sections where !section.isEmpty {
       if ["GLOBAL OPTIONS", "USAGE:", "  See '"].contains(where: section.hasPrefix) { continue }
-      if section.hasPrefix("SUBCOMMANDS:") {
+      if section.contains("SUBCOMMANDS:\n") {
+        if path.isEmpty { text += "\n```\n\(section)\n```\n" }
         for line in section.split(separator: "\n").dropFirst() where !line.hasPrefix("   ") {
-          text += try await page(path + [String(line.dropFirst(2).prefix { $0 != " " && $0 != "," })])
+          below += try await page(path + [String(line.dropFirst(2).prefix { $0 != " " && $0 != "," })])
         }
       } else if ["  ", "OPTIONS:", "ARGUMENTS:"].contains(where: section.hasPrefix) {
         text += "\n```\n\(section)\n```\n"
@@ -23,7 +25,7 @@ struct CommandsDocumentTests {
         text += "\n\(section.replacing("OVERVIEW: ", with: ""))\n"
       }
     }
-    return text.replacing("```\n\n```\n", with: "\n")
+    return text.replacing("```\n\n```\n", with: "\n") + below
   }
 
   @Test func referencePageIsCurrent() async throws {
@@ -47,6 +49,17 @@ struct CommandsDocumentTests {
     try #require(parts.count == 2)
     #expect(parts[0].contains("  --weight-cap") && !parts[0].contains("--json"))
     #expect(parts[1].contains("--json") && parts[1].split(separator: "\n").count <= 4)
+  }
+
+  @Test func tenDailyCommandsComeFirstAndEveryCommandHasAGroup() async throws {
+    let help: String = try await Program.run(["--help"], environment: ["COLUMNS": "200"]).output
+    let sections: [String] = help.components(separatedBy: "\n\n")
+    let lists: [String] = sections.filter { $0.contains("SUBCOMMANDS:\n") || $0.hasPrefix("OPTIONS:") }
+    let daily: String = try #require(lists.first)
+    let commands: [String] = daily.components(separatedBy: "\n").dropFirst().filter { !$0.hasPrefix("   ") }
+    #expect(daily.hasPrefix("DAILY SUBCOMMANDS:\n  status "))
+    #expect(commands.count == 10)
+    #expect(!help.contains("\nSUBCOMMANDS:"))
   }
 
   @Test func globalOptionsAreDescribedAtTheRoot() async throws {

@@ -6,14 +6,19 @@ enum CommandHelp {
   private static let heading: String = "OPTIONS:\n"
   private static let width: Int = 78
 
-  /// Returns `nil` for any text other than a subcommand's help.
-  static func shortened(_ help: String) -> String? {
+  /// The main help gets its commands before its options. Returns `nil` for any text other than a help.
+  static func rearranged(_ help: String) -> String? {
     let rootSections: [Substring] = MeshCtlCommand.helpMessage().split(separator: "\n\n")
     var sections: [Substring] = help.split(separator: "\n\n")
-    guard help.hasPrefix("OVERVIEW:"), sections.first != rootSections.first,
+    guard help.hasPrefix("OVERVIEW:"),
       let rootOptions = rootSections.first(where: { $0.hasPrefix(heading) }),
       let index = sections.firstIndex(where: { $0.hasPrefix(heading) })
     else { return nil }
+    if sections.first == rootSections.first {
+      let options: Substring = sections.remove(at: index)
+      sections.insert(options, at: sections.count - 1)
+      return sections.joined(separator: "\n\n")
+    }
 
     let globalNames: [Substring] = rootOptions.split(separator: "\n").compactMap(optionName)
     var isGlobal: Bool = false

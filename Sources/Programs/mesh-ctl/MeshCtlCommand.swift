@@ -11,30 +11,59 @@ struct MeshCtlCommand: ParsableCommand {
     abstract: "Inspect and manage the mesh.",
     usage: "mesh-ctl [options] <command>",
     discussion: """
-      Without a command, shows the status of the local node.
+      Without a command, shows the status of the local node. To start a mesh:
 
-        mesh-ctl status                    check health
-        mesh-ctl maps                      list shards and their owners
         mesh-ctl setup /srv/rathena        operator: put rAthena on the mesh
         mesh-ctl invite                    operator: print a token for a new host
         mesh-ctl join TOKEN                new host: join
       """,
     version: "mesh-ctl \(ProductVersion.text)",
-    subcommands: [
-      StatusCommand.self, MembersCommand.self, RingCommand.self, MapsCommand.self, MapCommand.self,
-      EventsCommand.self, ConsoleCommand.self, CrashesCommand.self,
-      DoctorCommand.self, DrainCommand.self, UndrainCommand.self, PinCommand.self,
-      UnpinCommand.self, VotersCommand.self, TakeoverCommand.self, StateCommand.self, BridgeCommand.self,
-      PlayersCommand.self, WhoCommand.self, PlayerCommand.self, DrillCommand.self, FirewallCommand.self,
-      CharCommand.self, ClientsCommand.self, DashboardCommand.self, RatingsCommand.self, SQLCommand.self,
-      SetupCommand.self, InviteCommand.self, JoinCommand.self, DeployCommand.self, BackupCommand.self,
-      RestoreCommand.self, HomeCommand.self, NetworkCommand.self,
-      InitCommand.self, AdmitCommand.self, AcceptCommand.self, RenewCommand.self, RevokeCommand.self, LeaveCommand.self,
-      ReloadCommand.self, AuditCommand.self,
-      KeyCommand.self, WorldCommand.self, RathenaCommand.self, ConfigCommand.self, ExplainCommand.self,
-      VersionCommand.self, ServiceCommand.self, ConnectConfigCommand.self,
-      SchemaCommand.self, CompletionCommand.self, ManualCommand.self,
-      LabCommand.self,
+    groupedSubcommands: [
+      CommandGroup(
+        name: "Daily",
+        subcommands: [
+          StatusCommand.self, MembersCommand.self, MapsCommand.self, PlayersCommand.self, DeployCommand.self,
+          ConsoleCommand.self, EventsCommand.self, BackupCommand.self, DashboardCommand.self, DoctorCommand.self,
+        ]),
+      CommandGroup(
+        name: "Setup",
+        subcommands: [
+          SetupCommand.self, InviteCommand.self, JoinCommand.self, HomeCommand.self, RestoreCommand.self,
+          RathenaCommand.self, ConfigCommand.self, ConnectConfigCommand.self, LabCommand.self,
+        ]),
+      CommandGroup(
+        name: "Host",
+        subcommands: [
+          DrainCommand.self, UndrainCommand.self, LeaveCommand.self, ReloadCommand.self, RenewCommand.self,
+          RevokeCommand.self, VotersCommand.self, AuditCommand.self,
+        ]),
+      CommandGroup(
+        name: "Player",
+        subcommands: [
+          WhoCommand.self, PlayerCommand.self, CharCommand.self, ClientsCommand.self,
+        ]),
+      CommandGroup(
+        name: "Map and shard",
+        subcommands: [
+          MapCommand.self, RingCommand.self, PinCommand.self, UnpinCommand.self, BridgeCommand.self,
+          CrashesCommand.self, DrillCommand.self, TakeoverCommand.self, StateCommand.self,
+        ]),
+      CommandGroup(
+        name: "Volunteer",
+        subcommands: [
+          FirewallCommand.self, SQLCommand.self, RatingsCommand.self,
+        ]),
+      CommandGroup(
+        name: "Manual setup",
+        subcommands: [
+          NetworkCommand.self, InitCommand.self, AdmitCommand.self, AcceptCommand.self, KeyCommand.self,
+          WorldCommand.self, ServiceCommand.self,
+        ]),
+      CommandGroup(
+        name: "Reference",
+        subcommands: [
+          ExplainCommand.self, VersionCommand.self, ManualCommand.self, CompletionCommand.self, SchemaCommand.self,
+        ]),
     ],
     defaultSubcommand: nil)
 
@@ -56,7 +85,7 @@ struct MeshCtlCommand: ParsableCommand {
         Console.write(advice, to: STDERR_FILENO)
         Glibc.exit(ExitCode.usage.rawValue)
       }
-      if exitCode(for: error) == .success, let help = CommandHelp.shortened(fullMessage(for: error)) {
+      if exitCode(for: error) == .success, let help = CommandHelp.rearranged(fullMessage(for: error)) {
         Console.write(help + "\n", to: STDOUT_FILENO)
         Glibc.exit(ExitCode.ok.rawValue)
       }

@@ -10,7 +10,7 @@ struct InitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "init", abstract: "Create this host's keys and print a request line for the operator.",
     discussion: """
-        mesh-ctl init --name prt-2
+        mesh-ctl init --name host2
 
       Running it again prints the same line. The line contains no secret.
       """)

@@ -3,9 +3,9 @@ import Control
 
 struct CharCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "char", abstract: "Inspect and restore a character's kept saves.",
+    commandName: "char", abstract: "Compare or restore earlier saves of one character.",
     discussion: """
-        mesh-ctl char touched prt-2 --since 2h
+        mesh-ctl char touched host2 --since 2h
         mesh-ctl char history Alice
         mesh-ctl char diff Alice 14
         mesh-ctl char restore Alice 14 --reason "minted zeny"
@@ -98,7 +98,7 @@ struct CharTouchedCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "touched", abstract: "List the characters that a host has served since a time.",
     discussion: """
-        mesh-ctl char touched prt-2 --since 2h
+        mesh-ctl char touched host2 --since 2h
 
       RESTORE TO is each character's last version before that.
       """)

@@ -3,7 +3,7 @@ import Control
 
 struct ClientsCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "clients", abstract: "Show client traffic and failed checks, and manage blocks.",
+    commandName: "clients", abstract: "Show suspicious traffic; block accounts or addresses.",
     discussion: """
         mesh-ctl clients                     all doors
         mesh-ctl clients 2000001             one account or address, with packet headers

@@ -8,7 +8,7 @@ struct ExplainCommand: ParsableCommand {
         mesh-ctl explain M012
         mesh-ctl explain network.listen
         mesh-ctl explain prontera      ranks, loads, and how it came to its host
-        mesh-ctl explain prt-2         what keeps a host from owning maps
+        mesh-ctl explain host2         what keeps a host from owning maps
 
       Codes and settings come first, then maps and shards, then hosts. Maps and hosts need this machine's node.
       """, aliases: ["why"])

@@ -43,7 +43,7 @@ struct FirewallStatusCommand: ParsableCommand {
 struct FirewallListCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "list", abstract: "List findings and held saves.",
-    discussion: "  mesh-ctl firewall list\n  mesh-ctl firewall list --host prt-2 --all")
+    discussion: "  mesh-ctl firewall list\n  mesh-ctl firewall list --host host2 --all")
 
   @OptionGroup var global: GlobalOptions
 
@@ -92,7 +92,7 @@ struct FirewallReleaseCommand: ParsableCommand {
     commandName: "release", abstract: "Deliver a held save, or end a host's quarantine.",
     discussion: """
         mesh-ctl firewall release 12 --reason "event prize"
-        mesh-ctl firewall release --host prt-2 --reason "limit was too low"
+        mesh-ctl firewall release --host host2 --reason "limit was too low"
 
       The held gains are added to the character as it is now; items go by mail if its inventory has changed. Ending a \
       quarantine does not release the host's held saves.

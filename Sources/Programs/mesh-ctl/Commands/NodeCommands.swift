@@ -61,7 +61,13 @@ struct StatusCommand: ParsableCommand {
 struct MembersCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "members", abstract: "List known hosts, least healthy first.",
-    discussion: "  mesh-ctl members --state dead --state suspect\n  mesh-ctl members --name 'prt-*' --json",
+    discussion: """
+        mesh-ctl members --state dead --state suspect
+        mesh-ctl members --name 'host*' --json
+
+      Output for scripts has the state as two letters. The first is A (alive), S (suspect), X (dead), L (left) or R \
+      (revoked). The second is D (draining), I (impaired), B (bridge), O (observer) or a dot.
+      """,
     aliases: ["hosts"])
 
   @OptionGroup var global: GlobalOptions
@@ -109,7 +115,7 @@ extension MemberState: ExpressibleByArgument {}
 
 struct EventsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "events", abstract: "List events, oldest first.",
+    commandName: "events", abstract: "List what has happened in the mesh, oldest first.",
     discussion: "  mesh-ctl events --since 10m\n  mesh-ctl events -f --json")
 
   @OptionGroup var global: GlobalOptions
@@ -154,12 +160,14 @@ struct EventsCommand: ParsableCommand {
 
 struct LeaveCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "leave", abstract: "Stop this node gracefully. Start it again to rejoin.",
+    commandName: "leave", abstract: "Stop this node. The host stays a member of the mesh.",
     discussion: """
         mesh-ctl leave
 
       Players on this host's shards wait for another map-server. If this host is the only bridge, they wait until \
       its node is back. `mesh-ctl drain` moves them beforehand; run `mesh-ctl undrain` after the restart.
+
+      To undo a join, run `mesh-ctl setup --undo` here, and let the operator revoke this host.
       """)
 
   @OptionGroup var global: GlobalOptions

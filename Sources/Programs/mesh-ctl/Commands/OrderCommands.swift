@@ -63,8 +63,8 @@ struct DrainCommand: ParsableCommand {
     commandName: "drain", abstract: "Move all shards and replicas off a host, for example for maintenance.",
     discussion: """
         mesh-ctl drain                this machine
-        mesh-ctl drain prt-2 -y       another one; only at the steward
-        mesh-ctl drain prt-2 --dry-run
+        mesh-ctl drain host2 -y       another one; only at the steward
+        mesh-ctl drain host2 --dry-run
 
       Shows the plan and asks for confirmation. The host stays empty, across restarts, until `mesh-ctl undrain`. \
       Ctrl-C stops only the progress display. To drain another host, run this on the steward (the placement \
@@ -124,7 +124,7 @@ struct UndrainCommand: ParsableCommand {
     commandName: "undrain", abstract: "Cancel a drain and let the host take shards again.",
     discussion: """
         mesh-ctl undrain
-        mesh-ctl undrain prt-2
+        mesh-ctl undrain host2
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -146,8 +146,8 @@ struct PinCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "pin", abstract: "Pin a map's shard to a host.",
     discussion: """
-        mesh-ctl pin prontera prt-1
-        mesh-ctl pin prontera prt-1 -y
+        mesh-ctl pin prontera host2
+        mesh-ctl pin prontera host2 -y
 
       Moves the whole shard, after confirmation. If the host fails or becomes ineligible, another host serves the \
       shard until it returns. Run this on the steward (see `mesh-ctl ring`).

@@ -3,7 +3,7 @@ import Control
 
 struct PlayersCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "players", abstract: "List online players with their maps and hosts.",
+    commandName: "players", abstract: "List all online players, with their maps and hosts.",
     discussion: """
         mesh-ctl players
         mesh-ctl players --json
@@ -44,7 +44,7 @@ struct PlayersCommand: ParsableCommand {
 
 struct WhoCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "who", abstract: "List the players on a map.",
+    commandName: "who", abstract: "List the online players on one map.",
     discussion: """
         mesh-ctl who -m prontera
 
@@ -61,7 +61,7 @@ struct WhoCommand: ParsableCommand {
 
 struct PlayerCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "player", abstract: "Show a player's location and recent history.",
+    commandName: "player", abstract: "Show where one player is, and recent logins and moves.",
     discussion: """
         mesh-ctl player Ayla
         mesh-ctl player 2000113

@@ -8,7 +8,7 @@ import Wire
 
 struct RathenaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "rathena", abstract: "Checks and configures an rAthena tree for the mesh.",
+    commandName: "rathena", abstract: "Check or configure an rAthena tree, or start its servers.",
     discussion: """
       Of rAthena's sources, only `write --extension` changes anything, and only in src/custom. See docs/manual/rathena.md.
 

@@ -3,7 +3,7 @@ import Control
 
 struct ReloadCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "reload", abstract: "Reload this node's configuration.",
+    commandName: "reload", abstract: "Reload this node's settings. For scripts, use `deploy`.",
     discussion: """
         mesh-ctl config check && mesh-ctl reload
 

@@ -9,7 +9,7 @@ struct RenewCommand: ParsableCommand {
     commandName: "renew", abstract: "Renew host certificates.",
     discussion: """
         mesh-ctl renew all
-        mesh-ctl renew prt-2 pay-1 --days 30
+        mesh-ctl renew host2 host3 --days 30
 
       Changes only the validity period. Without --days, signs a year of certificates, which the local node delivers \
       as they fall due. Needs the operator key and a running local node.

@@ -8,8 +8,8 @@ struct RevokeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "revoke", abstract: "Permanently revoke a host's keys.",
     discussion: """
-        mesh-ctl revoke prt-2 --reason key-stolen
-        mesh-ctl revoke prt-2 --reason "contributor has left" --confirm prt-2 --passphrase-file secret.txt
+        mesh-ctl revoke host2 --reason key-stolen
+        mesh-ctl revoke host2 --reason "contributor has left" --confirm host2 --passphrase-file secret.txt
 
       To rejoin, the host needs new keys (`mesh-ctl init`) and a new welcome line. Needs the operator key and a \
       running local node.

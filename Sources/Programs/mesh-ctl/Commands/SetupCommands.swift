@@ -149,10 +149,10 @@ struct InviteCommand: ParsableCommand {
 
 struct JoinCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "join", abstract: "Join a network with a token from `mesh-ctl invite`, and start the node.",
+    commandName: "join", abstract: "Add this machine to a mesh, with a token from `invite`.",
     discussion: """
         mesh-ctl join TOKEN
-        mesh-ctl join TOKEN --rathena /srv/rathena --name prt-2 --address 198.51.100.5
+        mesh-ctl join TOKEN --rathena /srv/rathena --name host2 --address 198.51.100.5
 
       Shows a plan and asks once. The node then downloads the game, and runs the operator's map-server program and a \
       private MariaDB server. With --rathena, it runs this host's own build and downloads only the game's rules. This \

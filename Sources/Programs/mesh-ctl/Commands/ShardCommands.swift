@@ -3,7 +3,7 @@ import Control
 
 struct RingCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "ring", abstract: "Show each host's weight, load, shards and replicas.",
+    commandName: "ring", abstract: "Show how evenly the load is spread over the hosts.",
     discussion: """
         mesh-ctl ring
 
@@ -29,11 +29,11 @@ struct RingCommand: ParsableCommand {
 
 struct MapsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "maps", abstract: "List shards with their maps, owners and replicas, least healthy first.",
+    commandName: "maps", abstract: "List all shards (groups of maps) and their hosts.",
     discussion: """
         mesh-ctl maps
         mesh-ctl maps --state unowned --state short
-        mesh-ctl maps --host prt-2 --name 'prt_*'
+        mesh-ctl maps --host host2 --name 'prt_*'
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -77,7 +77,7 @@ extension ShardFilter.Kind: ExpressibleByArgument {}
 
 struct MapCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "map", abstract: "Show a map's shard, owner, replicas and state, such as bosses.",
+    commandName: "map", abstract: "Show one map: its shard, its host and its bosses.",
     discussion: """
         mesh-ctl map prontera
 

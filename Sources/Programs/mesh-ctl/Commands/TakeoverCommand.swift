@@ -12,7 +12,7 @@ struct TakeoverCommand: ParsableCommand {
     discussion: """
         mesh-ctl takeover prontera                       what each host has; changes nothing
         mesh-ctl takeover prontera --unclean --dry-run
-        mesh-ctl takeover prontera --unclean --host pay-1 --reason "gef-2 burnt down"
+        mesh-ctl takeover prontera --unclean --host host3 --reason "host2 burnt down"
 
       Safe takeovers are automatic. Use --unclean only when every in-sync host is permanently lost: it discards \
       whatever the chosen host lacks, including acknowledged writes. It needs the operator key and a majority of \

@@ -11,7 +11,7 @@ struct VotersCommand: ParsableCommand {
     commandName: "voters", abstract: "Show or change the hosts that record shard ownership.",
     discussion: """
         mesh-ctl voters
-        mesh-ctl voters set home prt-1 pay-1
+        mesh-ctl voters set host1 host2 host3
 
       Takeovers, moves and new replicas need a majority of the voters.
       """,
@@ -44,9 +44,9 @@ struct VotersSetCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "set", abstract: "Replace the set of voters.",
     discussion: """
-        mesh-ctl voters set home prt-1 pay-1
-        mesh-ctl voters set home --dry-run
-        mesh-ctl voters set pay-1 --rebuild --reason "home burnt down"
+        mesh-ctl voters set host1 host2 host3
+        mesh-ctl voters set host1 --dry-run
+        mesh-ctl voters set host3 --rebuild --reason "host1 burnt down"
 
       Choose 1, 3 or 5 hosts that fail independently. They copy the ownership register from a majority of the \
       current voters while play continues. If that majority is permanently lost, --rebuild reconstructs the register \

@@ -9,8 +9,8 @@ struct HomeCommand: ParsableCommand {
     commandName: "home", abstract: "Let three hosts share the role of home, and show or move that role.",
     discussion: """
         mesh-ctl home
-        mesh-ctl home enable prt-1 pay-1
-        mesh-ctl home move prt-1
+        mesh-ctl home enable host2 host3
+        mesh-ctl home move host2
       Home runs the database, the login-server and the char-server. With failover, two more hosts replicate the database, \
       and one of them takes over when home is lost.
       """,
@@ -55,7 +55,7 @@ struct HomeEnableCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "enable", abstract: "Make two more class 0 hosts able to be home, or replace one of them.",
     discussion: """
-        mesh-ctl home enable prt-1 pay-1
+        mesh-ctl home enable host2 host3
       Run it at home. Shows a plan and asks once. Backs the game up, copies the database into a MariaDB server that the \
       node runs, and clones it to the two hosts. The command can be repeated, also after an interruption, or with a new \
       host in place of a lost one. Needs the operator key.
@@ -90,7 +90,7 @@ struct HomeMoveCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "move", abstract: "Make another home host the primary, for example before maintenance.",
     discussion: """
-        mesh-ctl home move prt-1
+        mesh-ctl home move host2
       Run it at home. Players in the game stay there. Logins and map changes between shards wait for some seconds.
       """)
 
