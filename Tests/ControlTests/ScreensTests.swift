@@ -77,6 +77,15 @@ struct ScreensTests {
     #expect("a\u{7f}bc".printable(limit: 6) == "a\\x7fb…")
   }
 
+  @Test func aLegendExplainsOnlyWhatATerminalShows() {
+    let narrow: String = MembersScreen.text(Samples.members, for: Terminal(isTerminal: true))
+    let wide: String = MembersScreen.text(Samples.members, for: Terminal(isTerminal: true, wide: true))
+    let piped: String = MembersScreen.text(Samples.members, for: Terminal(isTerminal: false, wide: true))
+    #expect(wide.contains("CPU: use of the whole machine.") && wide.contains("LOSS: "))
+    #expect(narrow.contains("\nsuspect ") && narrow.contains("suspect: ") && !narrow.contains("LOSS"))
+    #expect(piped.contains("\nAB ") && !piped.contains("RTT: "))
+  }
+
   @Test func onTheTerminalLinesFit() {
     for width in [80, 100, 120] {
       let terminal = Terminal(width: width, isTerminal: true)

@@ -15,7 +15,7 @@ struct ManualExamples {
   /// These need files or secrets, so the run of the suite's own tests counts.
   private static let recorded: Set<String> = ["setup", "invite", "join", "deploy"]
   /// Shards have other names in another tree, and a busy machine changes verdicts and units.
-  private static let variableWords: [Substring] = ["ayothaya", "prontera", "OK", "AB", "s", "ms"]
+  private static let variableWords: [Substring] = ["ayothaya", "prontera", "OK", "alive", "s", "ms"]
 
   let game: Game
   private var mesh: Mesh { game.mesh }

@@ -94,6 +94,7 @@ package struct TakeoverReply: Reply, Hashable {
       .init(title: "HOST"), .init(title: "REGISTER"), .init(title: "COPY"), .init(title: "EPOCH", isNumber: true),
       .init(title: "SEQUENCE", isNumber: true),
     ])
+    table.legend = .takeover
     table.rows = copies.map { copy in
       let answers = copy.state != .silent && copy.state != .empty
       return [

@@ -86,6 +86,7 @@ package struct VotersReply: Reply, Hashable {
 
   package func text(for terminal: Terminal) -> String {
     var table = Table(columns: [.init(title: "VOTER"), .init(title: "STATE"), .init(title: "SEAT")])
+    table.legend = .voters
     table.rows = voters.map {
       [.init($0.host.shown), .init($0.state.rawValue), .init($0.seat)]
     }

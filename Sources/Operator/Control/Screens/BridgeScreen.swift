@@ -47,6 +47,7 @@ package struct BridgeScreen {
       .init(title: "EPOCH", isNumber: true, dropRank: 1), .init(title: "PLAYERS", isNumber: true),
       .init(title: "MAPS", isNumber: true, dropRank: 2), .init(title: "WHY", isRemark: true),
     ])
+    table.legend = .mapServers
     table.rows = servers.map { server in
       [
         .init(server.shard.printable(limit: 31)), .init(server.state.rawValue, colour(server.state)),
@@ -133,6 +134,7 @@ package struct BridgeScreen {
       .init(title: "EPOCH", isNumber: true, dropRank: 1), .init(title: "FRAME"), .init(title: "TIMES", isNumber: true),
       .init(title: "REASON", isRemark: true),
     ])
+    table.legend = .frames
     table.rows = refusals.map { refusal in
       [
         .init(terminal.when(refusal.at, today: today)), .init(refusal.host.shown),
@@ -188,6 +190,7 @@ package struct BridgeScreen {
       .init(title: "WAITING", isNumber: true), .init(title: "OUTBOX", isNumber: true),
       .init(title: "SIZE", isNumber: true),
     ])
+    table.legend = .queue
     table.rows = reply.shards.map { shard in
       [
         .init(shard.shard.printable(limit: 31)), .init(shard.host.shown), .init("\(shard.epoch)"),

@@ -48,7 +48,8 @@ package struct ClientsScreen {
   }
 
   private func table(_ columns: [Table.Column], _ rows: [[String?]]) -> Table {
-    Table(columns: columns, rows: rows.map { $0.map { Table.Cell($0?.printable(limit: 200) ?? "-") } })
+    Table(
+      columns: columns, rows: rows.map { $0.map { Table.Cell($0?.printable(limit: 200) ?? "-") } }, legend: .clients)
   }
 
   private func rates(_ packets: Double, _ bytes: Double) -> [String?] {

@@ -67,6 +67,7 @@ package enum DrainScreen {
       .init(title: "TO"), .init(title: "MAPS", isNumber: true), .init(title: "SHARDS", isNumber: true),
       .init(title: "COPIES", isNumber: true), .init(title: "LOAD THEN", isNumber: true),
     ])
+    table.legend = .drain
     table.rows = takers.map { taker in
       [
         .init(taker.host.shown), .init("\(taker.maps)"), .init("\(taker.shards)"), .init("\(taker.copies)"),

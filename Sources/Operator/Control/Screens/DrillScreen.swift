@@ -53,6 +53,7 @@ package struct DrillScreen {
       .init(title: "MEDIAN", isNumber: true, dropRank: 4), .init(title: "LONGEST", isNumber: true),
       .init(title: "OLDEST SAVE", isNumber: true, dropRank: 5),
     ])
+    table.legend = .drills
     table.rows = reply.drills.map { drill in
       [
         .init(terminal.when(drill.at, today: reply.at)), .init(drill.shard.printable(limit: 31)),

@@ -50,7 +50,7 @@ package struct FirewallScreen {
         let figures = assets.map { asset in number(host.ledger.first { $0.asset == asset }?.lastHour) }
         return [.init(host.host.shown), number(host.trustClass), state, number(host.held)] + figures
           + [number(host.ledger.first { $0.asset == "zeny" }?.pending)]
-      })
+      }, legend: .firewall)
     let verdict = terminal.verdict("firewall", reply.health, sentence)
     return Page(verdict: verdict, text: verdict + fields + below(table), plain: table.plain(header: wantsHeader))
   }
@@ -133,7 +133,7 @@ package struct FirewallScreen {
           .init(terminal.when($0.last, today: reply.at)), .init($0.playedElsewhere ? "yes" : "no"),
           .init($0.name?.printable(limit: 24)),
         ]
-      })
+      }, legend: .touched)
     return page(reply.host.shown, "\(Plural.of(reply.characters.count, "character")) since \(reply.since)", table)
   }
 

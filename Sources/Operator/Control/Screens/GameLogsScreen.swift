@@ -39,6 +39,7 @@ package struct GameLogsScreen {
       .init(title: "LAG", isNumber: true), .init(title: "STORED", isNumber: true),
       .init(title: "REJECTED", isNumber: true, dropRank: 1), .init(title: "ALTERED", isNumber: true, dropRank: 2),
     ])
+    table.legend = .gameLogs
     table.rows = reply.hosts.map { host in
       [
         .init(host.host.shown), .init(host.state.rawValue, host.state.isProblem ? .yellow : nil),

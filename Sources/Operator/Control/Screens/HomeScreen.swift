@@ -31,6 +31,7 @@ package struct HomeScreen {
       .init(title: "HOST"), .init(title: "ROLE"), .init(title: "LAG", isNumber: true),
       .init(title: "WRITES", isNumber: true), .init(title: "WHY", isRemark: true),
     ])
+    table.legend = .home
     table.rows = (reply.home?.hosts ?? []).map { entry in
       let isWell = entry.role == .primary || entry.role == .replica
       return [

@@ -85,6 +85,7 @@ package struct MapsScreen {
       .init(title: "HOLDERS", dropRank: 4), .init(title: "PIN", dropRank: 1), .init(title: "MAPS", dropRank: 3),
       .init(title: "WHY", isRemark: true),
     ])
+    table.legend = .maps
     let shards = reply.shards.filter(filter.matches).sorted { ($0.rank, $0.name) < ($1.rank, $1.name) }
     for shard in shards {
       let isShort = shard.copies.count < shard.wanted

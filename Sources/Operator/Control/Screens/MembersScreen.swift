@@ -53,7 +53,7 @@ package enum MembersScreen {
     let table = table(reply, filter: filter, for: terminal)
     guard terminal.isTerminal else { return table.text(for: terminal) }
     if table.rows.isEmpty { return verdict(reply, for: terminal) + "\nno member matches\n" }
-    return verdict(reply, for: terminal) + "\n" + table.text(for: terminal) + legend(terminal)
+    return verdict(reply, for: terminal) + "\n" + table.text(for: terminal)
   }
 
   /// With `header` the titles come first.
@@ -89,6 +89,8 @@ package enum MembersScreen {
       .init(title: "LOSS", isNumber: true, dropRank: 1), .init(title: "SEEN", isNumber: true),
       .init(title: "WHY", isRemark: true),
     ])
+    table.legend = .members
+    if terminal.isTerminal { table.columns[0].title = "STATE" }
     // Only at a terminal, because programs count the columns of the other forms.
     let showsVersions = terminal.isTerminal && reply.members.contains { $0.version != nil }
     if showsVersions { table.columns.insert(.init(title: "VERSION", dropRank: 6), at: 4) }
@@ -102,7 +104,7 @@ package enum MembersScreen {
     for member in members {
       let why = member.isSelf ? ["this host", member.why].compactMap { $0 }.joined(separator: "; ") : member.why
       table.rows.append([
-        .init(letters(member), colour(member.state)), .init(member.host.shown),
+        .init(state(member, terminal), colour(member.state)), .init(member.host.shown),
         .init(member.address?.printable(limit: 64)), .init(role(member, terminal)),
         .init(member.maps.map { "\($0)" }),
         .init(member.cpuRatio.map(Figures.percent)), .init(member.memoryRatio.map(Figures.percent)),
@@ -127,6 +129,13 @@ package enum MembersScreen {
     case .left: 5
     case .revoked: 6
     }
+  }
+
+  /// A word for people. Scripts keep their two letters.
+  private static func state(_ member: MemberReport, _ terminal: Terminal) -> String {
+    guard terminal.isTerminal else { return letters(member) }
+    guard member.state == .alive else { return member.state.rawValue }
+    return member.draining ? "draining" : member.impaired ? "impaired" : "alive"
   }
 
   private static func letters(_ member: MemberReport) -> String {
@@ -159,14 +168,5 @@ package enum MembersScreen {
   private static func role(_ member: MemberReport, _ terminal: Terminal) -> String {
     if !terminal.isTerminal || terminal.wide { return member.roles.joined(separator: ",") }
     return ["bridge", "observer", "host"].first { member.roles.contains($0) } ?? member.roles.first ?? ""
-  }
-
-  private static func legend(_ terminal: Terminal) -> String {
-    terminal.paint(
-      .dim,
-      """
-      first letter A alive S suspect X dead L left R revoked
-      second . normal D draining I impaired O observer B bridge
-      """) + "\n"
   }
 }

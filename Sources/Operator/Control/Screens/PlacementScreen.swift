@@ -117,6 +117,7 @@ package struct PlacementScreen {
       .init(title: "RANK", isNumber: true), .init(title: "HOST"), .init(title: "SCORE", isNumber: true),
       .init(title: "ELIGIBLE"), .init(title: "LOAD", isNumber: true), .init(title: "VERDICT", isRemark: true),
     ])
+    table.legend = .placement
     for candidate in reply.candidates {
       let isOwner = candidate.host == reply.shard.owner
       var verdict = [candidate.verdict, candidate.evidence ?? ""].filter { !$0.isEmpty }.joined(separator: ": ")

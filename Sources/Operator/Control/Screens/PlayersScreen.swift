@@ -43,6 +43,7 @@ package struct PlayersScreen {
       .init(title: "SHARD", dropRank: 4), .init(title: "EPOCH", isNumber: true, dropRank: 2),
       .init(title: "HOST"), .init(title: "DOOR", dropRank: 5), .init(title: "SINCE", dropRank: 3),
     ])
+    table.legend = .players
     table.rows = reply.players.sorted { ($0.rank, $0.shown, $0.account) < ($1.rank, $1.shown, $1.account) }.map {
       player in
       [

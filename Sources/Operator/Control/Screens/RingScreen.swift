@@ -44,6 +44,7 @@ package struct RingScreen {
       .init(title: "MAPS", isNumber: true), .init(title: "COPIES", isNumber: true),
       .init(title: "STATE", isRemark: true),
     ])
+    table.legend = .ring
     // A picture is for people only, and says more than a word of its own could.
     let isPictured = terminal.isTerminal && reply.maxOverMean != nil
     let hasHeaviest = all || reply.hosts.contains { $0.heaviest != nil }

@@ -80,7 +80,7 @@ package enum StatusScreen {
       "maps",
       [
         "\(terminal.number(counts.mapsOwned)) of \(terminal.number(counts.maps)) owned",
-        counts.mapsHeld > 0 ? "\(terminal.number(counts.mapsHeld)) held" : "",
+        counts.mapsHeld > 0 ? "\(terminal.number(counts.mapsHeld)) paused" : "",
         "\(terminal.number(counts.mapsHere)) by this host",
       ])
       + terminal.field(

@@ -21,6 +21,7 @@ package struct Table {
 
   var columns: [Column]
   var rows: [[Cell]] = []
+  var legend: Legend = Legend()
 
   /// Header only on a terminal or with `--wide`. Names are never cut: what does not fit wraps off the screen.
   func text(for terminal: Terminal) -> String {
@@ -60,12 +61,16 @@ package struct Table {
       return line + "\n"
     }
     let header = hasHeader ? line(columns.map { Cell($0.title, .bold) }) : ""
-    return header
+    let lines: String =
+      header
       + rows.map { row in
         guard let remark, !row[remark].text.isEmpty else { return line(row) }
         let limit = terminal.width - 4
         return line(row) + terminal.wrap(row[remark].text, first: limit, rest: limit).map { "    \($0)\n" }.joined()
       }.joined()
+    var words: [String] = shown.map { columns[$0].title }
+    for row in rows { words += shown.map { row[$0].text } }
+    return lines + legend.text(explaining: words, for: terminal)
   }
 
   /// A table of plain texts, for what is no reply. `numbers`: columns that stand to the right.

@@ -59,6 +59,7 @@ package struct WorldScreen {
       .init(title: "SHARDS", isNumber: true, dropRank: 2), .init(title: "ACTIVE FROM"), .init(title: "UNTIL"),
       .init(title: "ROOT", dropRank: 1),
     ])
+    table.legend = .worlds
     for version in reply.versions {
       let maps = version.mapsHere == version.maps ? "\(version.maps)" : "\(version.mapsHere)/\(version.maps)"
       let colour: Terminal.Colour? = version.state == .incomplete ? .yellow : nil
