@@ -78,9 +78,17 @@ final class Console {
     guard !options.quiet else { return }
     Console.write(game.addressing(text) + "\n", to: STDERR_FILENO)
     // Such a line announces a step, whose time is shown until the next output.
-    if text.hasSuffix(" ..."), !options.json {
-      WaitClock.start(.init(isInPlace: errorTerminal.isTerminal && environment["TERM"] != "dumb"))
-    }
+    if text.hasSuffix(" ...") { startClock(prefix: "") }
+  }
+
+  /// For a step that may be quick. If it is not, its name and time are shown until the next output.
+  func showIfSlow(_ step: String) {
+    if WaitClock.current == nil { startClock(prefix: step + ": ") }
+  }
+
+  private func startClock(prefix: String) {
+    guard !options.quiet, !options.json else { return }
+    WaitClock.start(.init(isInPlace: errorTerminal.isTerminal && environment["TERM"] != "dumb", prefix: prefix))
   }
 
   func report(_ fault: Fault) {

@@ -5,6 +5,8 @@ import Synchronization
 enum WaitClock {
   struct Step {
     let isInPlace: Bool
+    /// Names a step that no line has announced.
+    var prefix: String = ""
     let began: ContinuousClock.Instant = .now
     /// The seconds of the next report.
     var due: Int = 3
@@ -38,7 +40,7 @@ enum WaitClock {
     let seconds = Int((ContinuousClock.now - step.began).components.seconds)
     guard seconds >= step.due else { return step }
     // The cursor returns, so that a child's or a signal handler's output overwrites the time.
-    show("  \(seconds) s so far" + (step.isInPlace ? "\u{1b}[K\r" : "\n"))
+    show("  \(step.prefix)\(seconds) s so far" + (step.isInPlace ? "\u{1b}[K\r" : "\n"))
     let interval = step.isInPlace ? 1 : seconds < 60 ? 10 : 60
     (step.due, step.needsErasing) = ((seconds / interval + 1) * interval, step.isInPlace)
     return step

@@ -117,6 +117,7 @@ struct WorldBuildCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
+      console.showIfSlow("reading the game's files")
       if let rathena, PrivateFile.exists(rathena + "/conf/map_athena.conf") {
         _ = try TreeRecords(of: rathena, console)
       }

@@ -41,6 +41,7 @@ struct WorldPublishCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      console.showIfSlow("publishing the world")
       let reply = try WorldPublishCommand.publish(file, console)
       let sentence = "version \(reply.version) is published; this host is \(reply.state.rawValue)\n"
       if let after: WorldReply = try? console.connect().ask(.world(.show)),

@@ -44,6 +44,7 @@ struct WorldRecipe {
     console.say(inputs.sizeWarnings, as: "warning", limit: World.mapLimit)
     console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)
     let voters = try chooseVoters(before, console)
+    console.showIfSlow("reading maps and scripts")
     let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
       try WorldBuilder(inputs.list, in: inputs.search)
     }

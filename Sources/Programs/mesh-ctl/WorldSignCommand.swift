@@ -148,6 +148,7 @@ struct WorldVerifyCommand: ParsableCommand {
     guard let wanted = world.tree else {
       throw Fault(.worldTree, ["reason": "the world was built without --rathena and names no tree"], at: file)
     }
+    console.showIfSlow("comparing the tree")
     var tree = try WorldTree(reading: root, interConfiguration: console.setup().settings.supervisor.interConfiguration)
     if wanted.profile != nil { tree.profile = try console.measureBuild(of: root)?.profile }
     let differences = tree.mismatches(with: wanted, limit: 10)

@@ -113,6 +113,7 @@ struct CharTouchedCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      console.showIfSlow("reading the saves")
       // The node reads the history of every character that has played since.
       let client = try console.connect(timeout: max(.seconds(30), global.timeout.duration))
       let start = since.timestamp(now: console.now)

@@ -30,6 +30,7 @@ struct DoctorCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
+        console.showIfSlow("checking this host")
         let local = LocalChecks(console, fixes: fix)
         let wanted = check.map { [$0] } ?? DoctorCheck.allCases
         let remote = nodeFindings(wanted, console)

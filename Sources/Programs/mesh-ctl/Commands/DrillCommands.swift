@@ -36,6 +36,7 @@ struct DrillRunCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let client = try console.connect()
+      console.showIfSlow("waiting for the failover")
       // The node answers when everybody plays, or after a minute.
       try client.send(.service(DrillRequest(name: shard)))
       guard let reply = try client.next(DrillReply.self, within: .seconds(65)) else {

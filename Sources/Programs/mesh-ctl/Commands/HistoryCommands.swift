@@ -112,6 +112,7 @@ struct StateRestoreCommand: ParsableCommand {
     let client = try console.connect()
     try client.send(
       .shards(.restore(StateRestore(shard: shard, snapshot: plan.snapshot, plan: plan.plan, reason: reason))))
+    console.showIfSlow("restoring the state")
     let limit = patience?.duration ?? StateRestoreCommand.standardPatience
     do throws(Fault) {
       guard let reply = try client.next(StateRestoreReply.self, within: limit) else {

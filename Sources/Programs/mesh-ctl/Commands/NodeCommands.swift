@@ -47,6 +47,7 @@ struct StatusCommand: ParsableCommand {
 
   /// Looks five times a second; a node that is not up yet is waited for.
   private func waitUntil(_ wanted: Awaited, _ console: Console) throws(Fault) {
+    console.showIfSlow("waiting for the state `\(wanted.rawValue)`")
     let limit = ContinuousClock.now + patience.duration
     while true {
       if let reply: StatusReply = try? console.connect().ask(.status), wanted.holds(reply) { return }

@@ -66,6 +66,7 @@ struct RathenaCheckCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let check = TreeCheck(
         root: tree.folder, machine: tree.machine, bridge: tree.bridge, settings: try console.setup().settings)
+      console.showIfSlow("checking the tree")
       let reply = DoctorReply(at: console.now, checks: check.findings())
       console.show(
         reply, text: DoctorScreen.text(reply, subject: tree.folder, for: console.terminal),

@@ -36,6 +36,7 @@ struct RathenaCopyRulesCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let inter = try console.setup().settings.supervisor.interConfiguration
+      console.showIfSlow("comparing the files")
       let copy = try RuleCopy(from: source, to: destination, interConfiguration: inter)
       console.say(try TypedManifest.requireExact(in: source, interConfiguration: inter), as: "warning", limit: 20)
       let files = copy.changes.map {
@@ -44,6 +45,7 @@ struct RathenaCopyRulesCommand: ParsableCommand {
       var reply = RathenaReply(written: false, files: files, steps: copy.steps)
       var outcome = files.isEmpty ? "nothing to change" : plan(files)
       if !order.dryRun, try files.isEmpty ? true : order.confirm(outcome, command: "rathena copy-rules", console) {
+        console.showIfSlow("copying the files")
         if let backup = try copy.write() { reply.steps.append("The previous files are in \(backup).") }
         reply.written = !files.isEmpty
         if reply.written { outcome = "written" }

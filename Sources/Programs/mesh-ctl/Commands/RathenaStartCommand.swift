@@ -25,6 +25,7 @@ struct RathenaStartCommand: ParsableCommand {
       let folder = settings.supervisor.rathenaDirectory
       guard settings.bridge.isEnabled, !folder.isEmpty else { throw refusal("works only at home, after `setup`") }
       let root = try Account.root.run { () throws(Fault) in try PrivateFile.whole(folder) }
+      console.showIfSlow("starting rAthena's servers")
       let started = try start(GameServers(root: root)).map(\.rawValue)
       let reply = SetupReply(
         applied: !started.isEmpty, plan: started.map { "start the \($0)" },

@@ -45,6 +45,7 @@ struct TakeoverCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      console.showIfSlow("asking the replicas")
       let left: TakeoverReply = try console.connect(timeout: TakeoverCommand.patience).ask(.word(.takeover(map: map)))
       guard unclean else {
         console.show(
@@ -67,6 +68,7 @@ struct TakeoverCommand: ParsableCommand {
       let signed = try keyring.withOperator(operatorOptions, of: network, command: "takeover", console) { signer in
         order.signed(order.signedBytes().withUnsafeBytes { signer.sign(domain: OperatorSigner.orderDomain, $0) })
       }
+      console.showIfSlow("waiting for the takeover")
       // The connection may have been closed while the passphrase was typed.
       let reply: TakeoverReply = try console.connect(timeout: TakeoverCommand.patience).ask(
         .word(.takeUncleanly(map: map, signed: signed, reason: reason)))

@@ -110,6 +110,7 @@ struct HomeMoveCommand: ParsableCommand {
       if !hasArrived(),
         try order.confirm("Plan: make \(host.printable(limit: 40)) home.", command: "home move", console)
       {
+        console.showIfSlow("moving home")
         reply = try console.connect().ask(.service(HomeMoveRequest(to: host)))
         let isMoved = Polling.wait(upTo: .seconds(60), every: .milliseconds(200)) {
           reply = (try? console.homeStatus()) ?? reply

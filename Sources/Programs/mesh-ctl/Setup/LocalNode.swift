@@ -100,6 +100,7 @@ struct LocalNode {
   func wait<Answer: Reply>(
     for goal: String, upTo limit: Duration, _ request: ControlRequest, obstacle: (Answer) -> String?
   ) throws(Fault) {
+    console.showIfSlow("waiting for \(goal)")
     var last: String? = "the node does not answer"
     let isMet = Polling.wait(upTo: limit, every: .milliseconds(200)) {
       if let answer: Answer = try? console.connect().ask(request) { last = obstacle(answer) }

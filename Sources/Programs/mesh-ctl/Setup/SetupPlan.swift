@@ -16,6 +16,7 @@ extension SetupPlan {
     let lines = steps.enumerated().map { "  \($0 + 1). \($1.printable())" }
     var reply = SetupReply(applied: false, plan: steps, result: "nothing was changed")
     if !steps.isEmpty, try order.confirm((["Plan:"] + lines).joined(separator: "\n"), command: command, console) {
+      console.showIfSlow("carrying out the plan")
       (reply.result, reply.notes) = try apply()
       reply.applied = true
     }
