@@ -109,6 +109,13 @@ struct DiagnosisTests {
     #expect(status(bridge: h2, [.loginServerDown]).warnings[0].command == "mesh-ctl rathena start --restart  # on h2")
   }
 
+  @Test func onlyHomesTreeIsDeployed() {
+    let atHome = status(failover: false, [], [Warning(.treeDrifted, subject: h3)])
+    let elsewhere = status(failover: false, [], [Warning(.treeDrifted, subject: h4)])
+    #expect(atHome.warnings[0].command == "mesh-ctl deploy  # at home")
+    #expect(elsewhere.warnings[0].command.hasSuffix("undo the change on h4"))
+  }
+
   @Test func aFailedWebServerHasItsOwnWarning() {
     let home = HomeStatus(
       hosts: [.init(host: h3, role: .primary, canServe: true), .init(host: h2, role: .replica, canServe: true)],

@@ -4,7 +4,7 @@ import Testing
 
 struct ErrorCodesTests {
   @Test func everyCodeIsExplainedAndHelps() {
-    let programs = ["mesh-ctl ", "mesh-node", "ls ", "systemctl ", "apt ", "{fix}"]
+    let programs = ["mesh-ctl ", "sudo mesh-ctl ", "mesh-node", "ls ", "systemctl ", "apt ", "{fix}"]
     for code in ErrorCode.allCases {
       let text = code.text
       #expect(code.rawValue.count == 4 && code.rawValue.first == "M" && UInt16(code.rawValue.dropFirst()) != nil)
@@ -24,6 +24,21 @@ struct ErrorCodesTests {
       declared += text.matches(of: /ErrorCode\(\s*"(M\d+)"/).map { String($0.1) }
     }
     #expect(declared.sorted() == ErrorCode.allCases.map(\.rawValue))
+  }
+
+  @Test func noErrorRecommendsSetupUnderFailover() {
+    let advice = LocalAdvice(startCommand: "mesh-node", hasFailover: true, needsRoot: false)
+    for code in ErrorCode.allCases {
+      let help: String = advice.applied(to: Fault(code)).help ?? ""
+      #expect(!help.hasPrefix("mesh-ctl setup"), "\(code.rawValue)")
+    }
+  }
+
+  @Test func adviceFitsThePackage() {
+    let advice = LocalAdvice(startCommand: "systemctl restart mesh-node", hasFailover: false, needsRoot: true)
+    #expect(advice.applied(to: Fault(.noNode)).help == "systemctl restart mesh-node")
+    let notes: String = advice.applied(to: Fault(.cannotRead)).notes.joined()
+    #expect(notes.contains("sudo"))
   }
 
   @Test func everyCheckHasACode() {

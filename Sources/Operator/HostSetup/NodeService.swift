@@ -30,6 +30,12 @@ package struct NodeService {
   package var usesSystemd: Bool { isPackaged && NodeService.hasSystemd }
   package var log: String { usesSystemd ? "journalctl -u \(unit)" : directory + "/node.log" }
 
+  /// For the operator. `GameFolder.addressing` adds the name of a further game to the unit.
+  package static func startCommand(for game: GameFolder, directoryOption: String?) -> String {
+    if game.isPackaged, hasSystemd { return "systemctl restart mesh-node" }
+    return directoryOption.map { "mesh-node --dir " + Quoting.shell($0) } ?? "mesh-node"
+  }
+
   package var method: String {
     usesSystemd
       ? "through systemd (\(unit)), also at boot" : "detached, without systemd; not at boot"

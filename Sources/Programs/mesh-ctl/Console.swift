@@ -1,5 +1,7 @@
+import Configuration
 import Control
 import Glibc
+import HostSetup
 import KeyStore
 
 /// The table of exit codes, not the type of the same name in ArgumentParser.
@@ -91,8 +93,15 @@ final class Console {
     WaitClock.start(.init(isInPlace: errorTerminal.isTerminal && environment["TERM"] != "dumb", prefix: prefix))
   }
 
+  var advice: LocalAdvice {
+    let isClosed: Bool = game.isPackaged && access(nodeDirectory, X_OK) != 0 && errno == EACCES
+    return LocalAdvice(
+      startCommand: NodeService.startCommand(for: game, directoryOption: options.dir),
+      hasFailover: loadedSetup?.settings.home.isEnabled ?? false, needsRoot: isClosed)
+  }
+
   func report(_ fault: Fault) {
-    let fault = game.addressing(fault)
+    let fault = game.addressing(advice.applied(to: fault))
     if options.json { print(String(decoding: fault.line(), as: UTF8.self)) }
     Console.write(FaultScreen.text(fault, for: errorTerminal), to: STDERR_FILENO)
   }

@@ -109,7 +109,7 @@ struct MeshCtlCommand: ParsableCommand {
         let advice =
           """
           no node runs here (\(try console.socketPath()))
-            start this machine's node:        mesh-node
+            start this machine's node:        \(console.advice.startCommand)
             put your rAthena on a new mesh:   mesh-ctl setup RATHENA_DIR
             join one as a new host:           mesh-ctl join TOKEN
             all commands:                     mesh-ctl --help

@@ -9,11 +9,20 @@ package struct Diagnosis {
 
   package init(_ found: [Warning], in situation: Situation) {
     (warnings, open, self.situation) = (found.sorted(by: Warning.isWorse), Array(found.indices), situation)
+    adviseForChangedTrees()
     if situation.hasFailover { adviseForFailover() }
     // Home's loss explains most, and a new loss more than an old one.
     let losses = situation.absences.sorted { ($0.canBeHome ? 0 : 1, $0.seconds) < ($1.canBeHome ? 0 : 1, $1.seconds) }
     for loss in losses { explain(loss) }
     for code in Consequences.causes { explain(code) }
+  }
+
+  /// `deploy` publishes only home's tree.
+  private mutating func adviseForChangedTrees() {
+    for index in warnings.indices where warnings[index].isOne(of: [.treeDrifted]) {
+      guard let host = warnings[index].subject, let home = situation.bridge, host.id != home.id else { continue }
+      warnings[index].command = "mesh-ctl rathena copy-rules --help  # or undo the change on \(host.inSentence)"
+    }
   }
 
   /// The node runs the database and rAthena's servers then, and `setup` refuses to run.
@@ -50,7 +59,7 @@ package struct Diagnosis {
     let hasMajority = situation.homeHosts.count { !situation.isAbsent($0) } >= 2
     return switch loss.state {
     case .alive, .suspect: nil
-    case .revoked: "mesh-ctl home enable REPLICA NEW-HOST  # see docs/runbooks/home-lost.md"
+    case .revoked: "mesh-ctl home enable CANDIDATE NEW-HOST  # see docs/runbooks/home-lost.md"
     case .dead where hasMajority && stopsLogins: situation.homeStatusCommand
     case .dead where hasMajority:
       "mesh-ctl invite --class 0  # replace it unless it returns: docs/runbooks/home-lost.md"

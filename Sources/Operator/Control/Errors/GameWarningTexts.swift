@@ -28,7 +28,8 @@ extension ErrorCode {
     help: "mesh-ctl rathena start  # at home", severity: .unhealthy,
     """
     The login-server has ended, hangs, or refuses the char-server's account. The char-server connects to a new \
-    login-server within ten seconds. Until then, rAthena cannot save `##` variables.
+    login-server within ten seconds. Until then, rAthena cannot save `##` variables. If this game shares the \
+    login-server of another game, run the command for that game.
     """)
 
   package static let nothingServed: ErrorCode = ErrorCode(
@@ -47,7 +48,8 @@ extension ErrorCode {
     """)
 
   package static let doorsClosed: ErrorCode = ErrorCode(
-    "M405", "no open door", "every door is full, down or behind a closed port", help: "mesh-ctl invite --class 0",
+    "M405", "no open door", "every door is full, down or behind a closed port",
+    help: "mesh-ctl invite --class 0  # where the operator key is",
     """
     Players cannot get from the character list into the game. Open the second port of `network.port_range` for TCP, \
     raise `network.max_connections`, or add a host of your own.
@@ -69,7 +71,7 @@ extension ErrorCode {
 
   package static let mapsLeftOut: ErrorCode = ErrorCode(
     "M408", "too many maps", "players cannot enter {maps}: the char-server's list is full",
-    help: "mesh-ctl deploy  # after removing unused maps",
+    help: "mesh-ctl deploy  # at home, after removing unused maps",
     """
     The char-server accepts 2,040 maps from the bridge. Remove maps that nobody uses from `conf/maps_athena.conf`.
     """)

@@ -40,7 +40,7 @@ extension ErrorCode {
     """)
 
   package static let passphraseWrong = ErrorCode(
-    "M044", "wrong passphrase", "the passphrase does not open {file}", help: "mesh-ctl admit --help",
+    "M044", "wrong passphrase", "the passphrase does not open {file}", help: "mesh-ctl explain M044",
     exit: .notPermitted,
     """
     The operator key is encrypted with a passphrase (Argon2id), which cannot be recovered. Without it, the network \
@@ -48,7 +48,7 @@ extension ErrorCode {
     """)
 
   package static let passphraseUnfit = ErrorCode(
-    "M045", "invalid passphrase", "the passphrase {reason}", help: "mesh-ctl network create --help", exit: .usage,
+    "M045", "invalid passphrase", "the passphrase {reason}", help: "mesh-ctl explain M045", exit: .usage,
     """
     A passphrase has 8 to 1,024 bytes. In scripts, put it on the first line of a file with mode 0600 and pass \
     --passphrase-file.
@@ -63,27 +63,30 @@ extension ErrorCode {
     """)
 
   package static let noIdentity = ErrorCode(
-    "M047", "no identity here", "{directory} holds no host keys", help: "mesh-ctl init --help", exit: .failed,
+    "M047", "no identity here", "{directory} holds no host keys",
+    help: "mesh-ctl join --help  # on the first host: mesh-ctl setup --help", exit: .failed,
     """
-    A host has keys of its own. `mesh-ctl init --name NAME` makes them on a new machine, \
-    `mesh-ctl network create NAME` on the operator's first one.
+    A host has keys of its own. `mesh-ctl setup` makes them on the first host, and `mesh-ctl join` on the others. \
+    In a manual set-up, `mesh-ctl network create NAME` and `mesh-ctl init --name NAME` make them.
     """)
 
   package static let noNetwork = ErrorCode(
     "M048", "not in a network", "this host has not joined a network yet (no welcome in {directory})",
-    help: "mesh-ctl accept --help",
+    help: "mesh-ctl join --help  # on the first host: mesh-ctl setup --help",
     exit: .failed,
     """
-    Send the line from `mesh-ctl init` to the operator, who runs `mesh-ctl admit`. Pass the resulting welcome line \
+    Run `mesh-ctl setup` on the first host, and `mesh-ctl join TOKEN` on the others. In a manual set-up, \
+    send the line from `mesh-ctl init` to the operator, who runs `mesh-ctl admit`. Pass the resulting welcome line \
     to `mesh-ctl accept` here.
     """)
 
   package static let noOperatorKey = ErrorCode(
-    "M049", "no operator key here", "{directory} holds no operator key", help: "mesh-ctl admit --help",
+    "M049", "no operator key here", "{directory} holds no operator key", help: "mesh-ctl explain M049",
     exit: .notPermitted,
     """
-    This command needs the operator key, which `mesh-ctl network create` wrote to the first host's keys folder. If \
-    you moved it, pass --operator-key FILE.
+    This command needs the operator key, which is in the keys folder of the host that created the network. Run the \
+    command there, or pass a copy with --operator-key FILE. If the command must run at home, `mesh-ctl home move` can \
+    make that host home again.
     """)
 
   package static let fileMode = ErrorCode(
@@ -148,7 +151,7 @@ extension ErrorCode {
 
   package static let wrongOperator = ErrorCode(
     "M059", "another operator", "the key in {file} is not the operator key of the network `{network}`",
-    help: "mesh-ctl admit --help", exit: .badInput,
+    help: "mesh-ctl explain M059", exit: .badInput,
     """
     The file opened, but it holds the key of another network's operator. What it signs would be refused by \
     every host here.

@@ -8,13 +8,14 @@ extension ErrorCode {
   package static let noNode = ErrorCode(
     "M001", "no node runs here", "no node answers on {socket}", help: "mesh-node", exit: .noNode,
     """
-    Nothing is listening on the control socket. Start mesh-node, or pass the same --dir or --config as the running \
+    Nothing is listening on the control socket. Start the node: with `systemctl restart mesh-node` if you use the \
+    Debian package, and otherwise by running mesh-node. Or pass the same --game, --dir or --config as the running \
     node, or name the socket with --socket. The node removes a stale socket when it starts.
     """)
 
   package static let socketNotPermitted = ErrorCode(
     "M002", "control socket not permitted", "permission denied for the control socket {socket}",
-    help: "mesh-ctl status",
+    help: "sudo mesh-ctl status",
     exit: .notPermitted,
     """
     The control socket is open to root, to the user that the node runs as, and to that user's group (mode 0660), \
@@ -69,7 +70,8 @@ extension ErrorCode {
     """)
 
   package static let requestNotPermitted = ErrorCode(
-    "M009", "not permitted", "user {user} has read-only access and may not run `{request}`", help: "mesh-ctl status",
+    "M009", "not permitted", "user {user} has read-only access and may not run `{request}`",
+    help: "sudo mesh-ctl status  # repeat your command with sudo",
     exit: .notPermitted,
     """
     Requests that change something need root, the user that the node runs as, or a member of that user's group. \

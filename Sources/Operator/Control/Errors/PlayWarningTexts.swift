@@ -14,7 +14,7 @@ extension ErrorCode {
 
   package static let singleVoter: ErrorCode = ErrorCode(
     "M191", "single voter", "{host} is the only voter: if it fails, every shard with a replica on it pauses",
-    help: "mesh-ctl voters set {hosts}", severity: .notice,
+    help: "mesh-ctl voters set {hosts}  # where the operator key is", severity: .notice,
     """
     An owner needs a majority of voters to drop a failed replica. With three voters, players on other hosts keep \
     playing while any one host is down. Voters are fully trusted, so choose class 0 machines that fail independently.
@@ -31,7 +31,7 @@ extension ErrorCode {
 
   package static let treeDrifted: ErrorCode = ErrorCode(
     "M193", "rAthena tree has changed", "the rAthena tree of {host} differs from the world: {reason}",
-    help: "mesh-ctl deploy",
+    help: "mesh-ctl deploy  # at home",
     """
     This host cannot start a map-server, so its shards move to hosts that can. At home, deploy the change or undo \
     it. On another host, undo it or run `mesh-ctl rathena copy-rules`. Each host checks its tree once a minute.

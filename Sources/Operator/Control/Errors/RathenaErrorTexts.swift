@@ -122,7 +122,8 @@ extension ErrorCode {
     """
     Clients newer than March 2020 use the web-server for guild emblems, saved settings and party bookings. They \
     connect to it directly, by default on TCP port 8888. Start it at home with login-server and char-server; the \
-    mesh does not start it. With older clients, `use_web_auth_token: no` in conf/import/login_conf.txt skips this \
+    node runs it only with failover of home. \
+    With older clients, `use_web_auth_token: no` in conf/import/login_conf.txt skips this \
     check.
     """)
 

@@ -36,7 +36,7 @@ extension ErrorCode {
     "M224", "token of another network", "this token is for the network {theirs}, but this host is in {ours}",
     help: "mesh-ctl status", exit: .badInput,
     """
-    A node's folder belongs to one network. Use a separate --dir and port range for each network. The token was not used.
+    A node's folder belongs to one network. For a further game on this machine, add --game NAME. The token was not used.
     """)
 
   package static let inviterUnreachable: ErrorCode = ErrorCode(
@@ -73,7 +73,7 @@ extension ErrorCode {
     "M229", "set-up incomplete", "{reason}", help: "mesh-ctl status",
     """
     A step of `setup` or `join` did not complete. Both commands can be repeated, and continue where they stopped. \
-    `mesh-ctl setup --undo` returns to plain rAthena.
+    `mesh-ctl setup --undo` returns to plain rAthena; with failover of home, run `mesh-ctl home undo` first.
     """)
 
   package static let programFailed: ErrorCode = ErrorCode(

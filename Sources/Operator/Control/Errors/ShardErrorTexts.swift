@@ -55,7 +55,7 @@ extension ErrorCode {
     help: "mesh-ctl maps", exit: .refused,
     """
     min_replication of the world says how many hosts must hold a critical write before it is acknowledged. Writes \
-    with --class normal go on. The shard gets another copy automatically when an eligible host is available.
+    with --class normal go on. The shard gets another replica automatically when an eligible host is available.
     """)
 
   package static let stateConflict = ErrorCode(
@@ -85,8 +85,8 @@ extension ErrorCode {
   package static let noWorld = ErrorCode(
     "M107", "no world is active", "no world is active on this host", help: "mesh-ctl world show", exit: .failed,
     """
-    The world is the signed manifest of maps, shards and initial voters. The operator creates it with `mesh-ctl \
-    world build`, `sign` and `publish`; hosts then fetch it automatically.
+    The world is the signed manifest of maps, shards and initial voters. `mesh-ctl setup` creates it, or \
+    `mesh-ctl world build`, `sign` and `publish` in a manual set-up. Hosts then fetch it automatically.
     """)
 
   package static let notSteward = ErrorCode(
@@ -129,13 +129,14 @@ extension ErrorCode {
   package static let copiesShort = ErrorCode(
     "M113", "too few replicas", "{count} of {all} have fewer replicas than wanted", help: "mesh-ctl maps --state short",
     """
-    replication_factor of the world says how many hosts should hold each shard. A new copy is made automatically when an \
+    replication_factor of the world says how many hosts should hold each shard. A new replica is made automatically when an \
     eligible host is available; that takes as long as copying the state. Nothing acknowledged is lost as long as one in-sync \
-    copy lives.
+    replica lives.
     """)
 
   package static let orderNotConfirmed = ErrorCode(
-    "M114", "not confirmed", "nothing was done: the answer was not `y`", help: "mesh-ctl ring", exit: .refused,
+    "M114", "not confirmed", "nothing was done: the answer was not `y`", help: "mesh-ctl explain M114",
+    exit: .refused,
     """
     Orders that move players ask first. Answer `y`, or give -y in scripts; --dry-run only shows \
     what would be done.

@@ -28,7 +28,8 @@ extension ErrorCode {
     "M012", "host dead", "{host} does not answer on {address}", help: "systemctl restart mesh-node  # on {host}",
     """
     At least two hosts (one in a mesh of three) agree that this host does not answer. It comes back by itself when \
-    it is reachable again. If the machine is gone for good and you want its keys refused for ever, revoke it: \
+    it is reachable again. On a host without the systemd unit, start mesh-node by hand. \
+    If the machine is gone for good and you want its keys refused for ever, revoke it: \
     `mesh-ctl revoke NAME --reason TEXT`.
     """)
 
@@ -68,7 +69,8 @@ extension ErrorCode {
     """)
 
   package static let certificateExpiring = ErrorCode(
-    "M016", "certificate expires soon", "the certificate of {host} expires in {time}", help: "mesh-ctl renew {host}",
+    "M016", "certificate expires soon", "the certificate of {host} expires in {time}",
+    help: "mesh-ctl renew {host}  # where the operator key is",
     """
     Less than a third of the certificate's lifetime remains, and peers will reject the host when it expires. Either \
     the operator's node, which delivers renewals, has been down, the host was admitted with --days, or the year of \
@@ -112,18 +114,18 @@ extension ErrorCode {
     """)
 
   package static let alone = ErrorCode(
-    "M019", "alone", "this host knows no other host yet", help: "mesh-ctl invite", severity: .notice,
+    "M019", "alone", "this host knows no other host yet", help: "mesh-ctl invite --class 0", severity: .notice,
     """
-    A network of one host works; it waits to be found. Admit a second host: `mesh-ctl init --name NAME` there, \
-    `mesh-ctl admit LINE` here, `mesh-ctl accept LINE` there.
+    A network of one host works; it waits to be found. To add a machine of your own, run `mesh-ctl invite --class 0` \
+    here and `mesh-ctl join TOKEN` there.
     """)
 
   package static let revokedHere = ErrorCode(
     "M020", "revoked", "the operator revoked this host: {reason}", help: "mesh-ctl events", exit: .notPermitted,
     severity: .unhealthy,
     """
-    A revocation is final for these keys. Ask the operator. To come back, the host needs new keys: an empty data \
-    directory, `mesh-ctl init`, and a new welcome.
+    A revocation is final for these keys. Ask the operator. To come back, the host needs new keys: an empty node \
+    folder, and `mesh-ctl join` with a new token.
     """)
 
   package static let stateNotWritten = ErrorCode(

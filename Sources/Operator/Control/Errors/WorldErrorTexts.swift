@@ -82,7 +82,7 @@ extension ErrorCode {
     Every host that runs map-servers needs the world's game rules (files and settings in db, npc and conf) and an equal \
     build (PACKETVER, renewal mode, struct layouts and packet lengths). For a file or setting, use `mesh-ctl rathena \
     copy-rules`. For the build, compile the operator's sources with the operator's options. If this tree is the right \
-    one, build a new world from it.
+    one and is home's, run `mesh-ctl deploy`.
     """)
 
   package static let worldUnknown = ErrorCode(
@@ -94,11 +94,12 @@ extension ErrorCode {
 
   package static let worldEnding = ErrorCode(
     "M078", "world expires soon", "the active world (version {version}) ends on {time}",
-    help: "mesh-ctl setup  # at home",
+    help: "mesh-ctl deploy  # at home",
     severity: .degraded,
     """
-    An expired world stays active and play continues, but no further host can activate it. Repeat `mesh-ctl setup` at \
-    home. After a set-up by hand, run `mesh-ctl world sign` and `world publish` on the same file.
+    An expired world stays active and play continues, but no further host can activate it. `mesh-ctl deploy` at \
+    home renews it, even if no file has changed. If home has no rAthena tree, \
+    run `mesh-ctl world sign` and `world publish` on the same file.
     """)
 
   package static let worldIncomplete = ErrorCode(

@@ -57,7 +57,8 @@ extension ErrorCode {
     """
     The planned map-servers were started with their writes held back, and compared with one map-server that has all \
     maps. Code that deletes the rows of unknown maps is the usual cause, because a shard loads only its own maps. \
-    One shard is always safe. To keep several, let that code skip such rows. If the statement is harmless, repeat \
+    One shard is always safe; with failover of home, that change needs `mesh-ctl home undo` first. \
+    To keep several, let that code skip such rows. If the statement is harmless, repeat \
     the command with `--no-trial`.
     """)
 

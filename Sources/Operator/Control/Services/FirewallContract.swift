@@ -39,10 +39,10 @@ extension ErrorCode {
 
   package static let firewallBlind: ErrorCode = ErrorCode(
     "M173", "saves not checked", "the firewall could not read {saves}: the struct layout is unknown",
-    help: "mesh-ctl setup  # with a compiler installed",
+    help: "mesh-ctl deploy  # at home, with a compiler installed",
     """
     This rAthena's characters or items differ from upstream's, and the world's build profile lacks their offsets. \
-    Such saves pass unchecked. Build and publish the world again with `--rathena`, on a machine with a compiler.
+    Such saves pass unchecked. `mesh-ctl deploy` measures the offsets if home has the compiler that built rAthena.
     """)
 
   package static let firewallRefused: ErrorCode = ErrorCode(

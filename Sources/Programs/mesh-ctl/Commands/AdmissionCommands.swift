@@ -149,7 +149,8 @@ struct AcceptCommand: ParsableCommand {
       let verdict =
         "\(welcome.certificate.name) belongs to \(welcome.network.name) as \(reply.roles.joined(separator: ", ")), "
         + "for \(Figures.coarse(end.seconds(since: console.now)))\n"
-      let next = (try? console.connect()) == nil ? "mesh-node" : "restart mesh-node: it runs with what it had before"
+      let start: String = console.advice.startCommand
+      let next = (try? console.connect()) == nil ? start : "restart mesh-node: it runs with what it had before"
       console.show(
         reply, text: verdict + "next: \(next)          then: mesh-ctl status\n", plain: verdict, verdict: verdict)
       return .ok

@@ -53,7 +53,8 @@ struct RathenaStartCommand: ParsableCommand {
     let wanted = [GameServers.Server.login, .char].filter(servers.installed.contains)
     guard !wanted.isEmpty else { throw refusal("finds no login-server or char-server in supervisor.rathena_dir") }
     if let unit = try servers.services().first {
-      var fault = refusal("would compete with systemd, which runs \(unit.printable()); use `systemctl restart`")
+      var fault = refusal("would compete with systemd, which runs \(unit.printable())")
+      fault.help = "systemctl restart " + unit.printable()
       fault.notes.append("The units of both servers need:  Environment=LD_PRELOAD=\(SQLErrorLibrary.path)")
       throw fault
     }

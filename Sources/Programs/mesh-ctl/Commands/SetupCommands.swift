@@ -84,9 +84,11 @@ struct SetupCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let node = try LocalNode(command: "setup", console)
       guard !node.settings.home.isEnabled else {
-        throw Fault(
+        var fault = Fault(
           .setupBlocked, ["reason": "this host takes part in a failover of home", "command": "setup"],
           notes: ["`mesh-ctl deploy` publishes changes. For anything else, run `mesh-ctl home undo` first."])
+        fault.help = undo ? "mesh-ctl home undo  # where you ran `home enable`" : "mesh-ctl deploy  # at home"
+        throw fault
       }
       let plan: any SetupPlan =
         undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes(console), node, console)

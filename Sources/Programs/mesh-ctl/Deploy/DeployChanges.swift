@@ -35,6 +35,10 @@ struct DeployChanges {
     if before.permits == nil, after.permits != nil { others.append("list what volunteers' scripts may do") }
     if publication.deployed == nil { others.append("offer all of the game's files to the hosts") }
     if let now, before.term(at: now.seconds) != .valid { others.append("renew the world, which expires") }
+    let measuredBefore: Int = before.tree?.profile?.layout.count ?? 0
+    if rules.isEmpty, others.isEmpty, let profile = after.tree?.profile, profile.layout.count > measuredBefore {
+      others.append("add the measurements of the build")
+    }
     lines = (rules + others).map { $0.printable(limit: 300) }
     hasOtherMaps = !maps.isEmpty
     var shown = DeployChanges.shortened(lines)
