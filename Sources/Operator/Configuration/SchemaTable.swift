@@ -284,7 +284,7 @@ extension Schema {
     ),
     Setting(
       "home.hook", \.home.hook, pathOrNone, .live,
-      "A program that home runs after a takeover, and when a home host fails or returns, for example to update DNS. A relative path counts from `home.rathena_dir`. Empty: none."
+      "A program that home runs after a takeover, and when a home candidate fails or returns, for example to update DNS. A relative path counts from `home.rathena_dir`. Empty: none."
     ),
 
     // MARK: Firewall

@@ -9,7 +9,7 @@ import Wire
 @main
 struct MeshHomeCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "mesh-home", abstract: "Runs a home host's database and, at home, rAthena's servers.",
+    commandName: "mesh-home", abstract: "Runs a home candidate's database and, at home, rAthena's servers.",
     discussion: "mesh-node starts this program, and exchanges binary messages with it over standard input.",
     version: "mesh-home \(ProductVersion.text)")
 

@@ -94,7 +94,7 @@ final class HomeEnrolment: Service {
     do throws(Fault) {
       if hasRoles, let charter = home.charter { return try join(charter) }
       try HomeMembership.leave(settings, configurationFile())
-      restart(because: "this host is no longer a home host")
+      restart(because: "this host is no longer a home candidate")
     } catch {
       announce(.error, "this host's roles have changed, but its settings cannot be changed: \(error.sentence)")
     }
@@ -174,7 +174,7 @@ final class HomeEnrolment: Service {
     try HomeMembership.join(
       charter, in: PrivateFile.whole(shell.options.nodeDirectory), settings, configurationFile(),
       peers: otherAddresses(in: charter))
-    restart(because: "this host becomes a home host")
+    restart(because: "this host becomes a home candidate")
   }
 
   private func otherAddresses(in charter: HomeCharter) -> [Endpoint] {

@@ -66,7 +66,7 @@ extension ErrorCode {
   package static let bridgeTroubled: ErrorCode = ErrorCode(
     "M208", "bridge problem", "bridge: {verdict}", help: "mesh-ctl bridge status",
     """
-    This standby bridge has no link to the char-server, so it could not take over. `mesh-ctl bridge status` shows \
+    This spare bridge has no link to the char-server, so it could not take over. `mesh-ctl bridge status` shows \
     the address that it tries.
     """)
 }

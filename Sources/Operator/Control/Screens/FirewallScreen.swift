@@ -18,7 +18,7 @@ package struct FirewallScreen {
   package func page(_ reply: FirewallReply) -> Page {
     let sentence =
       reply.warnings.max { $0.health < $1.health }?.sentence
-      ?? (reply.active ? "no host is quarantined and no save is held" : "this bridge is a standby and checks nothing")
+      ?? (reply.active ? "no host is quarantined and no save is held" : "this bridge does not serve and checks nothing")
     let limits = reply.limits.map {
       "\(Figures.grouped(Int($0.amount))) \($0.asset) in \($0.minutes) min: \($0.response)"
     }

@@ -11,9 +11,9 @@ package struct HomeScreen {
         reply.warnings.first?.sentence ?? "this host takes no part in a failover; see `mesh-ctl home enable`"
       return terminal.verdict("home", reply.health, sentence)
     }
-    let replicas = Plural.of(home.hosts.count { $0.role == .replica }, "replica")
+    let secondaries = Plural.of(home.hosts.count { $0.role == .replica }, "secondary database")
     return terminal.verdict(
-      "home", reply.health, home.primary.map { "\($0.inSentence) is home, with \(replicas)" } ?? "no host is home")
+      "home", reply.health, home.primary.map { "\($0.inSentence) is home, with \(secondaries)" } ?? "no host is home")
   }
 
   package var text: String {

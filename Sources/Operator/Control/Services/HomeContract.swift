@@ -62,23 +62,24 @@ extension ErrorCode {
     "M451", "no host is home", "no host is home at present, so logins and saves wait", help: "mesh-ctl home status",
     severity: .unhealthy,
     """
-    A takeover takes some seconds. It needs two of the three home hosts, each with a running database, and a majority of \
+    A takeover takes some seconds. It needs two of the three home candidates, each with a running database, and a majority of \
     the voters. If only one of them has a database, all three must run. Start the missing hosts. Players in the game \
     play on meanwhile.
     """)
 
   package static let homeWithoutReplica: ErrorCode = ErrorCode(
-    "M452", "home has no replica", "no replica confirms home's writes, so logins and saves wait",
+    "M452", "home has no secondary database", "no secondary database confirms home's writes, so logins and saves wait",
     help: "mesh-ctl home status", severity: .unhealthy,
     """
-    Home answers only after another host has a write on its disk. Start one of the other home hosts, or wait for its \
+    Home answers only after another host has a write on its disk. Start one of the other home candidates, or wait for its \
     clone. Players in the game play on meanwhile.
     """)
 
   package static let homeHostUnfit: ErrorCode = ErrorCode(
-    "M453", "a home host cannot take over", "the home host {host} {problem}", help: "mesh-ctl home status",
+    "M453", "a home candidate cannot take over", "the home candidate {host} {problem}",
+    help: "mesh-ctl home status",
     """
-    The game goes on with the other two home hosts, but would stop if one of them failed. A host that returns, or whose \
+    The game goes on with the other two home candidates, but would stop if one of them failed. A host that returns, or whose \
     database was damaged, copies home's database by itself. `mesh-ctl home status` on that host names a lasting cause. \
     For a host that is lost for good, see docs/runbooks/home-lost.md.
     """)

@@ -76,7 +76,7 @@ package struct MeshMetrics {
     let hosts = home?.hosts ?? []
     func label(_ entry: HomeStatus.Host) -> (String, String) { ("host", entry.host.shown) }
     out.gauge(
-      "mesh_home_role", "Always 1; the labels name a home host and its role.",
+      "mesh_home_role", "Always 1; the labels name a home candidate and its role.",
       hosts.map { ([label($0), ("role", $0.role.rawValue)], 1) })
     out.gauge("mesh_home_term", "Rises with each takeover of home.", home.map { Double($0.term) })
     out.gauge(

@@ -23,10 +23,10 @@ struct HomeCommand: ParsableCommand {
 
 struct HomeStatusCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "status", abstract: "Show the primary, the replicas and their lag.",
+    commandName: "status", abstract: "Show which host is home, and the lag of the secondary databases.",
     discussion: """
         mesh-ctl home status --watch
-      Run it on one of the three home hosts. Exits with 3 if a host could not take over, and with 4 while logins wait.
+      Run it on one of the three home candidates. Exits with 3 if a host could not take over, and with 4 while logins wait.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -88,7 +88,7 @@ struct HomeEnableCommand: ParsableCommand {
 
 struct HomeMoveCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "move", abstract: "Make another home host the primary, for example before maintenance.",
+    commandName: "move", abstract: "Move home to another home candidate, for example before maintenance.",
     discussion: """
         mesh-ctl home move host2
       Run it at home. Players in the game stay there. Logins and map changes between shards wait for some seconds.
@@ -97,7 +97,7 @@ struct HomeMoveCommand: ParsableCommand {
   @OptionGroup var global: GlobalOptions
   @OptionGroup var order: OrderOptions
 
-  @Argument(help: ArgumentHelp("A replica, by name or id.", valueName: "host"))
+  @Argument(help: ArgumentHelp("A home candidate, by name or id.", valueName: "host"))
   var host: String
 
   func run() throws {

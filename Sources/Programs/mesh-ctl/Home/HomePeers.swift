@@ -88,7 +88,7 @@ struct HomePeers {
   /// Until each running host of the three has the primary's database.
   func awaitReplication(before host: Certificate) throws(Fault) {
     let living = try certificates().filter(\.isAlive).map(\.certificate.hostID.description)
-    try awaitHosts("checking the replicas before \(host.name) restarts ...") { reply in
+    try awaitHosts("checking the secondary databases before \(host.name) restarts ...") { reply in
       reply.home?.hosts.allSatisfy { [.primary, .replica].contains($0.role) || !living.contains($0.host.id) } == true
     }
   }
