@@ -15,7 +15,7 @@ extension ErrorCode {
   package static let extensionVersion: ErrorCode = ErrorCode(
     "M133", "extension version mismatch",
     "the map-server of {host} has extension version {version}, which its node cannot use",
-    help: "mesh-ctl rathena write DIR --extension  # where it was built; then rebuild",
+    help: "mesh-ctl rathena write DIR --extension  # where you build rAthena, then rebuild",
     """
     The map-server was built with the extension of another release. It runs as a stock map-server, so a failover or \
     move resets its map state. At home, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
@@ -24,7 +24,7 @@ extension ErrorCode {
 
   package static let extensionMissing: ErrorCode = ErrorCode(
     "M134", "map-server lacks the extension", "{host} lacks the extension, so a failover to it would reset {shards}",
-    help: "mesh-ctl rathena write DIR --extension  # where it was built; then rebuild",
+    help: "mesh-ctl rathena write DIR --extension  # where you build rAthena, then rebuild",
     """
     The owner runs these shards with the extension. If the named host takes over, bosses, ground items, instances and \
     script state are reset. At home, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \

@@ -114,7 +114,8 @@ extension ErrorCode {
     """)
 
   package static let alone = ErrorCode(
-    "M019", "alone", "this host knows no other host yet", help: "mesh-ctl invite --class 0", severity: .notice,
+    "M019", "alone", "this host knows no other host yet",
+    help: "mesh-ctl invite --class 0  # for a machine of your own", severity: .notice,
     """
     A network of one host works; it waits to be found. To add a machine of your own, run `mesh-ctl invite --class 0` \
     here and `mesh-ctl join TOKEN` there.

@@ -168,8 +168,8 @@ extension DangerOptions {
       let text = ([plan.summary] + plan.changes.prefix(20).map(\.sentence) + plan.notes).map { $0.printable() }
       let reason = try confirmed(
         text.joined(separator: "\n  "), number: plan.plan, sentence: sentence, command: command, console)
-      // A new connection, because the prompt may outlast an idle one. A player gets 20 s to leave.
       console.showIfSlow("applying the change")
+      // A new connection, because the prompt may outlast an idle one. A player gets 20 s to leave.
       let client = try console.connect(timeout: max(.seconds(30), global.timeout.duration))
       let done: FirewallChangeReply = try client.ask(.firewall(.change(change, plan: plan.plan, reason: reason)))
       console.show(done, console.firewallScreen.page(done))
