@@ -129,7 +129,7 @@ let package = Package(
     room("Gossip", ["Wire"]),
     room("ScriptPermits", ["Wire"]),
     room("WorldData", ["Wire", "ScriptPermits", "Hashing", "CSodium", "CZlib"]),
-    room("ScriptAnalysis", ["Wire", "ScriptPermits", "WorldData"]),
+    room("ScriptAnalysis", ["Wire", "Hashing", "ScriptPermits", "WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
     room("RathenaFirewall", ["Wire", "Hashing", "CLZ4", "RathenaProtocol"], path: "Sources/Rathena/Firewall"),

@@ -10,7 +10,7 @@ private let allowedImports: [String: Set<String>] = [
   "Gossip": ["Wire"],
   "ScriptPermits": ["Wire"],
   "WorldData": ["ScriptPermits", "Wire", "Hashing", "CSodium", "CZlib"],
-  "ScriptAnalysis": ["Wire", "ScriptPermits", "WorldData"],
+  "ScriptAnalysis": ["Wire", "Hashing", "ScriptPermits", "WorldData"],
   "MapShard": ["Wire", "Hashing", "CLZ4"],
   "Rathena/Protocol": ["Wire", "Hashing", "DequeModule"],
   "Rathena/Firewall": ["Wire", "Hashing", "CLZ4", "RathenaProtocol"],

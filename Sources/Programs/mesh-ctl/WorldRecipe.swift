@@ -26,6 +26,8 @@ struct WorldRecipe {
   /// Ids of call sites. Other sites keep the previous world's approval.
   var approvedSQL: [String] = []
   var revokedSQL: [String] = []
+  /// Where the analyses of the tree's files are kept for the next world.
+  var analysisFolder: String?
 
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
@@ -51,11 +53,16 @@ struct WorldRecipe {
     let grouping = try grouping(builder, console)
     let tree = inputs.tree.map(published)
     let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
-    let scripts = try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files)
+    if rathena != nil { console.say("analysing the scripts ...") }
+    let saved = AnalysisFolder(path: analysisFolder)
+    let analysis = SideThread<WorldScripts?, Fault> { [rathena] () throws(Fault) in
+      try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, saved: saved)
+    }
+    let objects = try read(builder, inputs, console)
+    let scripts = try analysis.value()
     let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
       try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
     }
-    let objects = try read(builder, inputs, console)
     var world = World(
       network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
       expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
@@ -63,6 +70,7 @@ struct WorldRecipe {
       tree: tree,
       maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
       shards: shards)
+    if rathena != nil { console.say("listing what each shard's scripts may do ...") }
     try scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL)
     world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
       .subtracting(world.templates(revokedSQL))

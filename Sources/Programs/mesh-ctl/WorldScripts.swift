@@ -29,7 +29,7 @@ struct WorldScripts {
   private let notes: [ScriptNote]
 
   /// Returns `nil` without a tree.
-  init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String]) throws(Fault) {
+  init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String], saved: AnalysisFolder) throws(Fault) {
     guard let root else { return nil }
     let (folder, dataFolder) = (
       TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit), try MapIndex(of: root).dataFolder
@@ -48,20 +48,30 @@ struct WorldScripts {
     let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
     let isExtensionOld = if case .found = read("src/custom/mesh/far_sources.hpp") { false } else { true }
     let tables = SideThread<(MonsterDatabase?, SaveFacts), ScriptFailure> { () throws(ScriptFailure) in
-      let saveFacts = try SaveFacts(isRenewal: isRenewal, read: read)
-      if case .found = read(StaticTableDump.path) { return (nil, saveFacts) }
-      return (try MonsterDatabase(isRenewal: isRenewal, read: read), saveFacts)
+      try saved.withCache("tables") { (cache: AnalysisCache) throws(ScriptFailure) -> (MonsterDatabase?, SaveFacts) in
+        let saveFacts = try SaveFacts(isRenewal: isRenewal, cache: cache, read: read)
+        if case .found = read(StaticTableDump.path) { return (nil, saveFacts) }
+        return (try MonsterDatabase(isRenewal: isRenewal, cache: cache, read: read), saveFacts)
+      }
     }
+    let programQueries = SideThread<[MapList.Place], Fault> { () throws(Fault) in try ProgramQueries.places(in: root) }
     do throws(ScriptFailure) {
-      let scripts = try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, read: read)
+      let scripts = try saved.withCache("scripts") { (cache: AnalysisCache) throws(ScriptFailure) -> LoadedScripts in
+        try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, cache: cache, read: read)
+      }
       self.scripts = scripts
       let itemScripts = SideThread<DatabaseScripts, ScriptFailure> { () throws(ScriptFailure) in
-        try DatabaseScripts(among: files, beside: scripts, read: read)
+        try saved.withCache("items") { (cache: AnalysisCache) throws(ScriptFailure) -> DatabaseScripts in
+          try DatabaseScripts(among: files, beside: scripts, cache: cache, read: read)
+        }
+      }
+      let gameFacts = SideThread<GameFacts, ScriptFailure> { () throws(ScriptFailure) in
+        try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
       }
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       ties = ScriptTies(
         scripts, instances: instances, maps: maps, hasExtension: hasExtension, isExtensionOld: isExtensionOld)
-      facts = try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
+      facts = try gameFacts.value()
       databases = try itemScripts.value()
       (monsters, saveFacts) = try tables.value()
       queries = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
@@ -73,7 +83,7 @@ struct WorldScripts {
       let file = error.file.printable(limit: 200)
       throw Fault(.worldInput, ["reason": "\(file) cannot be analysed: \(error.reason)"], at: file)
     }
-    for place in try ProgramQueries.places(in: root) {
+    for place in try programQueries.value() {
       queries.add(at: place, reason: "the map-server's C++ queries a table of its own")
     }
   }

@@ -1,3 +1,4 @@
+import Hashing
 import ScriptAnalysis
 import WorldData
 
@@ -17,7 +18,25 @@ enum FuzzScripts {
   ]
 }
 
-/// Reads the input as a script, as a list of scripts, as databases and as a header.
+private func fuzzAnalysisCache(_ text: [UInt8], read: TreeReader) {
+  let checksum: [UInt8] = text.withUnsafeBytes { Digest(of: $0) }.withBytes { [UInt8]($0) }
+  let cache = AnalysisCache(decoding: checksum + text, program: "")
+  analyse(with: cache, read: read)
+  // The input replaces the end of each entry, so that it reaches the inner decoders too.
+  let forged: [Digest: [UInt8]] = cache.entries.mapValues { (entry: [UInt8]) -> [UInt8] in
+    let kept: Int = text.count % (entry.count + 1)
+    return [UInt8](entry[..<kept]) + text
+  }
+  analyse(with: AnalysisCache(entries: forged), read: read)
+}
+
+private func analyse(with cache: AnalysisCache, read: TreeReader) {
+  _ = try? SaveFacts(isRenewal: true, cache: cache, read: read)
+  guard let scripts = try? LoadedScripts(isRenewal: true, cache: cache, read: read) else { return }
+  _ = try? DatabaseScripts(among: ["db/skill_db.yml"], beside: scripts, cache: cache, read: read)
+}
+
+/// Reads the input as a script, as a list of scripts, as databases, as a header and as a cached analysis.
 func fuzzScripts(_ bytes: UnsafeRawBufferPointer) {
   let text = [UInt8](bytes)
   func read(_ path: String) -> MapList.Reading {
@@ -27,7 +46,7 @@ func fuzzScripts(_ bytes: UnsafeRawBufferPointer) {
     ].contains(path)
       ? .found(text) : .missing
   }
-  _ = try? SaveFacts(isRenewal: true, read: read)
+  fuzzAnalysisCache(text, read: read)
   let facts = try? GameFacts(isRenewal: true, files: ["db/castle_db.yml"], read: read)
   precondition(facts?.isValid != false, "facts that were read fit into a world")
   let maps = ["a", "b", "c"].compactMap { MapName($0) }

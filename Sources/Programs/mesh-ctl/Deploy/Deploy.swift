@@ -93,7 +93,6 @@ struct Deploy {
       return reply
     }
     let signer = try unlock()
-    console.say("publishing ...")
     isKept = true
     try LocalNode.uninterrupted { () throws(Fault) in try publish(built, publication, signer, cost, previous: nil) }
     (reply.applied, reply.version) = (true, built.world.version)
@@ -168,9 +167,10 @@ struct Deploy {
 
   /// - Parameter catalogue: the one to which the command's options apply.
   private func build(catalogue: ClientCatalogue?) throws(Fault) -> Built {
+    console.say("checking the build and the maps ...")
     let builder = WorldRecipe(
       rathena: root, shards: .automatic(shards: world.shards.count), catalogueOptions: command.catalogueOptions,
-      approvedSQL: command.approvals.approveSql, revokedSQL: command.approvals.revokeSql)
+      approvedSQL: command.approvals.approveSql, revokedSQL: command.approvals.revokeSql, analysisFolder: store.folder)
     var before = world
     before.catalogue = catalogue
     return try builder.build(after: before, network, keyring, console)
@@ -209,6 +209,7 @@ struct Deploy {
   private func publish(
     _ built: Built, _ publication: Publication, _ signer: OperatorSigner, _ cost: DeployCost, previous: UInt64?
   ) throws(Fault) {
+    console.say("publishing ...")
     let version = built.world.version
     let path = try worldPath(version)
     let document = try publication.sign(
@@ -228,6 +229,7 @@ struct Deploy {
       return reply
     }
     let release = reply.applied ? reply.version : store.release(of: world)?.version ?? 0
+    console.say("waiting for the hosts ...")
     let outcome = try RollOut(world: reply.version, release: release, console: console).wait()
     reply.result = "\(success) on \(Plural.of(outcome.hosts, "host"))"
     reply.notes += outcome.notes

@@ -96,6 +96,7 @@ struct HomeWorld {
   {
     guard let argument = ShardRuleArgument(argument: rule) else { preconditionFailure("the shard rule was validated") }
     var recipe = WorldRecipe(rathena: root, shards: argument.rule, regroup: shards != nil)
+    recipe.analysisFolder = try console.releaseStore(of: network).folder
     if before == nil {
       // Home alone; `invite` adds voters when their hosts are there.
       let own: WorldReply = try console.connect().ask(.world(.show))

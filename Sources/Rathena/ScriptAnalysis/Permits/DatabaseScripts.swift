@@ -1,23 +1,40 @@
 /// The scripts of items, pets, achievements and other YAML databases. Every map-server can run them.
 package struct DatabaseScripts {
+  struct Script {
+    let text: [UInt8]
+    let body: ScriptBody
+  }
+
   private(set) var bodies: [ScriptBody] = []
 
-  package init(among files: [String], beside scripts: LoadedScripts, read: TreeReader) throws(ScriptFailure) {
+  package init(
+    among files: [String], beside scripts: LoadedScripts, cache: AnalysisCache = AnalysisCache(), read: TreeReader
+  ) throws(ScriptFailure) {
     var (source, seen) = (ScriptSource(), Set<[UInt8]>())
     for file in files where file.hasSuffix(".yml") {
       guard let bytes = try source.bytes(of: file, read) else { continue }
-      // A battleground's queue assigns its teams to the variables that the database names.
-      let texts =
-        Self.values(of: "Script:", in: bytes) + Self.values(of: "Variable:", in: bytes).map { $0 + " = 0;".utf8 }
-      for text in texts where seen.insert(text).inserted {
-        let block = [UInt8(ascii: "{")] + text.map { $0 == 0x09 ? 0x20 : $0 } + "\n}".utf8
-        let definition = Array("-\tscript\t-\t".utf8) + block
-        var scanner = ScriptScanner(definition)
-        guard let tokens = scanner.body() else { continue }
-        let body = BodyParser(tokens, in: definition, file: file, functions: scripts.functions).body
-        if !body.flow.steps.isEmpty { bodies.append(body) }
+      let found: [Script] = cache.value("database", of: [[UInt8](file.utf8), scripts.functionList, bytes]) {
+        DatabaseScripts.parse(bytes, file: file, functions: Set(scripts.functions.keys))
       }
+      for script in found where seen.insert(script.text).inserted { bodies.append(script.body) }
     }
+  }
+
+  /// The distinct scripts of one file that may need a permit.
+  private static func parse(_ bytes: [UInt8], file: String, functions: Set<String>) -> [Script] {
+    var (found, seen) = ([Script](), Set<[UInt8]>())
+    // A battleground's queue assigns its teams to the variables that the database names.
+    let texts =
+      Self.values(of: "Script:", in: bytes) + Self.values(of: "Variable:", in: bytes).map { $0 + " = 0;".utf8 }
+    for text in texts where seen.insert(text).inserted {
+      let block = [UInt8(ascii: "{")] + text.map { $0 == 0x09 ? 0x20 : $0 } + "\n}".utf8
+      let definition = Array("-\tscript\t-\t".utf8) + block
+      var scanner = ScriptScanner(definition)
+      guard let tokens = scanner.body() else { continue }
+      let body = BodyParser(tokens, in: definition, file: file, functions: functions).body
+      if !body.flow.steps.isEmpty { found.append(Script(text: text, body: body)) }
+    }
+    return found
   }
 
   /// The block, quoted or plain scalars of all keys that end with `key`.

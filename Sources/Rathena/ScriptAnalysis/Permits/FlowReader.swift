@@ -11,7 +11,7 @@ struct FlowReader {
   private var labels: Set<Int> = []
   private var outputs: Set<Int> = []
 
-  init(_ tokens: [Token], functions: [String: Int]) {
+  init(_ tokens: [Token], functions: Set<String>) {
     self.tokens = tokens
     parser = ExpressionParser(tokens: tokens)
     var words: [Int] = []
@@ -62,7 +62,7 @@ struct FlowReader {
     return first..<tokens.count
   }
 
-  private mutating func word(at index: Int, _ functions: [String: Int]) {
+  private mutating func word(at index: Int, _ functions: Set<String>) {
     let name = tokens[index].text
     if labels.contains(index) { return parser.label = name }
     if tokens[index - 1].isSymbol("function") { return }
@@ -77,7 +77,7 @@ struct FlowReader {
       let caller = [index - 1, index - 2].first { $0 > 0 && tokens[$0].isSymbol("callsub") } ?? index
       let references = parser.arguments(at: caller).compactMap { target(at: $0.lowerBound) }
       add(.jump(name, references: references), at: index, returns: !tokens[index - 1].isSymbol("goto"))
-    } else if name == "callfunc" || functions[name] != nil {
+    } else if name == "callfunc" || functions.contains(name) {
       let ranges = parser.arguments(at: index)
       var arguments = ranges.map { parser.expression($0) }[...]
       let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)

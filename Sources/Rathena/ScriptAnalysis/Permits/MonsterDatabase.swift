@@ -4,8 +4,8 @@ package import ScriptPermits
 package struct MonsterDatabase {
   package let ids: Set<UInt16>
 
-  package init(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
-    let database = try YAMLDatabase("db/mob_db.yml", isRenewal: isRenewal, read: read)
+  package init(isRenewal: Bool, cache: AnalysisCache = AnalysisCache(), read: TreeReader) throws(ScriptFailure) {
+    let database = try YAMLDatabase("db/mob_db.yml", fields: [], isRenewal: isRenewal, cache: cache, read: read)
     ids = Set(database.items.compactMap { UInt16($0.id) })
   }
 

@@ -22,16 +22,18 @@ package struct SaveFacts {
   /// In the form that the bridge's `SaveLimits` reads. A list is empty if the tree does not tell.
   package let lists: [[Int]]
 
-  package init(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
+  package init(isRenewal: Bool, cache: AnalysisCache = AnalysisCache(), read: TreeReader) throws(ScriptFailure) {
     var source = ScriptSource()
     var constants = HeaderConstants()
     for header in SaveFacts.headers {
       guard let bytes = try source.bytes(of: "src/" + header, read) else { continue }
       constants.read(bytes, enums: ["sc_type", "e_element"])
     }
-    let quests = try YAMLDatabase(SaveFacts.databases[0], isRenewal: isRenewal, read: read)
-    let achievements = try YAMLDatabase(SaveFacts.databases[1], isRenewal: isRenewal, read: read)
-    let skills = try YAMLDatabase(SaveFacts.databases[2], isRenewal: isRenewal, read: read)
+    let quests = try YAMLDatabase(SaveFacts.databases[0], fields: [], isRenewal: isRenewal, cache: cache, read: read)
+    let achievements = try YAMLDatabase(
+      SaveFacts.databases[1], fields: [], isRenewal: isRenewal, cache: cache, read: read)
+    let skills = try YAMLDatabase(
+      SaveFacts.databases[2], fields: ["Name", "MaxLevel"], isRenewal: isRenewal, cache: cache, read: read)
     lists = [
       SaveFacts.ids(in: quests), SaveFacts.ids(in: achievements), SaveFacts.levels(in: skills, constants),
       SaveFacts.statusBounds(constants),

@@ -8,7 +8,7 @@ extension GameFacts {
   ///   - scripts: the loaded scripts, which may have any suffix.
   package init(isRenewal: Bool, files: [String], scripts: [String] = [], read: TreeReader) throws(ScriptFailure) {
     self.init()
-    for item in try YAMLDatabase("db/castle_db.yml", isRenewal: isRenewal, read: read).items {
+    for item in try YAMLDatabase("db/castle_db.yml", fields: ["Map"], isRenewal: isRenewal, read: read).items {
       let map = item.entries.first { $0.path == ["Body", "-", "Map"] }.flatMap { MapName($0.value.before(".gat")) }
       if let id = UInt16(item.id), let map { castles[id] = map }
     }

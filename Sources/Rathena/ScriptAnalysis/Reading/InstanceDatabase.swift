@@ -15,7 +15,8 @@ package struct InstanceDatabase {
   private var named: Set<MapName> = []
 
   package init(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
-    for item in try YAMLDatabase("db/instance_db.yml", isRenewal: isRenewal, read: read).items {
+    let fields = ["Name", "Enter", "AdditionalMaps"]
+    for item in try YAMLDatabase("db/instance_db.yml", fields: fields, isRenewal: isRenewal, read: read).items {
       for entry in item.entries { take(entry, of: item.id, in: item.file) }
     }
   }

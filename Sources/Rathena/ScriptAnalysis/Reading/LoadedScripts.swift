@@ -31,6 +31,8 @@ package struct LoadedScripts {
   private(set) var bodies: [ScriptBody] = []
   /// The body of each global function, by its name in lower case.
   private(set) var functions: [String: Int] = [:]
+  /// The keys of `functions`, one per line, for the keys of an `AnalysisCache`.
+  private(set) var functionList: [UInt8] = []
   private(set) var monsters: [MapName: Int] = [:]
   /// The events of permanent monster spawns.
   private(set) var spawnEvents: [(map: MapName, event: String, place: Place)] = []
@@ -39,9 +41,10 @@ package struct LoadedScripts {
   /// - Parameters:
   ///   - lists: the script lists that the program names; `nil` for the stock one.
   ///   - maps: the loaded maps; definitions on other maps are skipped. `nil` accepts every map.
-  package init(isRenewal: Bool, lists: [String]? = nil, maps: Set<MapName>? = nil, read: TreeReader)
-    throws(ScriptFailure)
-  {
+  package init(
+    isRenewal: Bool, lists: [String]? = nil, maps: Set<MapName>? = nil, cache: AnalysisCache = AnalysisCache(),
+    read: TreeReader
+  ) throws(ScriptFailure) {
     self.maps = maps
     let list = try ScriptList(lists: lists ?? ["npc/\(isRenewal ? "re" : "pre-re")/scripts_main.conf"], read: read)
     paths = list.files.map(\.path)
@@ -56,7 +59,7 @@ package struct LoadedScripts {
         note("rAthena does not load a script with a byte order mark", at: Place(file: path, line: 1))
       } else {
         fileCount += 1
-        load(bytes, path)
+        load(bytes, path, cache)
       }
     }
   }
@@ -66,32 +69,29 @@ package struct LoadedScripts {
 
   private mutating func note(_ text: String, at place: Place) { notes.append(ScriptNote(place: place, text: text)) }
 
-  private mutating func load(_ bytes: [UInt8], _ path: String) {
-    var scanner = ScriptScanner(bytes)
-    while let fields = scanner.header() {
-      let place = Place(file: path, line: scanner.line)
-      guard fields.count >= 3 else {
-        return note("rAthena stops reading the file here: a definition needs tab-separated fields", at: place)
-      }
+  private mutating func load(_ bytes: [UInt8], _ path: String, _ cache: AnalysisCache) {
+    let file: ScriptFile = cache.value("script", of: [[UInt8](path.utf8), functionList, bytes]) {
+      ScriptFile.parse(bytes, path: path, functions: Set(functions.keys))
+    }
+    for definition in file.definitions {
       var body: Int?
-      if fields.count > 3, fields[1].lowercased().hasPrefix("script") {
-        guard let tokens = scanner.body() else {
-          return note("rAthena stops reading the file here: the script has an unclosed brace or string", at: place)
-        }
+      if let parsed = definition.body {
         body = bodies.count
-        bodies.append(BodyParser(tokens, in: bytes, file: path, functions: functions).body)
-      } else {
-        scanner.skipLine()
+        bodies.append(parsed)
       }
-      define(fields, body: body, at: place)
+      if !definition.isFunction {
+        define(definition.fields, body: body, at: Place(file: path, line: definition.line))
+      } else if let body {
+        let name = definition.fields[2].lowercased()
+        if functions.updateValue(body, forKey: name) == nil { functionList.append(contentsOf: "\(name)\n".utf8) }
+      }
+    }
+    if let stop = file.stop {
+      note("rAthena stops reading the file here: \(stop.reason)", at: Place(file: path, line: stop.line))
     }
   }
 
   private mutating func define(_ fields: [String], body: Int?, at place: Place) {
-    if fields[0].lowercased() == "function" {
-      if let body { functions[fields[2].lowercased()] = body }
-      return
-    }
     let map = fields[0] == "-" ? nil : loadedMap(fields[0].before(","))
     guard map != nil || fields[0] == "-" else { return }
     let kind = fields[1].before("(").lowercased()

@@ -3,7 +3,7 @@ import WorldData
 /// The parts of one script or function that matter to sharding. Duplicates of an NPC share its body.
 struct ScriptBody {
   /// What starts a piece of code, judged by the labels above it.
-  enum Trigger: Hashable {
+  enum Trigger: Int, Hashable {
     /// Only `OnInit`.
     case startup
     /// An event of any player on the map-server, such as `OnPCLoginEvent`.
@@ -72,7 +72,7 @@ struct BodyParser {
   private var labelsCalledBeforeCode: Set<String> = []
 
   /// - Parameter functions: the global functions defined so far, which can be called without `callfunc`.
-  init(_ tokens: [Token], in bytes: [UInt8], file: String, functions: [String: Int]) {
+  init(_ tokens: [Token], in bytes: [UInt8], file: String, functions: Set<String>) {
     self.tokens = tokens
     parser = ExpressionParser(tokens: tokens)
     body = ScriptBody(file: file)
@@ -93,7 +93,7 @@ struct BodyParser {
     }
   }
 
-  private mutating func word(at index: Int, _ functions: [String: Int]) {
+  private mutating func word(at index: Int, _ functions: Set<String>) {
     let name = tokens[index].text
     if name == "mes" || name == "next" || name == "close" { return }
     if name.hasPrefix("$") || name.hasPrefix(".") || name.hasSuffix("$") { return variable(name, at: index) }
@@ -112,7 +112,7 @@ struct BodyParser {
       let arguments = ranges.map { parser.expression($0) }
       body.subroutineArguments[target, default: []].append(arguments)
       if outcome(after: index) == .continues { labelsCalledBeforeCode.insert(target) }
-    } else if name == "callfunc" || functions[name] != nil {
+    } else if name == "callfunc" || functions.contains(name) {
       var arguments = parser.arguments(at: index).map { parser.expression($0) }[...]
       let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)
       body.calls.append(

@@ -1,6 +1,6 @@
 /// The script commands whose result depends on which map-server runs them.
 package enum ScriptCommands {
-  package enum Role: Hashable, Sendable {
+  package enum Role: Int, Hashable, Sendable {
     /// A map that the same map-server must have loaded.
     case map
     /// An NPC, or an event `NPC::Label`, that the same map-server must have loaded.

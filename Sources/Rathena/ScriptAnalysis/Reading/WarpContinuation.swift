@@ -14,7 +14,7 @@ struct WarpContinuation {
     tokens = parser.tokens
   }
 
-  enum Outcome { case ends, returns, continues }
+  enum Outcome: Int { case ends, returns, continues }
 
   /// What follows the statement at `start`.
   func outcome(after start: Int) -> Outcome {

@@ -9,14 +9,30 @@ struct YAMLDatabase {
   /// Since the last file that clears the database. A later item with the same id changes the earlier one.
   private(set) var items: [Item] = []
   private var source: ScriptSource = ScriptSource()
+  private let fields: [String]
+  private let cache: AnalysisCache
 
-  init(_ path: String, isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
+  /// - Parameter fields: the keys of an item that are needed, besides `Id`.
+  init(_ path: String, fields: [String], isRenewal: Bool, cache: AnalysisCache = AnalysisCache(), read: TreeReader)
+    throws(ScriptFailure)
+  {
+    self.fields = ["Id"] + fields
+    self.cache = cache
     try include(path, mode: isRenewal ? "Renewal" : "Prerenewal", depth: 0, read)
   }
 
+  private func outline(of bytes: [UInt8]) -> [YAMLOutline.Entry] {
+    let names: String = fields.joined(separator: " ")
+    return cache.value("outline", of: [[UInt8](names.utf8), bytes]) { () -> [YAMLOutline.Entry] in
+      YAMLOutline(bytes).entries.filter { isNeeded($0.path) }
+    }
+  }
+
+  private func isNeeded(_ path: [String]) -> Bool { path.count < 3 || path[0] != "Body" || fields.contains(path[2]) }
+
   private mutating func include(_ path: String, mode: String, depth: Int, _ read: TreeReader) throws(ScriptFailure) {
     guard let bytes = try source.bytes(of: path, depth: depth, read) else { return }
-    let entries = YAMLOutline(bytes).entries
+    let entries = outline(of: bytes)
     func sequence(_ path: [String]) -> [ArraySlice<YAMLOutline.Entry>] {
       entries.filter { $0.path.starts(with: path + ["-"]) }.split { $0.path.count == path.count + 1 }
     }

@@ -1,0 +1,82 @@
+package import Hashing
+import Wire
+import WorldData
+
+/// The analyses of single files from an earlier run. Only one thread may use a cache.
+///
+/// The key of an entry is the hash of everything that its analysis reads, so an entry cannot become stale.
+package final class AnalysisCache {
+  /// What this run has used. Other entries are not saved again.
+  package private(set) var entries: [Digest: [UInt8]] = [:]
+  /// The number of files that this run had to analyse.
+  package private(set) var misses: Int = 0
+  private let earlier: [Digest: [UInt8]]
+
+  package init(entries: [Digest: [UInt8]]) { earlier = entries }
+
+  package convenience init() { self.init(entries: [:]) }
+
+  /// The cache is empty if the bytes are damaged, or if another program has written them.
+  package convenience init(decoding bytes: [UInt8], program: String) {
+    let found: [Digest: [UInt8]]? = try? bytes.withUnsafeBytes { try AnalysisCache.decode($0, program: program) }
+    self.init(entries: found ?? [:])
+  }
+
+  /// {checksum 32, entries: {key 32, size (varint), value}}. The checksum covers `program` and the entries.
+  package func encoded(program: String) -> [UInt8] {
+    var writer = CacheWriter()
+    for (key, value) in entries {
+      writer.addDigest(key)
+      writer.addBytes(value)
+    }
+    let checksum: Digest = writer.bytes.withUnsafeBytes { AnalysisCache.checksum(of: $0, program: program) }
+    let head: [UInt8] = checksum.withBytes { [UInt8]($0) }
+    return head + writer.bytes
+  }
+
+  /// - Parameter inputs: everything that `analyse` depends on.
+  func value<Value: Cacheable>(_ kind: StaticString, of inputs: [[UInt8]], analyse: () -> Value) -> Value {
+    let key: Digest = AnalysisCache.key(kind, inputs)
+    if let bytes = earlier[key], let known = try? CacheReader.decode(Value.self, from: bytes) {
+      entries[key] = bytes
+      return known
+    }
+    let result: Value = analyse()
+    var writer = CacheWriter()
+    writer.add(result)
+    entries[key] = writer.bytes
+    misses += 1
+    return result
+  }
+
+  private static func key(_ kind: StaticString, _ inputs: [[UInt8]]) -> Digest {
+    var hash = Blake2b()
+    hash.update(kind)
+    for input in inputs {
+      hash.update(UInt64(input.count))
+      hash.update(input)
+    }
+    return Digest(of: hash)
+  }
+
+  private static func checksum(of body: UnsafeRawBufferPointer, program: String) -> Digest {
+    var hash = Blake2b()
+    hash.update([UInt8](program.utf8))
+    hash.update(body)
+    return Digest(of: hash)
+  }
+
+  private static func decode(_ bytes: UnsafeRawBufferPointer, program: String) throws -> [Digest: [UInt8]] {
+    var reader = Reader(bytes)
+    let expected: Digest = try reader.digest()
+    let body = UnsafeRawBufferPointer(rebasing: bytes[Digest.size...])
+    guard checksum(of: body, program: program) == expected else { throw WireError.invalid }
+    var found: [Digest: [UInt8]] = [:]
+    while !reader.isAtEnd {
+      let name: Digest = try reader.digest()
+      let size: Int = try reader.count(atMost: bytes.count)
+      found[name] = [UInt8](try reader.take(size))
+    }
+    return found
+  }
+}
