@@ -287,6 +287,24 @@ extension ShellTests {
       }
     }
 
+    @Test("a deploy that changes both the world and this host's own files starts a map-server once")
+    func deployWithOwnFiles() async throws {
+      try await Self.withBench { bench in
+        bench.run { bench.trees.count == 1 }
+        var world = bench.trees[0]
+        bench.supervisor.wish([Bench.wish()], of: world)
+        bench.run { bench.started.count == 1 }
+        bench.folder.write("ra/conf/import/battle_conf.txt", "base_exp_rate: 200\n")
+        world.charStatusSize += 1
+        bench.supervisor.lookAtOwnFiles()
+        bench.supervisor.wish([Bench.wish()], of: world)
+        bench.run { bench.started.count == 2 }
+        bench.supervisor.wish([Bench.wish()], of: world)
+        #expect(bench.supervisor.reports.first?.state == .loading)
+        #expect(!bench.events.contains { if case .otherFiles = $0 { true } else { false } })
+      }
+    }
+
     @Test("numbers of processes rise over lives of the node, and over a clock that was set back")
     func processNumbers() async throws {
       try await onOwnThread {

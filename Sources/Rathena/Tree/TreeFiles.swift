@@ -10,6 +10,9 @@ package enum TreeFiles {
     package let listing: TreeListing
     /// Every file and setting that affects the game, without passwords and addresses and independent of line ends.
     package let rules: TreeListing
+    /// Every file and folder that the listings depend on, whether it exists or not.
+    package let inputs: [String]
+    package let hasSkippedFiles: Bool
   }
 
   /// Both listings in one pass.
@@ -17,7 +20,9 @@ package enum TreeFiles {
   /// - Parameter interConfiguration: the value of `supervisor.inter_config`.
   package static func read(_ root: String, interConfiguration: String = "") throws(Fault) -> Reading {
     let rules = try RuleSet(of: root, interConfiguration: interConfiguration)
-    return Reading(listing: try exactListing(rules.exactFiles, of: root), rules: try rules.listing())
+    return Reading(
+      listing: try exactListing(rules.exactFiles, of: root), rules: try rules.listing(), inputs: rules.inputs,
+      hasSkippedFiles: !rules.skipped.isEmpty)
   }
 
   package static func rules(of root: String, interConfiguration: String = "") throws(Fault) -> TreeListing {

@@ -128,7 +128,7 @@ final class DeployService: Service {
         guard let world = shell.node.worlds.store.newestWhole?.world, let rules = world.tree?.rules else { continue }
         receiver?.follow(world: world.version, rules: rules, treeDiffers: treeDiffers)
       case .announceReady: becameReady()
-      case .readTree: supervisor?.rereadTree()
+      case .readTree: supervisor?.readTree()
       case .checkProgram: supervisor?.lookAtOwnFiles()
       }
     }
@@ -238,7 +238,7 @@ extension DeployService: ReleaseReceiverNode {
         name: EventName(rawValue: "game-files.installed"), level: .notice, subject: identity.host,
         text: "the game's files of version \(release.version) are installed"))
     handle(.installed(release: release.version, onlyScripts: !release.reloads.isEmpty))
-    supervisor?.rereadTree { [weak self] in
+    supervisor?.readTree { [weak self] in
       done()
       self?.advance()
     }

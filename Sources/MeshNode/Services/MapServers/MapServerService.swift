@@ -64,11 +64,11 @@ final class MapServerService: Service {
   func tick(_ count: UInt64) {
     if count % StewardReporter.period == 0 {
       if runsAny { lookForStandbys() }
-      if shell.node.worlds.waitsForTree || treeDrift != nil { supervisor?.readTree() }
+      if shell.node.worlds.waitsForTree || treeDrift != nil { supervisor?.checkTreeAndBuild() }
       if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.readBuiltExtension() }
     }
     if count % MapServerService.treePeriod == 0, shell.node.worlds.store.active?.world.tree != nil {
-      supervisor?.lookAtTree()
+      supervisor?.checkTreeAndBuild()
     }
     supervisor?.watchLoading()
     if supervisor?.outdatedCount ?? 0 > 0 { lookForStandbys() }

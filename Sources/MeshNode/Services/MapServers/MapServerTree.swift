@@ -10,10 +10,6 @@ import WorldData
 
 /// This host's rAthena tree as it was read last. Used on the pool.
 final class MapServerTree: Sendable {
-  /// Many map-servers start together; the tree is read once for them. An operator who mends a file waits no longer than
-  /// the pause after a refused start.
-  static let freshness: UInt64 = 20_000_000_000
-
   struct Reading: Sendable {
     /// Without a profile.
     var files: WorldTree
@@ -23,15 +19,16 @@ final class MapServerTree: Sendable {
 
   private struct State {
     var reading: Reading
-    var readAt: UInt64
-    var stamp: TreeStamp
-    /// Of the folders that hold those files, and of the folders above them. A new file changes it.
-    var folderStamp: TreeStamp
     var root: String
+    var stamp: TreeStamp
+    /// In monotonic time.
+    var expiry: UInt64
   }
 
-  /// A file in a folder that had no files of the game shows only in a whole reading.
+  /// The times of files can hide an edit, for example on a network file system.
   private static let longestTrust: UInt64 = Nanoseconds.seconds(600)
+  /// A read error can end without a change to the file. This is less than the pause after a refused start.
+  private static let trustAfterError: UInt64 = Nanoseconds.seconds(20)
 
   /// `supervisor.rathena_dir`
   private let workspace: String
@@ -64,41 +61,22 @@ final class MapServerTree: Sendable {
     return tree
   }
 
-  /// The current files, bypassing the cached reading.
-  func readFiles() throws(Fault) -> WorldTree { try WorldTree(reading: root, interConfiguration: interConfiguration) }
-
-  func read(afresh: Bool = false) throws(Fault) -> Reading {
-    let now = SystemClock.monotonic
-    let known = state.withLock { $0 }
-    if let known, !afresh, now &- known.readAt < MapServerTree.freshness, known.stamp.isCurrent {
+  /// The tree as it is now. The last reading counts until a file or folder that it depends on changes.
+  ///
+  /// A reading takes 0.2 s of CPU time, and the check of its stamp a small part of that.
+  func read() throws(Fault) -> Reading {
+    let (folder, now) = (root, SystemClock.monotonic)
+    if let known = state.withLock({ $0 }), known.root == folder, now < known.expiry, known.stamp.isCurrent {
       return known.reading
     }
-    let start = SystemClock.wall
-    let files = try readFiles()
-    let reading = Reading(files: files, maps: try MapServerTree.maps(root))
-    let paths = files.compared.files.map { "/\($0.path)" }
-    let folders = Set(paths.flatMap { path in path.utf8.indices.filter { path.utf8[$0] == 0x2f }.map { path[..<$0] } })
-    let stamp = TreeStamp(of: paths.map { root + $0 }, readSince: start)
-    let folderStamp = TreeStamp(of: folders.map { root + $0 }, readSince: start)
-    state.withLock { $0 = State(reading: reading, readAt: now, stamp: stamp, folderStamp: folderStamp, root: root) }
+    let start = TreeStamp.now
+    let files = try TreeFiles.read(folder, interConfiguration: interConfiguration)
+    let reading = Reading(files: WorldTree(files: files), maps: try MapServerTree.maps(folder))
+    // The setting may name a link, of which the inputs have only the target.
+    let stamp = TreeStamp(of: files.inputs + [interConfiguration], readSince: start)
+    let trust = files.hasSkippedFiles ? MapServerTree.trustAfterError : MapServerTree.longestTrust
+    state.withLock { $0 = State(reading: reading, root: folder, stamp: stamp, expiry: now &+ trust) }
     return reading
-  }
-
-  /// For the regular look at the tree. A reading takes 0.2 s of CPU time, and the stamps a small part of that.
-  func readUnlessUntouched() throws(Fault) {
-    if let known = state.withLock({ $0 }), known.root == root,
-      SystemClock.monotonic &- known.readAt < MapServerTree.longestTrust, known.stamp.isCurrent,
-      known.folderStamp.isCurrent
-    {
-      return
-    }
-    _ = try read()
-  }
-
-  /// The files of the last reading, which is repeated if one of them has been written since.
-  func readIfEdited() throws(Fault) -> WorldTree? {
-    guard let known = state.withLock({ $0 }) else { return nil }
-    return known.stamp.isCurrent ? known.reading.files : try read(afresh: true).files
   }
 
   /// Renewal or not was decided when the map-server was built: maps of both count.

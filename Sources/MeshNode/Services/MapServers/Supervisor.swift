@@ -118,7 +118,7 @@ package final class Supervisor {
     watching = loop.lane(atOnce: 1, waiting: 0)
     preparing = loop.lane(atOnce: 1, waiting: 2 * MapServerKeeper.limit + 2)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
-    readTree()
+    checkTreeAndBuild()
     lookAtOwnFiles()
     preparing.run({ sandbox.status() }) { [weak self] status in
       if let status { self?.note(status) }
@@ -144,7 +144,7 @@ package final class Supervisor {
     sql?.own(Set(wishes.filter(\.isOwner).map(\.shard)))
     if tree != wantedTree {
       edition &+= 1
-      reloadScripts(for: tree)
+      if !reloadScripts(for: tree) { adoptOwnFiles() }
     }
     for shard in reloads.expire(now: loop.now) { client?.supervisorDid(.reloaded(shard: name(shard), isDone: false)) }
     wantedTree = tree
@@ -166,12 +166,23 @@ package final class Supervisor {
   }
 
   /// Only map-servers with players reload. Standbys are replaced, because they run no scripts.
-  private func reloadScripts(for new: WorldTree?) {
+  /// Returns false if a reload cannot bring map-servers to the new tree.
+  private func reloadScripts(for new: WorldTree?) -> Bool {
     guard let plan = reloadPlan, !plan.scripts.isEmpty, tree.builtExtension.latest == .active, let new,
       let old = wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to, old.profile == new.profile
-    else { return }
+    else { return false }
     for shard in running.keys where keeper.hasServed(shard) && !reloads.isPending(shard) {
       client?.mapServerShouldReload(shard, reloads.begin(plan.scripts, of: shard, now: loop.now))
+    }
+    return true
+  }
+
+  /// Call this when all map-servers are about to be replaced. Their successors start with the current program and
+  /// `conf/import`, so `lookAtOwnFiles` must not replace the successors for the same change.
+  private func adoptOwnFiles() {
+    ownFiles = nil
+    preparing.run({ [tree] in try? TreeFiles.ownCheck(of: tree.root) }) { [weak self] check in
+      self?.ownFiles = check ?? nil
     }
   }
 
@@ -209,7 +220,7 @@ package final class Supervisor {
   /// The tree was the world's when these map-servers started. After an edit, they may have loaded what is not deployed.
   private func endIfTreeDiffers(_ servers: [MapServer], on lane: Lane) {
     guard !servers.isEmpty, wantedTree != nil else { return }
-    lane.run({ [tree] in try? tree.readIfEdited() }) { [weak self] files in
+    lane.run({ [tree] in try? tree.read().files }) { [weak self] files in
       guard let self, let difference = (files ?? nil)?.mismatch(withActive: wantedTree, next: nextTree) else { return }
       let fault = Fault(.worldTree, ["reason": difference.sentence], at: "\(tree.root)/\(difference.path)")
       for server in servers where running[server.shard]?.server == server { end(server, because: fault) }
@@ -434,22 +445,14 @@ package final class Supervisor {
 
   // MARK: The tree
 
-  /// When it is another one than the active world's, or than that of a world that waits for it. Reads the files no more
-  /// often than `MapServerTree.freshness` says.
-  package func readTree() {
-    preparing.run({ [tree] in _ = try? tree.read() }) { [weak self] _ in self?.tellTree() }
+  func checkTreeAndBuild() {
+    readTree()
     measureBuild()
   }
 
-  /// The same as `readTree`, for a tree that is probably unchanged.
-  func lookAtTree() {
-    preparing.run({ [tree] in _ = try? tree.readUnlessUntouched() }) { [weak self] _ in self?.tellTree() }
-    measureBuild()
-  }
-
-  /// After its files have changed.
-  func rereadTree(then done: @escaping () -> Void = {}) {
-    let hasBegun = preparing.run({ [tree] in _ = try? tree.read(afresh: true) }) { [weak self] _ in
+  /// Tells the client if the tree has changed.
+  func readTree(then done: @escaping () -> Void = {}) {
+    let hasBegun = preparing.run({ [tree] in _ = try? tree.read() }) { [weak self] _ in
       self?.tellTree()
       done()
     }
@@ -461,7 +464,7 @@ package final class Supervisor {
     let work: @Sendable () -> (problem: Fault?, movedFiles: UInt64?) = { [tree] in
       let (before, outcome) = (tree.deployedRoot, change())
       tree.deployedRoot = outcome.root
-      if before != nil || outcome.root != nil { _ = try? tree.read(afresh: true) }
+      if before != nil || outcome.root != nil { _ = try? tree.read() }
       return (outcome.problem, before == outcome.root ? nil : try? TreeFiles.ownCheck(of: tree.root))
     }
     let hasBegun = preparing.run(work) { [weak self] result in
@@ -518,16 +521,24 @@ package final class Supervisor {
   /// With others than before map-servers are replaced.
   package func lookAtOwnFiles() {
     let hasRules = wantedTree?.rules != nil
-    let look: @Sendable () -> (check: UInt64?, files: WorldTree?) = { [tree] in
-      (try? TreeFiles.ownCheck(of: tree.root), hasRules ? try? tree.readFiles() : nil)
+    let look: @Sendable () -> (check: UInt64?, files: WorldTree?, problem: String?) = { [tree] in
+      let check = try? TreeFiles.ownCheck(of: tree.root)
+      guard hasRules else { return (check, nil, nil) }
+      do throws(Fault) {
+        let reading = try tree.read()
+        return (check, reading.files, nil)
+      } catch {
+        return (check, nil, error.sentence)
+      }
     }
     looks += 1
     preparing.run(look) { [weak self] result in
       self?.looks -= 1
       guard let self, let found = result?.check else { return }
       // A replacement could not start, so stopping the running map-servers would take their maps down.
-      if let difference = result?.files?.mismatch(withActive: wantedTree, next: nextTree) {
-        client?.supervisorDid(.rulesDiffer(difference.sentence))
+      let difference = result?.files?.mismatch(withActive: wantedTree, next: nextTree)
+      if let obstacle = result?.problem ?? difference?.sentence {
+        client?.supervisorDid(.rulesDiffer(obstacle))
         return
       }
       if let ownFiles, ownFiles != found {

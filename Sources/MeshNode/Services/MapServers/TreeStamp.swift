@@ -3,25 +3,39 @@ import Glibc
 
 /// Tells whether files have been written, replaced or removed since they were read. That costs far less than reading them.
 package struct TreeStamp: Sendable {
-  /// Nanoseconds by which the time of a file can be behind the system clock: two of the kernel's slowest ticks.
+  /// Nanoseconds by which the time of a file can be older than its content: two of the kernel's slowest ticks.
   private static let clockLag: UInt64 = 20_000_000
+  /// The same on a file system that keeps no fractions of a second.
+  private static let coarseLag: UInt64 = 2_020_000_000
 
   private let paths: [String]
   /// Nil if a file has changed during the reading, which may then have its old content.
   private let digest: Int?
 
-  /// Call this after the reading. `start` is the wall time before the reading.
+  /// The time that a file would get now. On a busy machine, it can be many ticks behind the system clock.
+  package static var now: UInt64 {
+    var time = timespec()
+    clock_gettime(CLOCK_REALTIME_COARSE, &time)
+    return nanoseconds(time)
+  }
+
+  /// Call this after the reading. `start` is the value of `now` before the reading.
   package init(of paths: [String], readSince start: UInt64) {
     let statuses = paths.map(TreeStamp.status)
     let end = SystemClock.wall
     let hasChanged = statuses.contains { status in
-      let time = UInt64(clamping: status.st_ctim.tv_sec &* 1_000_000_000 &+ status.st_ctim.tv_nsec)
-      return time + TreeStamp.clockLag >= start && time <= end
+      let time = TreeStamp.nanoseconds(status.st_ctim)
+      let lag = status.st_ctim.tv_nsec == 0 ? TreeStamp.coarseLag : TreeStamp.clockLag
+      return time + lag >= start && time <= end
     }
     (self.paths, digest) = (paths, hasChanged ? nil : TreeStamp.digest(of: statuses))
   }
 
   package var isCurrent: Bool { digest == TreeStamp.digest(of: paths.map(TreeStamp.status)) }
+
+  private static func nanoseconds(_ time: timespec) -> UInt64 {
+    UInt64(clamping: time.tv_sec &* 1_000_000_000 &+ time.tv_nsec)
+  }
 
   /// All zeros for a missing file.
   private static func status(of path: String) -> stat {
@@ -35,8 +49,9 @@ package struct TreeStamp: Sendable {
     for status in statuses {
       hasher.combine(status.st_ino)
       hasher.combine(status.st_size)
-      hasher.combine(status.st_mtim.tv_sec)
-      hasher.combine(status.st_mtim.tv_nsec)
+      hasher.combine(nanoseconds(status.st_mtim))
+      // Programs such as `cp -p` restore the modification time, but cannot restore the change time.
+      hasher.combine(nanoseconds(status.st_ctim))
     }
     return hasher.finalize()
   }

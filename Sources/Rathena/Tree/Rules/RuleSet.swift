@@ -51,11 +51,21 @@ struct RuleSet {
   private var excluded: Set<String> = []
   private var roles: [String: Role] = [:]
   private var pending: [String] = []
+  /// The files and folders that the walk has opened, or has tried to open.
+  private var walked: [String] = []
 
   /// Every path that a configuration names, whether the file exists or not.
   var referencedPaths: Set<String> {
     Set(roles.keys).union(
       ([map, inter].flatMap { $0.configuration?.files ?? [] } + [dataFolder]).map(TreePath.normalized))
+  }
+
+  /// Every file and folder that the result depends on, whether it exists or not.
+  var inputs: [String] {
+    var paths: Set<String> = referencedPaths.union(excluded)
+    paths.formUnion(TreeListing.roots)
+    paths.formUnion(walked)
+    return paths.map { TreePath.resolved($0, in: root) }
   }
 
   private var dataFolder: String { TreePath.normalized(map.configuration?["db_path"]?.value ?? "db") }
@@ -132,8 +142,12 @@ struct RuleSet {
   }
 
   private mutating func walk() throws(Fault) {
+    var opened: [String] = []
+    defer { walked = opened }
     let wants: (String) -> Bool = { [skipsScripts] path in
-      !(skipsScripts && RuleSet.isScript(path)) && TreeFiles.isListed(path)
+      guard !(skipsScripts && RuleSet.isScript(path)), TreeFiles.isListed(path) else { return false }
+      opened.append(path)
+      return true
     }
     var unread: [String: String] = [:]
     defer { skipped.merge(unread) { $1 } }
@@ -145,9 +159,13 @@ struct RuleSet {
     }
     let folder = dataFolder
     guard !folder.isEmpty, !TreeListing.counts(folder + "/x") else { return }
+    let isVisible: (String) -> Bool = { path in
+      guard !path.dropFirst(folder.count).contains("/.") else { return false }
+      opened.append(path)
+      return true
+    }
     try FolderWalk.read(
-      [folder], of: folder.hasPrefix("/") ? "" : root, wants: { !$0.dropFirst(folder.count).contains("/.") },
-      skipped: { unread[$0] = $1 },
+      [folder], of: folder.hasPrefix("/") ? "" : root, wants: isVisible, skipped: { unread[$0] = $1 },
       { path, content throws(Fault) in if countsUnreferenced(path) { try add(path, content, exact: nil) } })
   }
 

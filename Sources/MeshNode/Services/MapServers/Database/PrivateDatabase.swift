@@ -115,7 +115,7 @@ final class PrivateDatabase: Sendable {
 
   /// A faulty dump does not stop the server, which running map-servers still need.
   private func loadDump() {
-    let (file, start) = (supervisor.rathenaDirectory + "/" + StaticTableDump.path, SystemClock.wall)
+    let (file, start) = (supervisor.rathenaDirectory + "/" + StaticTableDump.path, TreeStamp.now)
     var fault: Fault?
     do throws(Fault) { try folder.load(dump: file) } catch {
       fault = Fault(.privateDatabaseDown, ["reason": "\(StaticTableDump.path) is not loaded: \(error.sentence)"])
