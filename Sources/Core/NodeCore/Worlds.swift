@@ -52,14 +52,16 @@ extension Node {
     worldJoint.periods &+= 1
     noteAnnounced(now: now, into: &effects)
     arm(now: now, into: &effects)
-    var told = 0
-    for host in worldJoint.untold.sorted() where told < WorldJoint.tellsPerPeriod {
-      tellWorld(host, now: now, into: &effects)
-      told += 1
-    }
+    tellUntold(now: now, into: &effects)
     if worldJoint.periods % WorldJoint.reminder == 0, !worldJoint.sessions.isEmpty {
       let all = worldJoint.sessions.sorted()
       tellWorld(all[worldJoint.chance.below(all.count)], now: now, into: &effects)
+    }
+  }
+
+  private mutating func tellUntold(now: Now, into effects: inout NodeEffects) {
+    for host in worldJoint.untold.sorted().prefix(WorldJoint.tellsPerPeriod) {
+      tellWorld(host, now: now, into: &effects)
     }
   }
 
@@ -146,6 +148,8 @@ extension Node {
       if let world = worlds.store[mark] { enter(world, now: now, into: &effects) }
     case .whole:
       noteAnnounced(now: now, into: &effects)
+      // An operator waits for a deploy, so its world does not wait for the next period.
+      if worlds.store.active != nil { tellUntold(now: now, into: &effects) }
       worldChanged(isActivated: false, now: now, into: &effects)
     default: break
     }

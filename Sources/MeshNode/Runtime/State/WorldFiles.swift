@@ -147,9 +147,15 @@ package struct WorldFiles: Sendable {
     }
   }
 
+  /// Most worlds bring the same maps again. Equal bytes need not be inflated.
+  private func has(_ wanted: MapObject) -> Bool {
+    let stored: [UInt8]? = try? PrivateFile.read(path(of: wanted.address), limit: wanted.encodedSize) { [UInt8]($0) }
+    return stored == wanted.encoded || object(wanted.address) != nil
+  }
+
   /// One sync for all of them: an object proves itself by its address, so one that a crash has cut short is noticed.
   private func keep(_ objects: [MapObject]) throws(Fault) {
-    let missing = objects.filter { object($0.address) == nil }
+    let missing = objects.filter { !has($0) }
     guard !missing.isEmpty else { return }
     for object in missing { try write(object.encoded, to: path(of: object.address), isDurable: false) }
     do throws(UVError) {
