@@ -12,9 +12,10 @@ enum Command {
   /// - Parameters:
   ///   - folder: holds the output while the program runs.
   ///   - pause: called while the program runs.
+  ///   - watch: gets the standard error so far, after each pause.
   static func run(
     _ words: [String], folder: String, within seconds: Double = 300,
-    pause: () throws -> Void = { LabClock.pause(0.003) }
+    pause: () throws -> Void = { LabClock.pause(0.003) }, watch: ((String) -> Void)? = nil
   ) throws -> Output {
     // Suites share a folder, and have the same process ids.
     let path = "\(folder)/command-\(UInt64.random(in: 0 ... .max))"
@@ -22,7 +23,10 @@ enum Command {
     let process = try LabProcess(
       name: words[0], executable: "/usr/bin/env", arguments: words, logPath: path + ".out", errorPath: path + ".err")
     let end = LabClock.now + seconds
-    while process.isRunning, LabClock.now < end { try pause() }
+    while process.isRunning, LabClock.now < end {
+      try pause()
+      watch?(Files.text(path + ".err"))
+    }
     let (output, errors) = (Files.text(path + ".out"), Files.text(path + ".err"))
     switch process.ending {
     case .exited(let code): return Output(status: code, output: output, errors: errors)

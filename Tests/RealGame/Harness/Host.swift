@@ -50,12 +50,11 @@ final class Host {
   }
 
   /// Runs `mesh-ctl` while the clients play on. The machine's `commands.log` keeps the output.
-  func run(_ arguments: [String]) throws -> Command.Output {
+  func run(_ arguments: [String], watch: ((String) -> Void)? = nil) throws -> Command.Output {
     // `setup` may have to compile the whole map-server.
     let result = try Command.run(
       machine.command([directory + "/bin/mesh-ctl"] + gameOption + arguments, in: directory), folder: machine.folder,
-      within: 3_600
-    ) { try loop.run(for: 0) }
+      within: 3_600, pause: { try loop.run(for: 0) }, watch: watch)
     try Files.append(
       "$ mesh-ctl \(arguments.joined(separator: " "))\n\(result.errors)\(result.output)[\(result.status)]\n",
       to: machine.folder + "/commands.log")

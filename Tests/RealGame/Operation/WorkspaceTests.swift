@@ -202,6 +202,9 @@ struct WorkspaceTests {
       try expect(edition: round)
       try replace(round: round)
     }
+    try tree.replace(WorkspaceTests.path, with: WorkspaceTests.script(4))
+    try deploy(expecting: .reload, options: [])
+    try expect(edition: 4)
   }
 
   private func replace(round: Int) throws {
@@ -211,13 +214,21 @@ struct WorkspaceTests {
   }
 
   /// A reload costs no loading screen, and a replacement one.
-  private func deploy(expecting method: DeployCost.Method) throws {
+  private func deploy(expecting method: DeployCost.Method, options: [String] = ["--no-trial"]) throws {
     let (loads, start) = (players.map(\.loads), LabClock.now)
-    let reply: DeployReply = try mesh.home.control(json: ["deploy", "--yes", "--no-trial"] + mesh.passphrase)
+    let steps = DeploySteps()
+    let words: [String] = ["deploy", "--yes", "--json"] + options
+    let output = try mesh.home.run(words + mesh.passphrase, watch: steps.watch).demand("mesh-ctl deploy")
+    let parts = steps.figures()
+    guard let reply = JSONLine.decode(DeployReply.self, from: output.utf8) else {
+      throw LabError("unexpected output of mesh-ctl deploy: \(output.prefix(300))")
+    }
     for player in players { _ = try player.insist("zeny") }
     guard let cost = reply.cost, cost.method == method else { throw LabError("the plan is \(reply.cost?.text ?? "")") }
-    let what = "`deploy --no-trial`, to \(method) \(cost.mapServers) map-servers"
+    let command: String = (["deploy"] + options).joined(separator: " ")
+    let what = "`\(command)`, to \(method) \(cost.mapServers) map-servers"
     Figure.note([Figure(what: what, measured: LabClock.now - start, unit: "s")])
+    Figure.note(parts)
     try mesh.settle()
     let screens = zip(players, loads).map { $0.loads - $1 }
     guard screens.allSatisfy({ $0 == (method == .replace ? 1 : 0) }) else {
