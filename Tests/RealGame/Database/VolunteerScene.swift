@@ -70,8 +70,9 @@ struct VolunteerScene {
 
   private func awaitRefusedPin(of volunteer: Host) throws {
     try mesh.wait(for: "a restricted shard on class 0, and `status` to explain the pin") {
-      try (mesh.home.ask(.status) as StatusReply).warnings.contains { $0.sentence.contains("despite the pin") }
-        && mesh.serving(Self.shard) != nil && volunteer.mapServer(of: Self.shard) == nil
+      let text: String = try (mesh.home.ask(.status) as StatusReply).warnings.map(\.sentence).joined(separator: "\n")
+      guard text.contains("despite the pin"), text.contains("on class 0 hosts") else { return false }
+      return mesh.serving(Self.shard) != nil && volunteer.mapServer(of: Self.shard) == nil
     }
   }
 

@@ -81,7 +81,10 @@ final class CallSiteService: Service {
     if !outdated.isEmpty, !shards.isEmpty {
       notices.append(notice(shards, "on fewer hosts until you upgrade \(Plural.named(outdated) { name(of: $0) })"))
     }
-    notices += world.restrictions.map { notice($0.shards, "on class 0 hosts: \($0.cause.printable(limit: 300))") }
+    // Without a volunteer, the restriction excludes no host.
+    if identity.roster.hosts.contains(where: { (identity.roster.certificate(of: $0)?.trustClass ?? 0) > 0 }) {
+      notices += world.restrictions.map { notice($0.shards, "on class 0 hosts: \($0.cause.printable(limit: 300))") }
+    }
     return [waiting, notices].flatMap { $0.prefix(StatusService.warningsOfAKind) }
   }
 
