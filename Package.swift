@@ -190,7 +190,7 @@ let package = Package(
         "dom.js", "format.js", "hosts.js",
         "panels.js", "public.js", "stream.js",
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
-    shell("MeshLab", ["Control", "WorldData", "ProcessLaunch"]),
+    shell("MeshLab", ["Control", "WorldData", "ProcessLaunch", "RathenaTree"]),
 
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
     // second runs them over sockets.

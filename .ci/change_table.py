@@ -223,6 +223,7 @@ TABLE: list[Row] = [
     scenes("Network/", "network fixed-doors mesh-connect"),
     scenes("Operation/", "quickstart bad-days map-state"),
     scenes("Operation/DeploySteps", "deploys"),
+    scenes("Operation/DemoTests", "demo"),
     scenes("Operation/RehearsalTests", "rehearsal"),
     scenes("Operation/DeployTests Operation/ManualExamples Operation/Tour Operation/WorkspaceTests", "quickstart deploys"),
     scenes("Operation/CrashTests Operation/VerdictTests", "bad-days database-outages"),

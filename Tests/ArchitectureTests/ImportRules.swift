@@ -91,7 +91,7 @@ private let allowedImports: [String: Set<String>] = [
     "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment", "Backups",
     "HomeFailover", "HomeHost",
   ],
-  "MeshLab": ["Control", "WorldData", "ProcessLaunch", "Glibc", "Synchronization"],
+  "MeshLab": ["Control", "WorldData", "ProcessLaunch", "RathenaTree", "Glibc", "Synchronization"],
   "GeneratedFrames": ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"],
   "mesh-bench": [
     "ArgumentParser", "GeneratedFrames", "MeshLab", "Wire", "EventLoop", "Control", "FoundationEssentials", "Glibc",

@@ -66,19 +66,43 @@ extension NodeTests.MeshTests {
     }
   }
 
-  @Test("the default demo warns of nothing")
-  func noWarnings() async throws {
-    try await onOwnThread {
-      let run = try Run([])
-      try #require(LabClock.wait(upTo: 120) { run.says("Ctrl-C stops") }, "\(run.process.logTail())")
-      let socket = "\(run.scratch)/temporary/\(try #require(run.folders.first))/n1/data/control.sock"
+  private static func expectNoWarnings(_ arguments: [String], nodes: Int) throws {
+    let run = try Run(arguments)
+    try #require(LabClock.wait(upTo: 120) { run.says("Ctrl-C stops") }, "\(run.process.logTail())")
+    let folder = try #require(run.folders.first(where: { $0.hasPrefix("mesh-lab-") }))
+    for node in 1...nodes {
+      let socket = "\(run.scratch)/temporary/\(folder)/n\(node)/data/control.sock"
       var status: StatusReply?
       _ = LabClock.wait(upTo: 60, every: 0.5) {
         status = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
         return status?.warnings.isEmpty == true
       }
-      #expect(status?.warnings.map(\.sentence) == [])
-      #expect(run.process.terminate(within: 10) != nil)
+      #expect(status?.warnings.map(\.sentence) == [], "n\(node)")
+    }
+    #expect(run.process.terminate(within: 10) != nil)
+  }
+
+  @Test("the default demo warns of nothing")
+  func noWarnings() async throws {
+    try await onOwnThread { try Self.expectNoWarnings([], nodes: 5) }
+  }
+
+  @Test("the demo warns of nothing on a tree with other maps and with SQL")
+  func noWarningsOnTree() async throws {
+    try await onOwnThread {
+      let scratch = try Lab.scratchFolder()
+      defer { Lab.removeScratch(scratch) }
+      let tree = scratch + "/rathena"
+      let installation = try LabProcess(
+        name: "install", executable: binaries() + "/mesh-standin",
+        arguments: ["install", tree, "--map", "alpha", "--map", "beta"], logPath: scratch + "/log")
+      try #require(installation.waitForEnding(within: 60) == .exited(0), "\(installation.logTail())")
+      mkdir(tree + "/npc/re", 0o700)
+      try LabFiles.write("npc: npc/visits.txt\n", to: tree + "/npc/re/scripts_main.conf")
+      try LabFiles.write(
+        "-\tscript\tVisits\t-1,{\nOnInit:\n\tquery_sql \"DELETE FROM visits\";\n\tend;\n}\n",
+        to: tree + "/npc/visits.txt")
+      try Self.expectNoWarnings(["--nodes", "3", "--rathena", tree], nodes: 3)
     }
   }
 

@@ -186,6 +186,7 @@ struct Suite {
       } play: { game in
         try HomeFaultRun.playLarge(game)
       },
+      Suite("demo", .full, plan: { _ in DemoTests.plan }, play: { DemoTests(game: $0).play() }),
       Suite("generated-frames", .full) { _ in
         GeneratedFrameRun.plan
       } play: { game in

@@ -2,7 +2,9 @@
 protocol LabHome: AnyObject {
   /// rAthena's root, for all hosts.
   var root: String { get }
-  /// As `mesh-ctl world build --shards` takes it; each of `LabPlay.maps` is a shard of its own.
+  /// Players start on the first one.
+  var towns: [String] { get }
+  /// As `mesh-ctl world build --shards` takes it; each of `towns` is a shard of its own.
   var shards: String { get }
   /// Where clients find the char-server: the char door, at 127.0.0.1.
   var doorPort: UInt16 { get }
@@ -26,6 +28,7 @@ final class StandInHome: LabHome {
   private static let firstAccount = 2_000_000
 
   let root: String
+  let towns: [String] = LabPlay.maps
   let shards = "per-map"
   let loadingLimit = 30.0
   private let folder: String

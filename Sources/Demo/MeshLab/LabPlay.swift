@@ -1,12 +1,12 @@
 import Control
 import Glibc
-import WorldData
+package import WorldData
 
 /// A game on a lab: an rAthena, or its stand-ins, with map-servers on all hosts, and players who walk.
 ///
 /// The first member is the bridge, with the char-server beside it; every host has a door.
 package final class LabPlay {
-  /// Each is a shard of its own.
+  /// Each is a shard of its own. A real rAthena may have other towns: see `LabTowns`.
   package static let maps = ["prontera", "geffen", "payon", "izlude"]
   /// What players have seen so far.
   package struct Report: Sendable {
@@ -30,7 +30,8 @@ package final class LabPlay {
   /// The rAthena tree that all hosts share.
   package var root: String { home.root }
   let home: any LabHome
-  private var warmStandbys: Int { lab.options.keepsStandbys ? LabPlay.maps.count : 0 }
+  /// For each town, and for the shard of all other maps.
+  private var warmStandbys: Int { lab.options.keepsStandbys ? home.towns.count + 1 : 0 }
   unowned let lab: Lab
   private var players: LabProcess?
   private var runs = 0
@@ -114,11 +115,25 @@ package final class LabPlay {
   /// Of players who have not played yet, when all towns can be played on.
   func nextLogins() throws(LabError) -> [String] {
     // A char-server sends whose town has no map-server to another one.
-    guard LabClock.wait(upTo: home.loadingLimit, for: { Set(serving.map(\.shard)).isSuperset(of: LabPlay.maps) }) else {
-      throw LabError("only \(serving.map(\.shard)) have map-servers in the game")
-    }
+    try waitForMapServers(of: home.towns)
     runs += 1
     return try home.loginOptions(run: runs) + packetOptions()
+  }
+
+  func waitForMapServers(of shards: [String]) throws(LabError) {
+    guard LabClock.wait(upTo: home.loadingLimit, for: { Set(serving.map(\.shard)).isSuperset(of: shards) }) else {
+      throw LabError("only \(serving.map(\.shard)) have map-servers in the game")
+    }
+  }
+
+  /// Why the simulated players cannot play on a build.
+  package static func obstacle(in profile: BuildProfile) -> String? {
+    let date = profile.clientDate
+    // Other dates have a shorter character list and a shorter first packet to the map-server.
+    guard (2021_11_03...2021_11_18).contains(date) || date >= 2022_03_30 else {
+      return "they need PACKETVER 20211103 to 20211118, or 20220330 and later, and this build has \(date)"
+    }
+    return profile.isOpaque ? "this build encrypts or obfuscates its packets" : nil
   }
 
   /// Players of a real rAthena read packets by the measured lengths of its build.
@@ -276,7 +291,7 @@ package final class LabPlay {
       let host = server.host.name ?? server.host.id
       lines.append("\(server.shard) at \(host) is \(server.state)" + (server.why.map { ": \($0)" } ?? ""))
     }
-    let all = Set(LabPlay.maps + servers.map(\.shard))
+    let all = Set(home.towns + servers.map(\.shard))
     if warmStandbys == 0 { lines += self.servers(.standby).map { "\($0.shard) still has a standby" } }
     return lines + all.subtracting(loaded).sorted().map { "\($0) has no standby" }
   }

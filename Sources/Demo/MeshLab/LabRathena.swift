@@ -1,4 +1,5 @@
 import Glibc
+import RathenaTree
 
 /// The servers of a real rAthena with a database of their own, in a copy of a tree that somebody has built. What the
 /// mesh needs of them is set by `mesh-ctl rathena write`, as on a real machine.
@@ -10,7 +11,7 @@ package final class LabRathena: LabHome {
     package var items: Int
     /// Characters that are held for being in the game.
     package var online: Int
-    /// Characters that still have the quest with which they were made.
+    /// Characters that still have the quest of `giveQuest`.
     package var quests: Int
   }
 
@@ -19,9 +20,14 @@ package final class LabRathena: LabHome {
   private static let database = "ragnarok"
   package static let password = "secret"
   private static let doneQuest = 1_000
-  private static let programs = ["login-server", "char-server", "map-server"]
+  /// A link in the tree, because the loader would cut the library's own path at a space.
+  private static let errorLibrary: String = "log/mesh-sql-errors.so"
 
-  package let root: String
+  private let tree: LabTree
+  package var root: String { tree.root }
+  let towns: [String]
+  /// How the game differs from the tree's, or from what the demo promises.
+  private(set) var notes: [String] = []
   let shards: String
   private let folder: String
   /// Each takes a processor for ten seconds.
@@ -42,91 +48,104 @@ package final class LabRathena: LabHome {
   ///   - tree: a folder in which `make server` has run; nothing in it changes.
   ///   - port: of the login-server; the next one is the char-server's, and the door's.
   init(
-    tree: String, folder: String, binaries: String, address: String, port: UInt16
+    tree original: String, folder: String, binaries: String, address: String, port: UInt16
   ) throws(LabError) {
     self.folder = folder
     publicAddress = address
-    root = folder + "/rathena"
     shards = folder + "/shards.txt"
     passwordFile = folder + "/char-link"
     databasePasswordFile = folder + "/database-password"
     loginPort = port
     doorPort = port + 1
-    for program in LabRathena.programs where access("\(tree)/\(program)", X_OK) != 0 {
-      throw LabError("\(tree) has no \(program): build it with ./configure && make server")
+    for program in LabTree.programs where access("\(original)/\(program)", X_OK) != 0 {
+      throw LabError("\(original) has no \(program): build it with ./configure && make server")
+    }
+    guard access(original + "/sql-files/main.sql", R_OK) == 0 else {
+      throw LabError("\(original) has no sql-files/main.sql, from which the demo creates its database")
     }
     guard LabDatabase.isInstalled else {
       throw LabError("MariaDB is missing: apt-get install mariadb-server-core mariadb-client-core")
     }
-    let parts = LabRathena.programs + ["conf", "db", "npc", "sql-files"]
-    try LabCommand.demand(["mkdir", "-p", root + "/log", folder + "/database"], folder: folder)
-    try LabCommand.demand(["cp", "-rp"] + parts.map { "\(tree)/\($0)" } + [root], folder: folder)
-    // Sources and build options, from which the build profile is measured.
-    let others = Set(LabFiles.names(in: tree)).subtracting(parts + ["log"]).filter { !$0.hasPrefix(".") }
-    for name in others { try LabCommand.demand(["ln", "-s", "\(tree)/\(name)", root], folder: folder) }
+    let copied = try LabTree(copying: original, into: folder + "/tree")
+    let found: LabTowns = try LabError.translating { try LabTowns(of: copied.root) }
+    tree = copied
+    towns = found.names
+    try LabCommand.demand(["mkdir", "-p", folder + "/database"], folder: folder)
     sql = try LabDatabase(folder: folder + "/database")
-    try fillDatabase()
+    try createDatabase()
     try configure(binaries)
-    try LabFiles.write(LabPlay.maps.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n", to: shards)
-    loginServer = try start("login-server")
+    try addAccounts(in: found)
+    try LabFiles.write(towns.map { "shard \($0): \($0)\n" }.joined() + "auto 1\n", to: shards)
+    loginServer = try start("login-server", at: "127.0.0.1", port: loginPort)
     try startCharServer()
   }
 
-  private func createDatabase(_ name: String, on sql: LabDatabase) throws(LabError) {
-    try sql.rows("CREATE DATABASE \(name)")
-    for file in ["main.sql", "logs.sql", "roulette_default_data.sql"] {
-      try sql.rows("source \(root)/sql-files/\(file)", in: name)
+  private func createDatabase() throws(LabError) {
+    var files: [String] = LabTree.stockSchema
+    if try tree.usesSQLData() {
+      if tree.has(StaticTableDump.path) {
+        files.append(StaticTableDump.path)
+      } else {
+        try tree.set(["use_sql_db: no"], for: "inter")
+        notes.append("use_sql_db is off in the demo, so items and monsters come from the files in db")
+      }
+    }
+    try sql.rows("CREATE DATABASE \(LabRathena.database)")
+    for file in files where tree.has(file) { try sql.rows("source \(root)/\(file)", in: LabRathena.database) }
+    for file in tree.ownSchema {
+      do throws(LabError) {
+        try sql.rows("source \(root)/\(file)", in: LabRathena.database)
+      } catch {
+        notes.append("\(file) was not loaded completely, so scripts may lack tables: \(error)")
+      }
     }
   }
 
-  private func fillDatabase() throws(LabError) {
-    try createDatabase(LabRathena.database, on: sql)
-    let numbers = "seq_1_to_\(LabRathena.accounts)"
-    // In a crowd of more than 20 no cell is free for a step. The others line the main street.
+  private func addAccounts(in found: LabTowns) throws(LabError) {
+    let (numbers, group) = ("seq_1_to_\(LabRathena.accounts)", tree.playerGroup)
+    if group == 0 { notes.append("the tree has no group 99, so the demo's accounts are ordinary players") }
+    let cells: [(x: Int, y: Int)] = (1...LabRathena.accounts).map { found.start(ofPlayer: $0) }
+    let columns: String = cells.map { "\($0.x)" }.joined(separator: ",")
+    let rows: String = cells.map { "\($0.y)" }.joined(separator: ",")
+    let town: String = Quoting.sqlBytes(towns[0].utf8)
+    // A fork's `main.sql` may have accounts of its own, and columns without a default.
     try sql.rows(
       """
+      SET sql_mode = '';
+      DELETE FROM `char`;
+      DELETE FROM login;
+      INSERT INTO login (account_id, userid, user_pass, sex) VALUES (1, 's1', '\(linkPassword)', 'S');
       INSERT INTO login (account_id, userid, user_pass, sex, group_id)
-      SELECT 2000000 + seq, CONCAT('player', seq), '\(LabRathena.password)', 'M', 99 FROM \(numbers);
+      SELECT 2000000 + seq, CONCAT('player', seq), '\(LabRathena.password)', 'M', \(group) FROM \(numbers);
       INSERT INTO `char` (char_id, account_id, name, max_hp, hp, max_sp, sp, last_map, last_x, last_y, save_map, save_x,
-      save_y, sex) SELECT 150000 + seq, 2000000 + seq, CONCAT('Player ', seq), 40, 40, 11, 11, 'prontera',
-      IF(seq <= 20, 156, 151 + seq % 6 * 2), IF(seq <= 20, 191, 34 + seq DIV 6), 'prontera', 156, 191, 'M' FROM \(numbers);
-      INSERT INTO quest (char_id, quest_id, state) SELECT char_id, \(LabRathena.doneQuest), '2' FROM `char`
+      save_y, sex) SELECT 150000 + seq, 2000000 + seq, CONCAT('Player ', seq), 40, 40, 11, 11, \(town),
+      ELT(seq, \(columns)), ELT(seq, \(rows)), \(town), \(cells[0].x), \(cells[0].y), 'M' FROM \(numbers)
       """, in: LabRathena.database)
+  }
+
+  /// Gives every character a completed stock quest, before anybody plays.
+  package func giveQuest() throws(LabError) {
+    try sql.rows(
+      "INSERT INTO quest (char_id, quest_id, state) SELECT char_id, \(LabRathena.doneQuest), '2' FROM `char`",
+      in: LabRathena.database)
   }
 
   /// What differs from a stock installation because several may run on this machine, and what the mesh needs.
   private func configure(_ binaries: String) throws(LabError) {
-    let databases = ["login_server", "ipban_db", "char_server", "map_server", "web_server", "log_db"].map { part in
-      """
-      \(part)_ip: 127.0.0.1
-      \(part)_port: \(sql.port)
-      \(part)_id: \(LabDatabase.user)
-      \(part)_pw: \(LabDatabase.password)
-      \(part)_db: \(LabRathena.database)
-
-      """
-    }
-    try LabFiles.write("\n" + databases.joined(), to: root + "/conf/import/inter_conf.txt")
-    try LabFiles.write(
-      "\nconsole_silent: 0\nbind_ip: 127.0.0.1\nlogin_port: \(loginPort)\n", to: root + "/conf/import/login_conf.txt")
-    try LabFiles.write(
-      "\nconsole_silent: 0\nlogin_ip: 127.0.0.1\nuserid: s1\n"
-        + "login_port: \(loginPort)\nchar_port: \(doorPort)\npincode_enabled: no\n",
-      to: root + "/conf/import/char_conf.txt"
-    )
-    try LabFiles.write(LabScript.text, to: root + "/npc/lab.txt")
-    try LabFiles.write("\nnpc: npc/lab.txt\n", to: root + "/conf/import/map_conf.txt")
-    try LabCommand.demand(["sed", "-i", "/^subnet:/d", root + "/conf/subnet_athena.conf"], folder: folder)
     try LabCommand.demand(
       [
         binaries + "/mesh-ctl", "rathena", "write", root, "--char-ip", publicAddress, "--password-file", passwordFile,
         "--script", try LabRathena.meshScript(near: binaries), "--yes", "--no-input",
       ], folder: folder)
+    try LabCommand.demand(
+      ["ln", "-sr", binaries + "/mesh-sql-errors.so", "\(root)/\(LabRathena.errorLibrary)"], folder: folder)
     try LabFiles.write(LabDatabase.password, to: databasePasswordFile)
     // Later lines win.
-    try LabFiles.write("bind_ip: \(LabRathena.charAddress)\n", to: root + "/conf/import/char_conf.txt")
-    try sql.rows(
-      "UPDATE login SET userid = 's1', user_pass = '\(linkPassword)' WHERE sex = 'S'", in: LabRathena.database)
+    let tables: [String] = try sql.rows("SHOW TABLES", in: LabRathena.database).map { String($0) }
+    try tree.useDatabase(LabRathena.database, port: sql.port, tables: Set(tables))
+    try tree.admitPlayers(loginPort: loginPort, charAddress: LabRathena.charAddress, charPort: doorPort)
+    try LabFiles.write(LabScript.text, to: root + "/npc/mesh_lab.txt")
+    try tree.set(["npc: npc/mesh_lab.txt"], for: "map")
   }
 
   private var linkPassword: Substring { LabFiles.text(passwordFile).prefix { $0 != "\n" } }
@@ -142,13 +161,14 @@ package final class LabRathena: LabHome {
     throw LabError("no bootstrap/npc/mesh.txt in any folder above \(binaries)")
   }
 
-  private func start(_ program: String) throws(LabError) -> LabProcess {
-    let log = "\(folder)/\(program).log"
-    let known = LabFiles.text(log).utf8.count
+  private func start(_ program: String, at host: String, port: UInt16) throws(LabError) -> LabProcess {
     let process = try LabProcess(
-      name: program, executable: "/usr/bin/env", arguments: ["-C", root, "./\(program)"], logPath: log)
+      name: program, executable: "/usr/bin/env",
+      arguments: ["-C", root, "LD_PRELOAD=\(LabRathena.errorLibrary)", "./\(program)"],
+      logPath: "\(folder)/\(program).log")
+    // A fork may print other words when it is ready.
     let isReady = LabClock.wait(upTo: loadingLimit) {
-      LabFiles.text(log).utf8.dropFirst(known).firstRange(of: "is ready".utf8) != nil || !process.isRunning
+      !process.isRunning || Reachability.failure(host: host, port: port) == nil
     }
     guard isReady, process.isRunning else { throw LabError("the \(program) does not start: \(process.logTail())") }
     return process
@@ -172,7 +192,9 @@ package final class LabRathena: LabHome {
     ["--login", "127.0.0.1:\(loginPort)", "--user", "player", "--password", LabRathena.password]
   }
 
-  func startCharServer() throws(LabError) { charServer = try start("char-server") }
+  func startCharServer() throws(LabError) {
+    charServer = try start("char-server", at: LabRathena.charAddress, port: doorPort)
+  }
   func killCharServer() { charServer?.kill() }
 
   func stop() {

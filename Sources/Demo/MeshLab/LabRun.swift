@@ -1,5 +1,6 @@
 package import Control
 import Glibc
+import WorldData
 
 /// What one run of the demonstration saw, times in seconds. Scripts were promised these fields and no others, so there is
 /// no `schema` among them; what a run that failed has not seen is missing.
@@ -81,7 +82,9 @@ package struct LabRun {
     reply.ownerGapS = kill.gaps.max()
     say(
       "its shards took no writes for \((kill.gaps.max() ?? 0).shown) s; all replicas are there again; reading back ...")
-    let verdict = failover.verify()
+    // Real map-servers write to the shards too, even without players.
+    let shared: Set<String> = options.rathena == nil ? [] : Set(shards.map(\.name))
+    let verdict = failover.ledger.verify(lab, besides: shared)
     reply.acknowledged = verdict.acknowledged
     reply.missing = verdict.missing.count
     reply.duplicated = verdict.duplicated.count
@@ -92,10 +95,20 @@ package struct LabRun {
     reply.ok = lab.stopAll()
   }
 
+  /// Says why if players are wanted, but cannot play.
+  private func hasPlayers(on lab: Lab) throws(LabError) -> Bool {
+    guard players > 0 else { return false }
+    guard options.rathena != nil, let profile = try lab.publishedWorld().tree?.profile,
+      let obstacle = LabPlay.obstacle(in: profile)
+    else { return true }
+    say("note: the demo runs without simulated players: \(obstacle)")
+    return false
+  }
+
   /// Players on a town whose host is killed under them.
   private func playOn(_ lab: Lab, killing spared: Set<String>) throws(LabError) {
-    guard let play = lab.play, players > 0 else { return }
-    let town = LabPlay.maps[0]
+    guard let play = lab.play, try hasPlayers(on: lab) else { return }
+    let town = play.home.towns[0]
     say("\(players) players log in to \(town) ...")
     try play.startPlayers(players)
     let owner = lab.shards().first { $0.name == town }?.owner?.name
@@ -105,7 +118,7 @@ package struct LabRun {
       return
     }
     say("killing \(victim.name) and its map-servers under them (SIGKILL) ...")
-    guard let seconds = play.killHost(victim) else {
+    guard let seconds = play.killHost(victim, within: play.home.loadingLimit) else {
       throw LabError("not all players have come back: \(try play.stopPlayers())")
     }
     let report = try play.stopPlayers()
@@ -119,14 +132,18 @@ package struct LabRun {
     let victim = lab.members.dropFirst().first { member in shards.contains { $0.owner?.name == member.name } }
     let shard = shards.first { $0.owner?.name == victim?.name } ?? shards[0]
     try write(lab, shard)
+    if let play = lab.play {
+      say("waiting for the map-servers to load ...")
+      try play.waitForMapServers(of: shards.filter { !$0.maps.isEmpty }.map(\.name))
+    }
     showWays(into: lab)
     say("  mesh-ctl --dir \((victim ?? lab.members[0]).folder) state list \(shard.name)")
     if let victim {
       say("  kill -9 \(victim.process?.identifier ?? 0)        and watch the shards of \(victim.name) find new owners")
     }
-    if let play = lab.play, players > 0 {
+    if let play = lab.play, try hasPlayers(on: lab) {
       try play.startPlayers(players)
-      say("\(players) players walk on \(LabPlay.maps[0]); after a kill see what became of them:")
+      say("\(players) players walk on \(play.home.towns[0]); after a kill see what became of them:")
       say("  mesh-ctl players")
     }
     if let rathena = lab.play?.rathena {
@@ -178,6 +195,7 @@ package struct LabRun {
     let isKept = options.keep?.ports != nil
     say(isKept ? "starting the network that is kept here ..." : "making a network of \(nodes) hosts ...")
     let lab = try Lab(options)
+    for note in lab.play?.rathena?.notes ?? [] { say("note: \(note.printable(limit: 400))") }
     if !isKept { try lab.admit(count: nodes - 1) }
     for (index, member) in lab.members.enumerated() {
       prepare(index, member)
@@ -193,8 +211,15 @@ package struct LabRun {
     if !isKept {
       say("building, signing and publishing a world ...")
       var world = world
-      if let home = lab.play?.home { world = LabWorld(.rathena(home.root), shards: home.shards, voters: world.voters) }
+      let scratch = lab.folder + "/world-tree"
+      if let home = lab.play?.home {
+        world = LabWorld(.rathena(home.root), shards: home.shards, voters: world.voters)
+      } else if case .rathena(let tree) = world.maps {
+        // `world build` writes the list of a fork's files into the tree.
+        world.maps = .rathena(try LabTree(copying: tree, into: scratch).root)
+      }
       try lab.publish(world)
+      LabFiles.remove(scratch)
     }
     var owned = lab.waitForOwners(copies: min(world.copies, nodes), within: 120)
     if needsVictim, !isKept, owned.missing.isEmpty, try provideVictim(in: lab, owned.shards) {

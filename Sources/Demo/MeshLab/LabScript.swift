@@ -3,9 +3,9 @@ enum LabScript {
   /// `@cross MAP X Y` warps like a portal; without the extension, `@warp` reaches only maps of the same map-server.
   /// A stock map-server sends zeny only when they change, so without the login event a client would not see a loss.
   static let text: String = """
-    -\tscript\tLab\t-1,{
+    -\tscript\tMeshLab\t-1,{
     OnInit:
-      bindatcmd "cross", "Lab::OnCross";
+      bindatcmd "cross", "MeshLab::OnCross";
       end;
     OnCross:
       warp .@atcmd_parameters$[0], atoi(.@atcmd_parameters$[1]), atoi(.@atcmd_parameters$[2]);

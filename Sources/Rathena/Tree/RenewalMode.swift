@@ -1,11 +1,11 @@
 import Glibc
 
 /// Tells a renewal tree from a pre-renewal tree without running a compiler.
-enum RenewalMode {
+package enum RenewalMode {
   /// The script list that a map-server of each mode loads.
   static let scriptLists: [String] = ["npc/re/scripts_main.conf", "npc/pre-re/scripts_main.conf"]
 
-  static func isRenewal(_ root: String) -> Bool { ofProgram(root + "/map-server") ?? ofSources(root) }
+  package static func isRenewal(_ root: String) -> Bool { ofProgram(root + "/map-server") ?? ofSources(root) }
 
   /// The start of the path of each mode's map cache, for programs with their own script list. The compiler may keep only
   /// 16 bytes together.

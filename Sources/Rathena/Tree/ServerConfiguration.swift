@@ -84,7 +84,7 @@ package struct ServerConfiguration: Sendable {
   package func all(_ key: String) -> [Line] { lines.filter { $0.key == key } }
 
   /// A switch, by the words that rAthena takes for yes; everything else (`true` too) is a number, and 0 without digits.
-  func isOn(_ key: String, byDefault isOn: Bool) -> Bool {
+  package func isOn(_ key: String, byDefault isOn: Bool) -> Bool {
     guard let value = self[key]?.value.lowercased() else { return isOn }
     return ServerConfiguration.yesWords.contains(value) || strtol(value, nil, 0) != 0
   }

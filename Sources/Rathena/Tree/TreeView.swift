@@ -28,7 +28,7 @@ package enum TreeView {
   }
 
   /// A view in which the caller supplies some files.
-  static func make(of root: String, in folder: String, without files: [String], interConfiguration: String)
+  package static func make(of root: String, in folder: String, without files: [String], interConfiguration: String)
     throws(Fault) -> String
   {
     try make(

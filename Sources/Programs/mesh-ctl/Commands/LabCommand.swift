@@ -112,6 +112,8 @@ struct LabRunCommand: ParsableCommand {
     let players = players ?? (hasOwnMaps && !play ? 0 : 10)
     options.plays = players > 0 || play
     options.rathena = play ? rathena.map(absolute) : nil
+    // Real map-servers leave no spare processor while they load, and `lan-fast` would then suspect hosts.
+    if play { options.profile = "lan" }
     // All hosts are this machine, and are doors.
     options.trustClass = 0
     options.hasExtension = true

@@ -33,6 +33,8 @@ struct RathenaCommand: ParsableCommand {
     var options = Lab.Options(binaries: binaries)
     options.plays = true
     options.rathena = tree
+    // The SQL of the mesh's script keeps every shard off volunteers' hosts.
+    options.trustClass = 0
     options.keepsStandbys = !cold
     options.keepsFolder = keep
     BenchInterrupt.watch()

@@ -20,6 +20,7 @@ struct RathenaStage {
   init(_ lab: Lab, players: Int) throws {
     guard let play = lab.play, let rathena = play.rathena else { throw LabError("the lab has no rAthena") }
     (self.lab, self.play, self.rathena, self.players) = (lab, play, rathena, players)
+    try rathena.giveQuest()
   }
 
   func play(_ scene: RathenaScene) throws -> RathenaOutcome {
