@@ -255,7 +255,7 @@ let package = Package(
     tests("EventLoopTests", ["EventLoop", "Wire", "AllocationCounter"]),
     tests(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
-      exclude: ["second_implementation.py"]),
+      exclude: ["second_implementation.py", "Vectors"]),
     tests("GossipTests", ["Gossip", "Wire"]),
     tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Wire", "WorldData"]),
     tests("WorldDataTests", ["ScriptPermits", "WorldData", "Hashing", "Wire"]),

@@ -3,7 +3,7 @@ import Testing
 import Wire
 
 /// Every `25519_ChaChaPoly_{BLAKE2b,SHA256}` row of the public vector files.
-@Suite(.enabled(if: SharedData.isThere, SharedData.absence)) struct NoiseVectorTests {
+@Suite struct NoiseVectorTests {
   private struct File: Decodable {
     let vectors: [Row]
   }
