@@ -38,7 +38,9 @@ struct RehearsalTests {
       guard plain != nil, mesh.rathena.process(of: .map) == plain else { throw LabError("the game was stopped") }
     }
     try game.startMesh()
-    game.test("deploy", tolerating: KnownLine.lostLinks) {
+    // `setup` stops the plain map-server, the char-server and the login-server, in this order.
+    game.record("switch", problems: [], expecting: [.bridgeLost, .charServerLost])
+    game.test("deploy") {
       try expectRefusal(of: ["deploy"])
       try expectRows(starts: 2)
     }
