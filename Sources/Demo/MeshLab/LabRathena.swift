@@ -90,11 +90,13 @@ package final class LabRathena: LabHome {
         notes.append("use_sql_db is off in the demo, so items and monsters come from the files in db")
       }
     }
+    // The root contains the operator's path, whose quotes or semicolons the client would interpret.
+    try LabCommand.demand(["ln", "-s", root + "/sql-files", folder], folder: folder)
     try sql.rows("CREATE DATABASE \(LabRathena.database)")
-    for file in files where tree.has(file) { try sql.rows("source \(root)/\(file)", in: LabRathena.database) }
+    for file in files where tree.has(file) { try sql.rows("source \(folder)/\(file)", in: LabRathena.database) }
     for file in tree.ownSchema {
       do throws(LabError) {
-        try sql.rows("source \(root)/\(file)", in: LabRathena.database)
+        try sql.rows("source \(folder)/\(file)", in: LabRathena.database)
       } catch {
         notes.append("\(file) was not loaded completely, so scripts may lack tables: \(error)")
       }
