@@ -13,37 +13,20 @@ struct RollingUpgradeTests {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: release.programs(), into: bin)
-      var options = Lab.Options(binaries: bin)
-      switch release {
-      case .first: break
-      case .second:
-        // The released fake map-server has no switch for its extension.
-        try install(["mesh-standin"], from: Release.currentPrograms, into: bin)
-        try install(["mesh-logs", "mesh-sandbox"], from: release.programs(), into: bin)
-      case .third: try install(["mesh-logs", "mesh-sql", "mesh-sandbox"], from: release.programs(), into: bin)
-      }
-      options.hasExtension = release != .first
-      options.plays = true
-      options.hasFixedDoors = false
-      var world = LabWorld.small
-      world.voters = 3
-      let (lab, _, shards) = try LabRun(nodes: 3, options: options, world: world, say: { _ in }).start()
+      let (lab, shards) = try start(release, in: bin)
       defer { lab.stop() }
       let play = try #require(lab.play)
-      if options.hasExtension { try killBosses(3, expecting: 3, in: lab) }
+      if lab.options.hasExtension { try killBosses(3, expecting: 3, in: lab) }
       try play.startPlayers(players, saying: ["@zeny 10"])
       let load = try LabLoad(lab, shards: shards)
 
-      // The game servers and mesh-ctl stay old, as an operator's rAthena and scripts do.
-      try install(
-        ["mesh-node", "mesh-summary", "mesh-logs", "mesh-sql", "mesh-sandbox"], from: Release.currentPrograms, into: bin
-      )
+      try installCurrentNode(into: bin)
       var doorsClosed = 0
       // The first member is home and the bridge, with which the manual begins.
       for member in bridgeFirst ? lab.members : lab.members.reversed() {
         doorsClosed += play.playerCount(atDoorOf: member)
         try restart(member, in: lab)
+        try #require(lab.waitForOwners(copies: 3, within: 120).missing == [])
         #expect(load.wait(for: 10, within: 30) == [], "writes stall after \(member.name)")
         let allPlay = LabClock.wait(upTo: 60, every: 0.2) {
           let reply: PlayersReply? = lab.ask(lab.members[0], .bridge(.players(on: nil, after: 0)), within: 5)
@@ -52,7 +35,7 @@ struct RollingUpgradeTests {
         }
         try #require(allPlay, "after \(member.name): \(play.report) \(play.unready)")
         #expect(play.report.disconnected <= doorsClosed, "only players at a restarted door may be disconnected")
-        if options.hasExtension { try expectKills(3, in: lab) }
+        if lab.options.hasExtension { try expectKills(3, in: lab) }
         for command in ["members", "maps", "ring", "players"] {
           try lab.control([command, "--json", "--socket", member.socket])
         }
@@ -68,12 +51,71 @@ struct RollingUpgradeTests {
       let versions = lab.members(seenBy: lab.members[0])?.members.map(\.version)
       #expect(versions == lab.members.map { _ in ProductVersion.text })
       // The count goes on only if the running extension has got the old node's records.
-      if options.hasExtension { try killBosses(2, expecting: 5, in: lab) }
+      if lab.options.hasExtension { try killBosses(2, expecting: 5, in: lab) }
 
       try play.startPlayers(players)
       #expect(try play.killMapServer(of: LabPlay.maps[0]) != nil, "no failover on the old world")
       #expect(play.report.disconnected == 0)
     }
+  }
+
+  @Test("after a drain, the upgrade of the only home takes no player's map-server or door away")
+  func drainedHome() async throws {
+    try await onOwnThread {
+      let bin = try Lab.scratchFolder()
+      defer { Lab.removeScratch(bin) }
+      let lab = try start(.third, in: bin).lab
+      defer { lab.stop() }
+      let play = try #require(lab.play)
+      let (home, town) = (lab.members[0], LabPlay.maps[0])
+      try play.move(town, to: home, within: 60)
+      try play.startPlayers(players, saying: ["@zeny 10"])
+
+      // The manual tells the operator to wait for these words.
+      let isDrained = LabClock.wait(upTo: 120, every: 0.5) {
+        let drain = try? lab.control(["drain", "--yes", "--detach", "--json", "--socket", home.socket])
+        return drain?.output.contains("@bridge goes to another host") == true && play.hasAllServers
+          && play.playerCount(atDoorOf: home) == 0
+      }
+      try #require(isDrained, "\(play.unready)")
+      let owner = try #require(play.serving(town))
+      let process = try #require(play.mapServer(of: town, at: owner))
+      try installCurrentNode(into: bin)
+      try restart(home, in: lab)
+      try #require(LabClock.wait(upTo: 60) { play.hasAllServers }, "\(play.unready)")
+      #expect(play.serving(town)?.name == owner.name && play.mapServer(of: town, at: owner) == process)
+      let report = try play.stopPlayers()
+      #expect(report.playing == players && report.disconnected == 0 && report.zenyLost == 0, "\(report)")
+
+      try play.undrain(home)
+      #expect(lab.waitForOwners(copies: 3, within: 120).missing == [])
+    }
+  }
+
+  private func start(_ release: Release, in bin: String) throws -> (lab: Lab, shards: [String]) {
+    try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: release.programs(), into: bin)
+    var options = Lab.Options(binaries: bin)
+    switch release {
+    case .first: break
+    case .second:
+      // The released fake map-server has no switch for its extension.
+      try install(["mesh-standin"], from: Release.currentPrograms, into: bin)
+      try install(["mesh-logs", "mesh-sandbox"], from: release.programs(), into: bin)
+    case .third: try install(["mesh-logs", "mesh-sql", "mesh-sandbox"], from: release.programs(), into: bin)
+    }
+    options.hasExtension = release != .first
+    options.plays = true
+    options.hasFixedDoors = false
+    var world = LabWorld.small
+    world.voters = 3
+    let (lab, _, shards) = try LabRun(nodes: 3, options: options, world: world, say: { _ in }).start()
+    return (lab, shards)
+  }
+
+  /// The game servers and mesh-ctl stay old, as an operator's rAthena and scripts do.
+  private func installCurrentNode(into bin: String) throws {
+    try install(
+      ["mesh-node", "mesh-summary", "mesh-logs", "mesh-sql", "mesh-sandbox"], from: Release.currentPrograms, into: bin)
   }
 
   private func killBosses(_ count: Int, expecting total: UInt64, in lab: Lab) throws {
@@ -112,6 +154,5 @@ struct RollingUpgradeTests {
     let agreement = lab.agree(on: 3, among: lab.members, within: 60)
     try #require(agreement.agreed, "\(agreement.missing) \(member.process?.logTail() ?? "")")
     #expect(LabClock.wait(upTo: 20) { build() ?? oldBuild != oldBuild }, "\(member.name) still runs the old program")
-    try #require(lab.waitForOwners(copies: 3, within: 120).missing == [])
   }
 }
