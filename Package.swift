@@ -38,6 +38,8 @@ let isSanitized = Context.environment["MESH_SANITIZED"] == "1"
 // MESH_TEST_BUILD=1 (set by bootstrap/test): everything, dependencies included, is compiled with -Onone, which is five
 // times faster. Only the modules declared with `room` are optimised, because simulations and real games spend their time there.
 let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
+// MESH_PACKAGE_BUILD=1 (set by bootstrap/package): everything is compiled with -Osize, and the modules of `room` with -O.
+let isPackageBuild: Bool = Context.environment["MESH_PACKAGE_BUILD"] == "1"
 
 /// The modules of each folder. A module that is not listed is directly in Sources, or names its own path.
 let folders: [String: [String]] = [
@@ -63,11 +65,12 @@ let folders: [String: [String]] = [
 func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: String = "-Osize", path: String? = nil)
   -> Target
 {
-  // Only frontend flags override the -Onone of the command line.
-  let optimised: SwiftSetting = .unsafeFlags(["-Xfrontend", level, "-Xfrontend", "-enable-default-cmo"])
+  // Only frontend flags override the level of the command line.
+  let chosenLevel: String = isPackageBuild ? "-O" : level
+  let optimised: SwiftSetting = .unsafeFlags(["-Xfrontend", chosenLevel, "-Xfrontend", "-enable-default-cmo"])
   return .target(
     name: name, dependencies: dependencies, path: path,
-    swiftSettings: strict + plantedBugs + (isTestBuild ? [optimised] : []))
+    swiftSettings: strict + plantedBugs + (isTestBuild || isPackageBuild ? [optimised] : []))
 }
 
 /// A shell, or a room that no simulation runs.

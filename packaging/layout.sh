@@ -2,6 +2,8 @@
 # The files of a release. Sourced, in the source folder, by bootstrap/package and bootstrap/install.
 
 release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-home mesh-sandbox mesh-standin)
+# Not the rest of Foundation, whose Unicode data alone has 40 MB.
+swift_libraries='libswift[^/]*|libFoundationEssentials|libdispatch|libBlocksRuntime'
 
 # Makes Package.swift link the C libraries' archives. A missing one fails now, and not after the compilation.
 link_statically() {
@@ -13,18 +15,30 @@ link_statically() {
   done
 }
 
-# Builds programs that need only the C and C++ libraries, and prints their folder.
+# libraries_of PROGRAM: the paths of the shared libraries that it loads.
+libraries_of() { ldd "$1" | sed -n 's/.* => \(\/.*\) (0x[0-9a-f]*)$/\1/p'; }
+
+# swift_runtime_of PROGRAM: the paths of those that come from Swift's toolchain.
+swift_runtime_of() { libraries_of "$1" | sed -En "\,/($swift_libraries)\.so[^/]*$,p"; }
+
+# build_release [PROGRAM...]: builds the release and these further programs, and prints their folder.
+# shellcheck disable=SC2120  # only bootstrap/bench names one
 build_release() {
-  local build=(-c release --static-swift-stdlib --scratch-path .build-package) program folder others
+  local program folder others
   . bootstrap/requirements
+  local build=(
+    -c release "${lean[@]}" -Xswiftc -Osize -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify --scratch-path .build-package
+  )
   # shellcheck disable=SC2086  # a list of names
-  requirements $build_packages gcc
+  requirements $build_packages gcc libjemalloc2
   link_statically || return
-  for program in "${release_programs[@]}"; do swift_build "${build[@]}" --product "$program" >&2 || return; done
+  # One build for all programs keeps every core busy.
+  local -x MESH_PACKAGE_BUILD=1 MESH_TESTS="${release_programs[*]} $*"
+  swift_build "${build[@]}" >&2 || return
   folder=$(swift build "${build[@]}" --show-bin-path) || return
   for program in "${release_programs[@]}"; do
-    others=$(ldd "$folder/$program" | awk '{ sub(".*/", "", $1); print $1 }' |
-      grep -Ev '^(linux-vdso|ld-linux-[a-z0-9_-]+|libc|libm|libgcc_s|libstdc\+\+)\.so' | xargs) || true
+    others=$(libraries_of "$folder/$program" |
+      grep -Ev "/($swift_libraries|ld-linux[^/]*|libc|libm|libgcc_s|libstdc\+\+)\.so" | xargs) || true
     [ -z "$others" ] || { echo "error: $program would need these on every host: $others" >&2; return 1; }
   done
   note_commit "$folder"
@@ -36,17 +50,27 @@ require_programs() {
   local program
   for program in "${release_programs[@]}"; do
     [ -x "$1/$program" ] || { echo "error: $1 has no program $program" >&2; return 65; }
+    if [[ $(ldd "$1/$program") == *'not found'* ]]; then
+      echo "error: this machine lacks a library of $1/$program; ldd names it" >&2
+      return 65
+    fi
   done
 }
 
 # copy_release PROGRAMS TO: the programs, and the files that they look for beside bin.
+# Swift's runtime goes into bin, so that an upgrade that replaces bin cannot leave an older one behind.
 copy_release() {
-  local program
+  local program library copy
   mkdir -p "$2"/{bin,bootstrap,conf,extension}
   for program in "${release_programs[@]}"; do
     strip --remove-section=.comment -o "$2/bin/$program" "$1/$program"
-    # Only a program that loads Swift's runtime needs the path of the toolchain.
-    if [[ $(readelf -d "$2/bin/$program") != *libswift* ]]; then chrpath --delete "$2/bin/$program"; fi
+    # shellcheck disable=SC2016  # the loader's variable
+    chrpath --replace '$ORIGIN' "$2/bin/$program" >/dev/null
+    while IFS= read -r library; do
+      copy=$2/bin/${library##*/}
+      [ -e "$copy" ] || strip --remove-section=.comment -o "$copy" "$library"
+      chmod 644 "$copy"
+    done < <(swift_runtime_of "$1/$program")
   done
   cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sockets.so" Sources/Programs/mesh-sockets/sockets.c
   cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sql-errors.so" Sources/Programs/mesh-sql-errors/sql_errors.c
@@ -92,5 +116,5 @@ install_release() {
   write_manuals "$1" "$share"
   write_completions "$1" "$share/bash-completion/completions/mesh-ctl" "$share/zsh/$3/_mesh-ctl" \
     "$share/fish/vendor_completions.d/mesh-ctl.fish"
-  cp -r README.md CHANGELOG.md SECURITY.md docs "$share/doc/athena-mesh/"
+  cp -r README.md CHANGELOG.md SECURITY.md docs packaging/debian/copyright "$share/doc/athena-mesh/"
 }
