@@ -308,7 +308,7 @@ let package = Package(
         "MapShard", "Gossip", "Wire", "mesh-sim",
       ]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
-    tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released"]),
+    tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "three-homes"]),
     tests("NodeTests", ["MeshLab", "Control", "Summary"]),
     tests(
       "MeshNodeTests",

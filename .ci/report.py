@@ -13,7 +13,7 @@ import baseline
 # Skips caused by the kernel or by missing privileges, which bootstrap/test cannot install.
 MACHINE_LIMITS: str = (
     "no IPv6|no network namespaces|no file system can be mounted|only root can|forbids core dumps|no /dev/full"
-    "|no Landlock"
+    "|no Landlock|for another processor"
 )
 
 

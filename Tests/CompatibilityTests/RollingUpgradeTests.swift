@@ -92,7 +92,15 @@ struct RollingUpgradeTests {
     }
   }
 
-  private func start(_ release: Release, in bin: String) throws -> (lab: Lab, shards: [String]) {
+  @Test("three home candidates of 0.2.0 are upgraded one at a time")
+  func homeCandidates() async throws {
+    try await onOwnThread {
+      guard try ThreeHomes.canRun() else { return }
+      try ThreeHomes.run("upgrade", with: Release.currentPrograms, Release.third.programs())
+    }
+  }
+
+  private func start(_ release: Release, in bin: String) throws -> (lab: Lab, shards: [MapsReply.Shard]) {
     try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: release.programs(), into: bin)
     var options = Lab.Options(binaries: bin)
     switch release {

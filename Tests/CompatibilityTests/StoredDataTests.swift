@@ -7,7 +7,7 @@ import Testing
 struct StoredDataTests {
   @Test(
     "keys, world, log, snapshots, audit log, summaries, map state and histories open whole and stay usable",
-    arguments: Release.withFixtures)
+    arguments: Release.allCases)
   func opensWhole(release: Release) async throws {
     try await onOwnThread {
       let data = StoredData(release: release)
@@ -18,6 +18,16 @@ struct StoredDataTests {
       try release.expect(data.open(with: Release.currentPrograms), include: "data.txt")
     }
   }
+
+  @Test("backups of 0.2.0 restore, and its three home candidates start with their databases and survive the loss of home")
+  func threeHomes() async throws {
+    try await onOwnThread {
+      guard try ThreeHomes.canRun() else { return }
+      if Release.third.isRecording { try ThreeHomes.run("record", with: Release.third.programs()) }
+      try ThreeHomes.run("restore", with: Release.currentPrograms)
+      try ThreeHomes.run("open", with: Release.currentPrograms)
+    }
+  }
 }
 
 /// A release's `data.tar.gz` holds the folder of a one-node test network, its signed world and a toy rAthena tree. The
@@ -26,7 +36,7 @@ private struct StoredData {
   let release: Release
   private var archive: String { release.fixtures + "/data.tar.gz" }
   /// The first release had no map state and no histories of characters.
-  private var plays: Bool { release == .second }
+  private var plays: Bool { release != .first }
   private let database = "mesh/data/summaries.sqlite"
   private let shards = ["prontera", "geffen"]
   private let character = "150000"

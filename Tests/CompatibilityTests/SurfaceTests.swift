@@ -6,15 +6,15 @@ import Testing
 struct SurfaceTests {
   private typealias Object = [String: Any]
 
-  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist", arguments: Release.withFixtures)
+  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist", arguments: Release.allCases)
   func nothingIsRemoved(release: Release) async throws {
     try await onOwnThread {
-      if release.isRecording { try release.record(surface(of: release.programs()), as: "surface.txt") }
-      try release.expect(surface(of: Release.currentPrograms), include: "surface.txt")
+      if release.isRecording { try release.record(surface(of: release, in: release.programs()), as: "surface.txt") }
+      try release.expect(surface(of: release, in: Release.currentPrograms), include: "surface.txt")
     }
   }
 
-  @Test("the configuration file that it shipped is accepted", arguments: Release.withFixtures)
+  @Test("the configuration file that it shipped is accepted", arguments: Release.allCases)
   func shippedConfiguration(release: Release) async throws {
     try await onOwnThread {
       let space = try Workspace(programs: Release.currentPrograms)
@@ -22,10 +22,12 @@ struct SurfaceTests {
     }
   }
 
-  private func surface(of programs: String) throws -> Set<String> {
+  private func surface(of release: Release, in programs: String) throws -> Set<String> {
     let space = try Workspace(programs: programs)
     var facts: [String] = []
-    for program in ["mesh-ctl", "mesh-node", "mesh-summary", "mesh-sim", "mesh-standin"] {
+    // The fixture of 0.2.0 covers the programs of its packages, which have no simulator.
+    let others: [String] = release == .third ? ["mesh-logs", "mesh-sql", "mesh-home"] : ["mesh-sim"]
+    for program in ["mesh-ctl", "mesh-node", "mesh-summary", "mesh-standin"] + others {
       let help = try space.json("\(program) --experimental-dump-help")
       facts += try commands(#require(help["command"] as? Object), under: "command")
     }

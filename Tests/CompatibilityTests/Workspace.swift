@@ -9,7 +9,6 @@ enum Release: String, CaseIterable {
   case second = "96750f4d"
   case third = "12a24ce8"
 
-  static let withFixtures: [Release] = [.first, .second]
   static let currentPrograms = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
     .path
 
@@ -48,12 +47,17 @@ final class Workspace {
   /// 2026-01-15T12:00:00Z
   private static let recordingTime = 1_768_478_400
   /// libfaketime does not work here: Swift programs that preload it see no command-line arguments.
+  /// MariaDB keeps the real time, or each of its timed waits would end at once.
   private static let clockSource = """
+    #define _GNU_SOURCE
+    #include <errno.h>
+    #include <string.h>
     #include <sys/syscall.h>
     #include <time.h>
     #include <unistd.h>
     int clock_gettime(clockid_t clock, struct timespec *time) {
       int status = syscall(SYS_clock_gettime, clock, time);
+      if (strncmp(program_invocation_short_name, "maria", 5) == 0) return status;
       if (status == 0 && clock == CLOCK_REALTIME) time->tv_sec += OFFSET;
       return status;
     }
@@ -90,10 +94,10 @@ final class Workspace {
 
   /// Returns the standard output; throws unless the command succeeds.
   @discardableResult
-  func run(_ command: String, _ arguments: [String] = []) throws -> String {
+  func run(_ command: String, _ arguments: [String] = [], within seconds: Double = 60) throws -> String {
     let process = try start(command, arguments)
     defer { process.kill() }
-    guard process.waitForEnding(within: 60) == .exited(0) else {
+    guard process.waitForEnding(within: seconds) == .exited(0) else {
       throw LabError("\(command) failed: \(process.logTail()) \(try errors(of: process))")
     }
     return try String(contentsOfFile: process.logPath, encoding: .utf8)
