@@ -92,6 +92,16 @@ struct RollingUpgradeTests {
     }
   }
 
+  @Test("backups of 0.2.0 restore, and its three home candidates start with their databases and survive the loss of home")
+  func threeHomes() async throws {
+    try await onOwnThread {
+      guard try ThreeHomes.canRun() else { return }
+      if Release.third.isRecording { try ThreeHomes.run("record", with: Release.third.programs()) }
+      try ThreeHomes.run("restore", with: Release.currentPrograms)
+      try ThreeHomes.run("open", with: Release.currentPrograms)
+    }
+  }
+
   @Test("three home candidates of 0.2.0 are upgraded one at a time")
   func homeCandidates() async throws {
     try await onOwnThread {

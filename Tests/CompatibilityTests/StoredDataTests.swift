@@ -18,16 +18,6 @@ struct StoredDataTests {
       try release.expect(data.open(with: Release.currentPrograms), include: "data.txt")
     }
   }
-
-  @Test("backups of 0.2.0 restore, and its three home candidates start with their databases and survive the loss of home")
-  func threeHomes() async throws {
-    try await onOwnThread {
-      guard try ThreeHomes.canRun() else { return }
-      if Release.third.isRecording { try ThreeHomes.run("record", with: Release.third.programs()) }
-      try ThreeHomes.run("restore", with: Release.currentPrograms)
-      try ThreeHomes.run("open", with: Release.currentPrograms)
-    }
-  }
 }
 
 /// A release's `data.tar.gz` holds the folder of a one-node test network, its signed world and a toy rAthena tree. The
