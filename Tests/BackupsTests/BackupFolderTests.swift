@@ -8,6 +8,7 @@ import Testing
 /// A folder with a small tree, and a place for its backups.
 final class BackupBench {
   let folder: String
+  var hasOperatorKey: Bool = false
   private var count: UInt64 = 0
 
   init() throws {
@@ -36,6 +37,7 @@ final class BackupBench {
     let draft = try BackupDraft(manifest, in: parent)
     try draft.add(.tree(tree, without: [parent, tree + "/mesh"]), as: .tree)
     for part in [BackupPart.releases, .records, .world, .mapState] { try draft.add([1, 2, 3], as: part) }
+    if hasOperatorKey { try draft.add([4, 5, 6], as: .operatorKey) }
     let entry = #"{"host":"h","port":1,"name":"d","was_on_this_machine":true,"accounts":[],"files":[]}"#
     if let databases {
       try databases(draft)
@@ -95,6 +97,29 @@ final class BackupBench {
           + "mkdir backups/photos backups/net.partial; touch backups/net.partial/left")
       for _ in 0..<2 { _ = try bench.makeBackup(keeping: 2) }
       #expect(try bench.shell("ls backups") == "net-2027-01-15-080002Z\nnet-2027-01-15-080003Z\nother\nphotos\n")
+    }
+  }
+
+  @Test(arguments: ["true", "rm operator-key", "printf abc >operator-key"])
+  func theNewestIntactOperatorKeyOutlivesTheRotation(damage: String) async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      func folders() -> [String] { Backup.all(in: bench.parent).map(\.folder) }
+      bench.hasOperatorKey = true
+      let (first, second) = try (bench.makeBackup(), bench.makeBackup())
+      try bench.shell("cd \(second.folder); \(damage)")
+      let holder: String = damage == "true" ? second.folder : first.folder
+      bench.hasOperatorKey = false
+      for _ in 0..<2 {
+        let keyless = try bench.makeBackup(keeping: 1)
+        #expect(folders() == [keyless.folder, holder])
+        #expect(keyless.reply.verdict.hasSuffix("; has no operator key\n"))
+        #expect(keyless.reply.text.contains("--operator-key FILE"))
+      }
+      bench.hasOperatorKey = true
+      let last = try bench.makeBackup(keeping: 1)
+      #expect(folders() == [last.folder])
+      #expect(last.reply.verdict.hasSuffix(": complete\n"))
     }
   }
 

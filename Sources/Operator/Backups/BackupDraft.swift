@@ -59,6 +59,8 @@ package final class BackupDraft {
     manifest.files.append(file)
   }
 
+  /// The newest backup with the operator key always stays, because a later home may lack the key.
+  ///
   /// - Parameter count: how many backups of this network stay in the parent folder; `nil` for all.
   package func finish(keeping count: Int?) throws(Fault) -> Backup {
     try FolderRemoval.remove(scratch)
@@ -68,11 +70,15 @@ package final class BackupDraft {
     guard rename(folder, name) == 0 else { throw TreeWriter.failure(name) }
     // No earlier backup is removed before this one would outlast a power cut.
     try PrivateFile.makeDurable(parent)
+    let backup = try Backup(at: name)
     if let count {
       let others = Backup.all(in: parent).filter { $0.folder != name && isOfThisGame($0) }
-      for old in others.dropFirst(count - 1) { try FolderRemoval.remove(old.folder) }
+      let keyHolder: Backup? = ([backup] + others).first { $0.hasIntactOperatorKey }
+      for old in others.dropFirst(count - 1) where old.folder != keyHolder?.folder {
+        try FolderRemoval.remove(old.folder)
+      }
     }
-    return try Backup(at: name)
+    return backup
   }
 
   private func isOfThisGame(_ backup: Backup) -> Bool {

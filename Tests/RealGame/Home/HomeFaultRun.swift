@@ -118,10 +118,11 @@ final class HomeFaultRun {
     game.test("busy-web", faults.occupyWebServer)
     // Their players have brought zeny and apples into the game.
     expected = try economy.count().total
-    if game.wants("move") || game.wants("deploy") {
+    if game.wants("move") || game.wants("deploy") || game.wants("keyless-backup") {
       try round("move", endedScripts: []) { _ in try moveWhileWatched() }
     }
     game.test("deploy") { try deployElsewhere() }
+    game.test("keyless-backup") { try backUpElsewhere() }
     // At the new home, because a host gives its role away after three failures in a minute.
     game.test("crashed-login", tolerating: KnownLine.lostLinks, faults.crashLoginServer)
     if game.wants("faults") {
@@ -265,6 +266,22 @@ final class HomeFaultRun {
       Files.text(mesh.rathena.tree.root + "/npc/home-deployed.txt") == script
     }
     try mesh.settle()
+  }
+
+  /// The new home has neither the operator key nor the option file of the first home's schedule.
+  private func backUpElsewhere() throws {
+    let home = mesh.home
+    func isWarned() throws -> Bool {
+      (try home.ask(.status) as StatusReply).warnings.contains {
+        $0.isOne(of: [.operatorKeyUnsaved]) && $0.sentence.contains("new backups lack it")
+      }
+    }
+    let folder: String = home.machine.folder + "/keyless"
+    let backup: BackupReply = try home.control(json: ["backup", folder, "--client-options", folder + "/missing.cnf"])
+    guard !backup.hasOperatorKey else { throw LabError("the operator key has reached \(home.name)") }
+    try game.loop.wait(for: "a warning about the operator key", upTo: 30, every: 0.5) { try isWarned() }
+    try home.control(["backup", "key-saved"])
+    try game.loop.wait(for: "the end of that warning", upTo: 30, every: 0.5) { try !isWarned() }
   }
 
   private func destroyFirstHome(_ crowd: Crowd) throws {

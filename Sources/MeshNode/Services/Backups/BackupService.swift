@@ -29,6 +29,14 @@ final class BackupService: Service {
     return PrivateFile.exists(folder.operatorKey) ? PrivateFile.exists(folder.operatorKeySaved) : nil
   }
 
+  /// Completes the sentence "the operator key …".
+  private var operatorKeyProblem: String? {
+    if let isOperatorKeySaved { return isOperatorKeySaved ? nil : "has no backup" }
+    // A single home lacks the key only if the operator keeps it elsewhere.
+    guard isHome, settings.home.isEnabled, !PrivateFile.exists(settings.nodeFolder.operatorKeySaved) else { return nil }
+    return "is not on this home, so new backups lack it"
+  }
+
   func start() {
     do throws(Fault) {
       book = try file.load() ?? book
@@ -65,7 +73,7 @@ final class BackupService: Service {
   var warnings: [Warning] {
     guard isHome || shell.rathena?.homeRole != nil else { return [] }
     let faults: [Fault?] = [
-      isOperatorKeySaved == false ? Fault(.operatorKeyUnsaved) : nil,
+      operatorKeyProblem.map { Fault(.operatorKeyUnsaved, ["problem": $0]) },
       (isHome ? book.problem(at: now) : nil).map { Fault(.dailyBackupFailed, ["problem": $0]) }, file.fault,
     ]
     return faults.compactMap(\.self).map { Warning($0, subject: hostName(identity.host)) }

@@ -50,7 +50,8 @@ package struct BackupStatusReply: Reply, Hashable {
     if let attempt = lastAttempt, let problem = attempt.problem {
       lines.append("problem      \(attempt.at)  \(problem)")
     }
-    if let isOperatorKeySaved { lines.append("operator key " + (isOperatorKeySaved ? "saved" : "has no backup")) }
+    let key: String? = isOperatorKeySaved.map { $0 ? "saved" : "has no backup" }
+    lines.append("operator key \(key ?? "is not on this host, so backups made here lack it")")
     return lines.map { $0.printable() + "\n" }.joined()
   }
 }
@@ -132,7 +133,10 @@ package struct BackupReply: Reply, Hashable {
     return "lacks the map state of " + names.prefix(8).joined(separator: ", ") + (names.count > 8 ? " and others" : "")
   }
 
-  package var verdict: String { "\(path): \(problem ?? "complete")".printable() + "\n" }
+  package var verdict: String {
+    let key: String = hasOperatorKey ? "" : "; has no operator key"
+    return "\(path): \(problem ?? "complete")\(key)".printable() + "\n"
+  }
 
   package var text: String {
     let records = Plural.of(shards.map(\.records).reduce(0, +), "record")
@@ -145,7 +149,10 @@ package struct BackupReply: Reply, Hashable {
       let lock = lockSeconds.map { ", and tables were locked for \(Figures.short($0))" } ?? ""
       lines.append("pause      saves waited \(Figures.short(holdSeconds))\(lock)")
     }
-    if !hasOperatorKey { lines.append("note: the operator key is not in this backup; `restore` needs your copy of it") }
+    if !hasOperatorKey {
+      lines.append("warning: to restore this backup, you need the operator key and `--operator-key FILE`")
+      lines.append("Keep a copy of `keys/operator` from your first host, or of `operator-key` from one of its backups.")
+    }
     return verdict + (lines + notes).map { "  \($0.printable())\n" }.joined()
   }
 }

@@ -99,18 +99,20 @@ extension ErrorCode {
     """)
 
   package static let operatorKeyUnsaved: ErrorCode = ErrorCode(
-    "M433", "operator key has no backup", "the operator key has no backup", help: "mesh-ctl backup key-saved --help",
+    "M433", "operator key has no backup", "the operator key {problem}", help: "mesh-ctl backup key-saved --help",
     severity: .notice,
     """
     Without this key you cannot deploy, add a host or restore the game. Copy `keys/operator` of the node's folder to \
     another machine, keep its passphrase elsewhere, and run `mesh-ctl backup key-saved`. A backup to another file system \
-    also ends the warning.
+    also ends the warning, if it has the key. Failover of home does not copy the key, so the backups of a later home lack \
+    it. Keep the file `operator-key` from a backup of your first host, and run `mesh-ctl backup key-saved` at the new home.
     """)
 
   package static let dailyBackupFailed: ErrorCode = ErrorCode(
     "M434", "daily backup failed", "the daily backup {problem}", help: "mesh-ctl backup status", severity: .notice,
     """
     The node makes the daily backup only if it is running at the scheduled minute. Remove the cause and make a backup \
-    with `mesh-ctl backup FOLDER`. The warning ends with the next complete backup.
+    with `mesh-ctl backup FOLDER`. Under sudo, that command also creates the folder, which a new home may lack. The \
+    warning ends with the next complete backup.
     """)
 }

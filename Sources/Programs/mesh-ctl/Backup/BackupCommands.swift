@@ -69,6 +69,8 @@ struct BackupRunCommand: ParsableCommand {
       Copies the databases and the map state as of one moment, with the rAthena tree, the deploy history and the operator \
       key. Play goes on. Logins and saves wait for a moment, or while MyISAM tables are read. Exits with 3 if the map \
       state of a shard is missing. A backup holds passwords, so keep it private.
+
+      After a takeover, home may lack the operator key. --keep never removes the newest backup that has the key.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -189,8 +191,8 @@ struct BackupKeySavedCommand: ParsableCommand {
     discussion: """
         mesh-ctl backup key-saved
 
-      First copy keys/operator of the node's folder, or a backup, to another machine. Keep the passphrase in another \
-      place. This command only ends the warning M433.
+      First copy keys/operator of your first host, or a backup that has the file operator-key, to another machine. Keep \
+      the passphrase in another place. This command only ends the warning M433, on the host where you run it.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -198,7 +200,8 @@ struct BackupKeySavedCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let (folder, client) = try (console.setup().folder, console.connect())
-      guard PrivateFile.exists(folder.operatorKey) else {
+      let isCandidate: Bool = try console.setup().settings.home.isEnabled
+      guard isCandidate || PrivateFile.exists(folder.operatorKey) else {
         throw Fault(.noOperatorKey, ["directory": folder.operatorKey])
       }
       try PrivateFile.replace(folder.operatorKeySaved, with: [])

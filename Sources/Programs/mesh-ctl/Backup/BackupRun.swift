@@ -46,10 +46,11 @@ struct BackupRun {
       network: network.name, host: try keyring.files.certificate().name, at: console.now, settings: explicitSettings)
     let draft = try BackupDraft(manifest, in: parent, networkID: "\(network.id)")
     let sharesLogin = SharedLogin.isUsed(by: root)
+    // The file is opened only if a database needs it. A schedule may name one that only the first home has.
+    let clientOptions: String? = try options.clientOptions.map(LocalNode.absolute)
     let survey = try DatabaseSurvey(
       GameDatabase.all(of: root).filter { !sharesLogin || !$0.servesOnlyLogins },
-      clientOptions: options.clientOptions.map(PrivateFile.whole),
-      replica: manifest.hasFailover ? replica() : nil, into: draft)
+      clientOptions: clientOptions, replica: manifest.hasFailover ? replica() : nil, into: draft)
     let (dumps, notes) = (survey.dumps, survey.notes)
     try addFiles(to: draft, in: parent)
     console.say("copying the database and the map state ...")

@@ -47,8 +47,8 @@ struct HomeRestore: SetupPlan {
       obstacles.check { [root] () throws(Fault) in try HomeRestore.requireEmpty(root) }
     }
     if !backup.has(.operatorKey), command.operatorOptions.operatorKey == nil {
-      obstacles.add(
-        Fault(.restoreBlocked, ["reason": "the backup has no operator key"], notes: ["Give --operator-key FILE."]))
+      let note: String = "Give --operator-key FILE, with the file operator-key from a backup of your first host."
+      obstacles.add(Fault(.restoreBlocked, ["reason": "the backup has no operator key"], notes: [note]))
     }
     console.say("checking \(backup.folder) ...")
     let checked = obstacles.check { () throws(Fault) in try HomeRestore.verifiedWorld(of: backup) }
@@ -115,6 +115,11 @@ struct HomeRestore: SetupPlan {
     notes += backup.reply.problem.map { ["warning: the backup \($0); those maps begin as after a restart"] } ?? []
     notes.append("On each earlier host, stop the node and move its data folder away before it joins again.")
     notes.append("Set your pins, drills and daily backup again.")
+    if !node.keyring.files.hasOperatorKey, let key = command.operatorOptions.operatorKey {
+      let words: [String] = [account.name, key, node.keyring.files.folder.operatorKey].map { Quoting.shell($0) }
+      let install: String = "\(Account.startedAsRoot ? "sudo " : "")install -m 600 -o \(words.joined(separator: " "))"
+      notes.append("Deploys, invitations and backups need the operator key. To keep it on this host:  \(install)")
+    }
     if backup.manifest.hasFailover {
       notes.append("This is a single home. Repeat `mesh-ctl home enable` when hosts have joined.")
     }

@@ -34,6 +34,12 @@ struct RestoredSettings {
         kept[key] = value
       }
     }
+    // Only the first home has this setting.
+    if manifest.hasFailover, manifest.settings["p2p_settings.bridge.time_zone"] == nil {
+      warnings.append(
+        "note: the backup has the settings of \(manifest.host). If only your first host had a time zone or a proxy, "
+          + "set it again, for example:  mesh-ctl setup --set bridge.time_zone=Europe/Berlin")
+    }
   }
 
   /// The earlier home's public address.
