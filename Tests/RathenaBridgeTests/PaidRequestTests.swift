@@ -106,6 +106,28 @@ import Wire
     #expect(rig.journal.map(\.bytes) == (isAnswered ? [] : [request(command)]))
   }
 
+  @Test(arguments: unrepeatable + [Command.sendMail], [true, false])
+  func aRequestIsAcknowledgedOnlyWhenItsAnswerIsStored(command: UInt16, isStored: Bool) {
+    // With a second bridge, an attachment gets no claim.
+    var rig = BridgeRig { $0.admit(3, .bridge, class: 0) }
+    rig.startMapServer()
+    rig.receive(.extended(stream: 1, isLogged: true))
+    rig.enter(player.key, group: 0)
+    rig.receive(.relay(stream: 1, announcement(command)))
+    rig.up(request(command))
+    rig.up(Made.save(player.key, final: true))
+    _ = rig.effects.takeToHosts()
+    rig.commits = false
+    rig.down(answer(command) + Made.saveAnswer(player.key))
+    #expect(rig.effects.toHosts.isEmpty)
+    if isStored { rig.commit() } else { rig.handle(.serve(false)) }
+    let isAcknowledged = rig.effects.takeToHosts().contains { bytes in
+      let message = bytes.withUnsafeBytes { try? CharLinkMessage.FromBridge($0) }
+      return if case .taken? = message { true } else { false }
+    }
+    #expect(isAcknowledged == isStored)
+  }
+
   @Test(arguments: unrepeatable) func anAbandonedLinkStillBringsItsAnswer(command: UInt16) {
     var rig = stage(asking: command)
     answer(command).prefix(5).withUnsafeBytes { rig.handle(.upstreamAbandoned($0)) }

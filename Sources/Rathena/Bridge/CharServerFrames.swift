@@ -66,14 +66,16 @@ struct CharServerFrames {
         return receive(frame, &hosts, &parts, &step)
       }
       parts.backend.upstream.requests.unrepeatable.end(by: frame)
-      let asker = parts.backend.upstream.requests.removeRequest(kind)?.stream
+      let request = parts.backend.upstream.requests.removeRequest(kind)
+      let asker = request?.stream
       if kind == .mail {
         // A refund elsewhere would leave the mail in the asker's log. The next link repeats the mail instead.
         let sender = frame.beneficiary.flatMap { parts.presence.row(of: $0) }
         guard let sender, sender.reign == asker.flatMap({ parts.backend.servers[$0]?.reign }) else { return }
         parts.backend.upstream.storedMail.note(answer: frame, layout: step.dialect.mail)
       }
-      if !AnswerDelivery.takes(frame, &parts, &step) { forward(frame, to: asker, &parts, &step) }
+      if AnswerDelivery.takes(frame, askedIn: request?.reign, &parts, &step) { return }
+      forward(frame, to: asker, &parts, &step)
     }
     guard cut != nil, !parts.backend.upstream.requests.unrepeatable.isEmpty else { return reset(&parts, &step) }
     parts.backend.upstream.requests.ping(&step)
@@ -271,7 +273,8 @@ struct CharServerFrames {
   ) {
     let stream = row.flatMap { $0.state == .atDoor ? nil : parts.backend.shards.servingStream(of: $0.reign) }
     parts.policy.learn(answer: frame, for: row?.player, &step)
-    if AnswerDelivery.takes(creation: frame, &parts, &step) || AnswerDelivery.takes(frame, &parts, &step) { return }
+    if AnswerDelivery.takes(creation: frame, &parts, &step) { return }
+    if AnswerDelivery.takes(frame, askedIn: reign, &parts, &step) { return }
     switch frame.command {
     case Command.kick:
       guard let account = try? frame.u32(at: 2), let reason = try? frame.u8(at: 6) else { break }
@@ -326,7 +329,7 @@ struct CharServerFrames {
     }
     // A map-server's request to load a companion has the same answer.
     if entry?.stream == nil, AnswerDelivery.takes(creation: frame, &parts, &step) { return }
-    if AnswerDelivery.takes(frame, &parts, &step) { return }
+    if AnswerDelivery.takes(frame, askedIn: entry?.reign, &parts, &step) { return }
     let isRefund = kind == .mail && (try? frame.u32(at: 4)) == 0
     if isRefund, let reign = entry?.reign, parts.backend.servers.linked(entry?.stream) == nil {
       PaidRequests.record(unanswered: frame, of: reign, &step)

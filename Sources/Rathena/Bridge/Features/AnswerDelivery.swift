@@ -11,8 +11,13 @@ enum AnswerDelivery {
   }
 
   /// True if the char-server's frame is kept, and must not be forwarded.
-  static func takes(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+  ///
+  /// - Parameter reign: whose log has the request.
+  static func takes(_ frame: Frame, askedIn reign: Reign?, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     guard let answer = parts.answers.keep(frame, &step) else { return false }
+    if let reign, !refundsMail(answer, outside: reign.shard, parts) {
+      PaidRequests.delayAcknowledgement(of: reign, parts, &step)
+    }
     endEscrow(of: [answer], parts, &step)
     send(answer, &parts, &step)
     return true
@@ -35,7 +40,7 @@ enum AnswerDelivery {
   /// For a frame from a link that the bridge has abandoned. A request whose answer reaches nobody stays open.
   static func receive(late frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
     guard let request = parts.backend.upstream.requests.unrepeatable.request(answeredBy: frame) else { return }
-    if !takes(frame, &parts, &step) {
+    if !takes(frame, askedIn: request.reign, &parts, &step) {
       guard let stream = parts.backend.servers.linked(request.stream) else { return }
       step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
     }
@@ -89,6 +94,14 @@ enum AnswerDelivery {
     // The host must keep the receipt until no later bridge can find the answer.
     step.effects.awaitingCommit.append(sender.host)
     return true
+  }
+
+  /// Such a mail must leave the shard's log at once, or the next bridge could send it after its refund was given.
+  private static func refundsMail(_ answer: KeptAnswer, outside shard: ShardID, _ parts: BridgeParts) -> Bool {
+    guard answer.command == Command.mirrored(Command.sendMail), let stream = server(of: answer.player, parts) else {
+      return false
+    }
+    return stream.reign.shard != shard
   }
 
   private static func server(of player: PlayerKey, _ parts: BridgeParts) -> Downstream? {

@@ -46,8 +46,9 @@ enum PaidRequests {
     // The announcement was lost with the host or its link.
     parts.answers.expect(Command.mirrored(frame.command), for: player)
     guard kind == .auction, !parts.isLinked else { return .send }
-    delayAcknowledgement(of: reign, parts, &step)
-    let isRefunded = Refund.answer(to: frame)?.asFrame(.toMapServer) { AnswerDelivery.takes($0, &parts, &step) }
+    let isRefunded = Refund.answer(to: frame)?.asFrame(.toMapServer) {
+      AnswerDelivery.takes($0, askedIn: reign, &parts, &step)
+    }
     return isRefunded == true ? .handled : .refused
   }
 
@@ -81,7 +82,7 @@ enum PaidRequests {
   }
 
   /// The host must keep the request until every later bridge can find what has become of it.
-  private static func delayAcknowledgement(of reign: Reign, _ parts: BridgeParts, _ step: inout Step) {
+  static func delayAcknowledgement(of reign: Reign, _ parts: BridgeParts, _ step: inout Step) {
     step.effects.awaitingCommit.append(parts.owner(of: reign.shard)?.host ?? reign.host)
   }
 }
