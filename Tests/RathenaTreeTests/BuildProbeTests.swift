@@ -92,6 +92,20 @@ struct BuildProbeTests {
       report.profile?.clientDate == 2022_04_06 && report.problems.first?.details.first?.contains("took longer") == true)
   }
 
+  @Test func aHostWithoutACompilerKeepsTheMeasurementsOfTheSameBuild() throws {
+    let (first, later) = try (ToyBuild(), ToyBuild(compiler: "absent-compiler"))
+    let (measured, unmeasured) = try (first.measure(), later.measure())
+    var known: BuildProfile = try #require(measured.profile)
+    known.toClient[0xf07] = 9
+    let completed: BuildReport = unmeasured.completed(by: known)
+    #expect(completed.profile == known)
+    #expect(completed.problems.map(\.severity) == [BuildProblem.Severity.note])
+    #expect(measured.completed(by: known).profile == measured.profile)
+    #expect(unmeasured.completed(by: unmeasured.profile).problems == unmeasured.problems)
+    known.clientDate = 2022_04_06
+    #expect(unmeasured.completed(by: known).profile == unmeasured.profile)
+  }
+
   @Test func reportsAMissingCompilerAndNewerSources() throws {
     let toy = try ToyBuild(compiler: "absent-compiler", options: "-DPRERE -D PACKETVER=20220406")
     try FileManager.default.setAttributes(

@@ -120,10 +120,10 @@ struct WorldInputs {
 
 extension Console {
   /// Measures the build of a tree and prints its problems.
-  func measureBuild(of root: String) throws(Fault) -> BuildReport? {
+  func measureBuild(of root: String, known: BuildProfile? = nil) throws(Fault) -> BuildReport? {
     // A missing tree is reported when its files are read.
     guard PrivateFile.exists(root) else { return nil }
-    let report = try BuildProbe(root: root).measure()
+    let report = try BuildProbe(root: root).measure().completed(by: known)
     for problem in report.problems {
       say("\(problem.severity == .note ? "note" : "warning"): \(problem.sentence.printable(limit: 200))")
       for line in problem.explanation { say("  " + line.printable(limit: 300)) }

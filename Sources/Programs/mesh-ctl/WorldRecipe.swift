@@ -28,6 +28,8 @@ struct WorldRecipe {
   var revokedSQL: [String] = []
   /// Where the analyses of the tree's files are kept for the next world.
   var analysisFolder: String?
+  /// From an earlier world with the same map-server program.
+  var knownProfile: BuildProfile?
 
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
@@ -102,7 +104,7 @@ struct WorldRecipe {
 
   private func measureBuild(_ console: Console) throws(Fault) -> BuildReport? {
     guard let rathena else { return nil }
-    let report = try console.measureBuild(of: rathena)
+    let report = try console.measureBuild(of: rathena, known: knownProfile)
     let profile = report?.profile
     if let profile { console.say("build: \(profile.summary)") }
     if preRenewal, profile?.isRenewal == true {

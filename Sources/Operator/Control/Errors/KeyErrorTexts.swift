@@ -86,7 +86,7 @@ extension ErrorCode {
     """
     This command needs the operator key, which is in the keys folder of the host that created the network. Run the \
     command there, or pass a copy with --operator-key FILE. If the command must run at home, `mesh-ctl home move` can \
-    make that host home again.
+    make that host home again. If that host is lost, install the key from a backup: see docs/runbooks/home-lost.md.
     """)
 
   package static let fileMode = ErrorCode(

@@ -58,7 +58,7 @@ struct Deploy {
     let publication = try Publication(of: root, after: world, in: network, console)
     // The map-server loads while the world is built.
     var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records)
-    let built = try build(catalogue: world.catalogue)
+    let built = try build(publication, catalogue: world.catalogue)
     let changes = DeployChanges(publication, from: world, to: built.world, now: console.now)
     var reply = DeployReply(version: world.version)
     reply.changes = changes.lines
@@ -135,7 +135,7 @@ struct Deploy {
     try LocalNode.uninterrupted { () throws(Fault) in
       reply.notes = try restore(target)
       let publication = try Publication(of: root, after: world, in: network, console)
-      let built = try build(catalogue: catalogue)
+      let built = try build(publication, catalogue: catalogue)
       console.sayRestrictions(of: built.world)
       try publish(built, publication, signer, cost, previous: target.previous)
       (reply.applied, reply.version) = (true, built.world.version)
@@ -166,11 +166,14 @@ struct Deploy {
   private typealias Built = (world: World, objects: [MapObject], report: ScriptReport?)
 
   /// - Parameter catalogue: the one to which the command's options apply.
-  private func build(catalogue: ClientCatalogue?) throws(Fault) -> Built {
+  private func build(_ publication: Publication, catalogue: ClientCatalogue?) throws(Fault) -> Built {
     console.say("checking the build and the maps ...")
-    let builder = WorldRecipe(
+    var builder = WorldRecipe(
       rathena: root, shards: .automatic(shards: world.shards.count), catalogueOptions: command.catalogueOptions,
       approvedSQL: command.approvals.approveSql, revokedSQL: command.approvals.revokeSql, analysisFolder: store.folder)
+    if publication.deployed != nil, !publication.programChanges.contains(ReleasePath.program) {
+      builder.knownProfile = world.tree?.profile
+    }
     var before = world
     before.catalogue = catalogue
     return try builder.build(after: before, network, keyring, console)

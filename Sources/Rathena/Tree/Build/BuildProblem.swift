@@ -45,6 +45,11 @@ package struct BuildProblem: Hashable, Sendable {
       remedy: "Use the complete, configured tree on a machine with its compiler.")
   }
 
+  static let measuredEarlier: BuildProblem = BuildProblem(
+    .note, "the build cannot be measured here, so the unchanged map-server keeps its measurements",
+    consequence: "Changes to \(LengthOverrides.path) have no effect.",
+    remedy: "To measure again, install the packages with which you build rAthena, and configure the tree here.")
+
   static let unconfigured: BuildProblem = BuildProblem(
     .note, "the tree is not configured, so it was measured with default options",
     consequence: "Options such as --enable-packetver and --enable-prere are not seen.",

@@ -86,6 +86,21 @@ package struct BuildReport: Sendable {
     self.profile = profile
   }
 
+  /// Takes the measured profile of the same map-server program if the compiler has failed here, as on a new home.
+  package func completed(by known: BuildProfile?) -> BuildReport {
+    guard let known, let profile, BuildReport.isMeasured(known), !BuildReport.isMeasured(profile),
+      known.clientDate == profile.clientDate, known.isRenewal == profile.isRenewal
+    else { return self }
+    var completed: BuildReport = self
+    completed.profile = known
+    completed.problems = [.measuredEarlier]
+    return completed
+  }
+
+  private static func isMeasured(_ profile: BuildProfile) -> Bool {
+    profile.hasLinkLengths && !profile.toClient.isEmpty && profile.probeRevision != 0
+  }
+
   private mutating func report(_ details: [String], as problem: ([String]) -> BuildProblem) {
     if !details.isEmpty { problems.append(problem(details)) }
   }
