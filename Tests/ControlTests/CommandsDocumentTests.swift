@@ -51,6 +51,12 @@ struct CommandsDocumentTests {
     #expect(parts[1].contains("--json") && parts[1].split(separator: "\n").count <= 4)
   }
 
+  @Test(arguments: ["invite", "admit"])
+  func admissionNamesTheVolunteersGuide(command: String) async throws {
+    let help: String = try await Program.run([command, "--help"]).output
+    #expect(help.contains("docs/manual/volunteers.md"))
+  }
+
   @Test func tenDailyCommandsComeFirstAndEveryCommandHasAGroup() async throws {
     let help: String = try await Program.run(["--help"], environment: ["COLUMNS": "200"]).output
     let sections: [String] = help.components(separatedBy: "\n\n")

@@ -15,9 +15,26 @@ import Testing
     ]
     #expect(ScriptReportScreen.largestShard(report) == lines)
     report.tiedGroup?.lacksExtension = true
-    let text: String = ScriptReportScreen.text(report, isComplete: false)
+    let text: String = ScriptReportScreen.text(report, isComplete: false, for: .worldBuild)
     #expect(text.hasSuffix("cleanmap b\nThis tree lacks the current extension, which removes most ties.\n"))
     report.tiedGroup?.loadShare = 0.004
     #expect(ScriptReportScreen.largestShard(report) == [lines[0]])
+  }
+
+  @Test func adviceFitsTheCommand() {
+    var report = ScriptReport()
+    let line = ScriptReport.Finding(kind: "call", file: "npc/a.txt", line: 7, subjects: ["cleanmap b"], shards: [])
+    report.cut = [line, line, line, line]
+    let setup: [String] = ["--verbose", "mesh-ctl setup --shards 'auto N'", "mesh-ctl setup --shards 'auto 1'"]
+    let failover: [String] = ["mesh-ctl home undo", "setup", "mesh-ctl home enable"]
+    let expected: [ScriptReportScreen.Caller: [String]] = [
+      .worldBuild: ["--script-report", "--json", "--shards 'auto N'", "--shards 'auto 1'"], .setup: setup,
+      .deploy(hasFailover: false): setup, .deploy(hasFailover: true): setup + failover,
+    ]
+    for (caller, commands) in expected {
+      let text: String = ScriptReportScreen.text(report, isComplete: false, for: caller)
+      let quoted: [String] = text.matches(of: /`([^`]+)`/).map { String($0.1) }
+      #expect(quoted == commands)
+    }
   }
 }

@@ -174,7 +174,9 @@ struct WorldBuildCommand: ParsableCommand {
       + (world.tree.map { ", tree of \(Plural.of($0.compared.files.count, "file"))" } ?? "") + "\n"
     var reply = file.reply(isSigned: false)
     reply.scripts = report
-    if let report { console.say(ScriptReportScreen.text(report, isComplete: scriptOptions.scriptReport)) }
+    if let report {
+      console.say(ScriptReportScreen.text(report, isComplete: scriptOptions.scriptReport, for: .worldBuild))
+    }
     console.say("next: mesh-ctl world sign \(path)")
     console.show(
       reply, text: sentence + path + "\n", plain: "\(world.version)\t\(path)\n",

@@ -1,7 +1,8 @@
 import GameLogs
 import RathenaTree
 
-/// The script that keeps `$` variables current in a map-server without the extension (docs/reference/rathena.md).
+/// The script that keeps `$` variables current in a map-server without the extension
+/// (docs/manual/without-extension.md).
 ///
 /// An owner records each change in `p2p_variables` and `mapreg`. A standby applies the recorded changes, and undoes the
 /// changes of its own scripts. Names and values reach the script only as query results. The comment in front of each

@@ -1,9 +1,16 @@
-/// The script report of `world build` as text.
+/// The script report as text.
 package enum ScriptReportScreen {
+  /// The command that prints the report. The advice names only options that work there.
+  package enum Caller: Hashable, Sendable {
+    case worldBuild
+    case setup
+    case deploy(hasFailover: Bool)
+  }
+
   /// Without `isComplete`, so many places of each section are shown.
   private static let exampleCount: Int = 3
 
-  package static func text(_ report: ScriptReport, isComplete: Bool) -> String {
+  package static func text(_ report: ScriptReport, isComplete: Bool, for caller: Caller) -> String {
     var lines = [
       "scripts: \(Plural.of(report.files, "file")); \(report.crossingPortals) of "
         + "\(Plural.of(report.portals, "portal")) between maps cross shards"
@@ -21,13 +28,29 @@ package enum ScriptReportScreen {
       lines += findings.prefix(isComplete ? findings.count : exampleCount).map(line)
     }
     if !isComplete, sections.contains(where: { $0.findings.count > exampleCount }) {
-      lines.append("`--script-report` or `--json` lists every line.")
+      let option: String = caller == .worldBuild ? "`--script-report` or `--json`" : "`--verbose`"
+      lines.append("\(option) lists every line.")
     }
-    if !report.cut.isEmpty { lines.append("`--shards 'auto N'` (with --previous: and --regroup) avoids the cuts.") }
-    if !(report.cut.isEmpty && report.serverWide.isEmpty && report.undecided.isEmpty) {
-      lines.append("`--shards 'auto 1'` makes one shard with a standby: scripts then run as on one server.")
-    }
+    lines += advice(report, for: caller)
     return lines.map { $0 + "\n" }.joined()
+  }
+
+  private static func advice(_ report: ScriptReport, for caller: Caller) -> [String] {
+    if report.cut.isEmpty, report.serverWide.isEmpty, report.undecided.isEmpty { return [] }
+    let command: String = caller == .worldBuild ? "--shards" : "mesh-ctl setup --shards"
+    var lines: [String] = []
+    if !report.cut.isEmpty {
+      let addition: String = caller == .worldBuild ? " (with --previous: and --regroup)" : ""
+      lines.append("`\(command) 'auto N'`\(addition) avoids the cuts.")
+    }
+    lines.append("`\(command) 'auto 1'` makes one shard with a standby: scripts then run as on one server.")
+    guard case .deploy(let hasFailover) = caller else { return lines }
+    lines.insert("A deploy keeps the shards. Change these script lines, or group the maps again.", at: 0)
+    lines.append("Shards that get other maps lose their map state.")
+    if hasFailover {
+      lines.append("On your first host, run `mesh-ctl home undo` before `setup`, and `mesh-ctl home enable` after it.")
+    }
+    return lines
   }
 
   /// Its share of the load, and the script lines that tie it together. Empty for a single shard.

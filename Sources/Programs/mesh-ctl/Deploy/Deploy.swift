@@ -68,7 +68,8 @@ struct Deploy {
     }
     if !console.options.json { console.say(changes.text) }
     if let report = built.report, !report.cut.isEmpty {
-      console.say(ScriptReportScreen.text(report, isComplete: false))
+      let caller: ScriptReportScreen.Caller = try .deploy(hasFailover: console.setup().settings.home.isEnabled)
+      console.say(ScriptReportScreen.text(report, isComplete: console.options.verbose, for: caller))
     }
     console.sayRestrictions(of: built.world)
     publication.warnOfWithheldFiles()

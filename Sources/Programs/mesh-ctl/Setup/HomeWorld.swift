@@ -41,7 +41,7 @@ struct HomeWorld {
       built = try build("auto 1", after: nil, network)
     }
     if shards != nil, let report = built.report {
-      console.say(ScriptReportScreen.text(report, isComplete: false))
+      console.say(ScriptReportScreen.text(report, isComplete: console.options.verbose, for: .setup))
     } else {
       for line in built.report.map(ScriptReportScreen.largestShard) ?? [] { console.say(line) }
       let lines = built.report?.skipped.map { "\($0.file):\($0.line): \($0.subjects.joined(separator: " "))" }
