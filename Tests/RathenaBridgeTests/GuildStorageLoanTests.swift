@@ -81,6 +81,11 @@ private struct Stage {
     #expect(rig.downstream.isEmpty)
   }
 
+  static func list(of stack: Stack) -> [UInt8] {
+    let frame = Made.frame(Command.boundItems, size: 8 + 77, u16: [4: 1, 6: UInt16(guild)])
+    return Array(frame.prefix(8)) + stack.bytes
+  }
+
   static func retrieval(of person: Person) -> [UInt8] {
     Made.frame(Command.returnBoundItems, [2: person.character, 6: person.account], u16: [10: UInt16(guild)])
   }
@@ -199,6 +204,37 @@ private struct Stage {
     stage.rig.upstream.removeAll { $0.command != Command.askGuildStorage }
     #expect(stage.load() == [])
     #expect(stage.rig.commandsUp == [Command.saveGuildStorage])
+  }
+
+  /// The steps: the holder returns the storage, the bridge saves it, and the char-server confirms the save.
+  @Test(arguments: [0, 1, 2, 3]) func aBridgeThatStopsServingRecordsUnsavedItems(steps: Int) {
+    var stage = Stage()
+    let stack = Stack(id: 501, amount: 2)
+    stage.say(.open, from: 2, for: .visitor)
+    stage.load()
+    stage.expelOfflineMember(with: [stack])
+    if steps >= 1 { stage.giveBack(from: 2) }
+    if steps >= 2 { stage.load() }
+    if steps >= 3 { stage.rig.prove() }
+    let expected: [[UInt8]] = steps < 3 ? [Stage.list(of: stack)] : []
+    #expect(stage.rig.multiplexer.pendingItemReturns == expected.count)
+    stage.rig.handle(.active(false))
+    #expect(stage.rig.journal.map(\.bytes) == expected)
+    #expect(stage.rig.multiplexer.pendingItemReturns == 0)
+  }
+
+  @Test(arguments: [true, false]) func itemsThatArriveTooLateAreRecorded(isServing: Bool) {
+    var stage = Stage()
+    let list = Stage.list(of: Stack(id: 501, amount: 2))
+    stage.expel(.victim)
+    stage.rig.send(Stage.retrieval(of: .victim))
+    if isServing {
+      list.withUnsafeBytes { stage.rig.handle(.upstreamAbandoned($0)) }
+    } else {
+      stage.rig.handle(.active(false))
+      stage.rig.down(list)
+    }
+    #expect(stage.rig.journal.map(\.bytes) == [list])
   }
 
   @Test func itemsAreTakenFromACharacterWhoseAccountPlaysAnotherOne() {

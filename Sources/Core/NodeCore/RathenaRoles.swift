@@ -41,7 +41,11 @@ package struct RathenaRoles {
 
   package var isActive: Bool { ownBridge?.isActive ?? false }
   package var multiplexer: Multiplexer? { ownBridge?.multiplexer }
-  package var playersChangingDoors: Int { ownBridge?.playersChangingDoors ?? 0 }
+  /// Changes of doors and returns of guild-bound items, which the next bridge could not finish.
+  package var pendingTransfers: Int {
+    guard let ownBridge else { return 0 }
+    return ownBridge.playersChangingDoors + ownBridge.multiplexer.pendingItemReturns
+  }
   package var bridgeCounters: MultiplexerCounters? { ownBridge?.multiplexer.counters }
   /// Nil unless this host is the serving bridge.
   /// By the host of their map-server, while this host is the serving bridge.
@@ -224,7 +228,7 @@ package struct RathenaRoles {
 
   func playersToMove(_ mesh: any MeshView) -> Int {
     guard ownBridge?.isClosed != true else { return 0 }
-    return max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, playersChangingDoors)
+    return max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, pendingTransfers)
   }
 
   func doorsToProbe(_ mesh: any MeshView) -> [LinkAddress] {

@@ -57,9 +57,9 @@ struct CharServerFrames {
     cutter.table = step.dialect.toMapServer
     let cut: Void? = try? cutter.cut(bytes) { bytes in
       if Command.of(bytes) == Command.keepaliveAnswer { _ = parts.backend.upstream.requests.removeRequest(.keepalive) }
-      guard let frame = try? Frame(bytes, table: step.dialect.toMapServer),
-        CharServerFrames.handovers.contains(frame.command)
-      else { return }
+      guard let frame = try? Frame(bytes, table: step.dialect.toMapServer) else { return }
+      if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
+      guard CharServerFrames.handovers.contains(frame.command) else { return }
       // The database may lack the new row, and the next link repeats the request.
       guard parts.creations.takeRequest(answeredBy: frame) == nil else { return }
       guard case .asker(let kind)? = FrameCatalogue.route(of: frame.command) else {
@@ -90,6 +90,7 @@ struct CharServerFrames {
     let cut: Void? = try? cutter.cut(bytes) { bytes in
       guard let frame = try? Frame(bytes, table: step.dialect.toMapServer) else { return }
       if frame.command == Command.keepaliveAnswer { keepalives += 1 }
+      if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
       AnswerDelivery.receive(late: frame, &parts, &step)
     }
     lastKeepalives -= keepalives
@@ -163,6 +164,7 @@ struct CharServerFrames {
     guard parts.isActive else {
       // Only a new link puts it back into its mail, and a paused bridge would keep this one.
       if frame.command == Command.attachment, parts.settings.isDatabaseReplicated { return reset(&parts, &step) }
+      if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
       parts.creations.takeRequest(answeredBy: frame)
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
       if frame.command == Command.keepaliveAnswer {

@@ -21,6 +21,8 @@ package struct Multiplexer {
   package var firewall: Firewall { parts.gate.firewall }
   /// Those for whom an answer with value waits.
   package var owedCharacters: [UInt32] { parts.answers.characters }
+  /// Lists of guild-bound items that are on their way to a storage, and exist only in this bridge's memory.
+  package var pendingItemReturns: Int { parts.guildStorages.pendingItemReturns }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func repeatedRefusals(at time: UInt64) -> [RepeatedRefusals.Entry] {
@@ -206,7 +208,7 @@ package struct Multiplexer {
     }
     parts.sessions.stopServing()
     parts.doorRequests = DoorRequests(settings: parts.settings)
-    parts.guildStorages = GuildStorages()
+    parts.guildStorages.stopServing(&step)
     parts.attachments = UnsavedAttachments()
     parts.answers = KeptAnswers()
     parts.creations.stopServing()

@@ -166,12 +166,12 @@ final class HomeService: Service {
     sendOwner()
   }
 
-  /// Calls `release` when `@bridge` can go to another host without cutting off a script's SQL or a change of doors.
+  /// Calls `release` when `@bridge` can go to another host without cutting off a script's SQL or a pending transfer.
   func prepareMove(within seconds: Int = HomeService.doorChangeLimit, then release: @escaping () -> Void) {
     // Also without a successor: the other hosts then keep their scripts until this node is back.
     guard ownsBridge else { return release() }
     // The drain comes last, because it holds up the game. A node that stops has waited for its players already.
-    guard seconds > 0, !shell.ending.hasBegun, shell.node.rathena.playersChangingDoors > 0 else {
+    guard seconds > 0, !shell.ending.hasBegun, shell.node.rathena.pendingTransfers > 0 else {
       return sql.drain(then: release)
     }
     waitingMove = (seconds, release)

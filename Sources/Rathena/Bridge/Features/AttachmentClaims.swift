@@ -232,9 +232,7 @@ struct AttachmentClaims {
     }
   }
 
-  /// A claim does not say which shard has asked.
   private func record(_ claim: AttachmentClaim, _ step: inout Step) {
-    let reign = Reign(shard: .bridge, host: HostID(rawValue: 0), epoch: .none)
-    claim.answer.asFrame(.toMapServer) { PaidRequests.record(unanswered: $0, of: reign, &step) }
+    claim.answer.asFrame(.toMapServer) { PaidRequests.record(undelivered: $0, &step) }
   }
 }

@@ -28,10 +28,21 @@ struct GuildStorages {
   private var holders: [UInt32: (shard: ShardID, state: State)] = [:]
   private var requests: StorageRequests = StorageRequests()
   private var returned: [UInt32: (items: ReturnedItems, isPassedOn: Bool)] = [:]
+  /// Returned items in a save that the database does not surely have. No host has a copy of that save.
+  private var saving: [UInt32: ReturnedItems] = [:]
   /// By character: members who have left their guild while they were on a shard.
   private var leavers: NewestEntries<UInt32, Leaver> = NewestEntries(atLeast: 1_024)
   /// Guilds that have lost a member, by the 16 bits of their number that 3857 has.
   private var leftGuilds: NewestEntries<UInt16, UInt32> = NewestEntries(atLeast: 1_024)
+
+  var pendingItemReturns: Int { returned.count + saving.count }
+
+  /// The next bridge could not tell whether a storage has the returned items, so only the operator gets them.
+  mutating func stopServing(_ step: inout Step) {
+    for guild in saving.keys.sorted() { saving[guild]?.record(guild: guild, &step) }
+    for guild in returned.keys.sorted() { returned[guild]?.items.record(guild: guild, &step) }
+    self = GuildStorages()
+  }
 
   func holder(of guild: UInt32) -> ShardID? { holders[guild]?.shard }
 
@@ -128,6 +139,7 @@ struct GuildStorages {
 
   /// After each input: asks holders for the storages that are wanted, and hands on those that are free.
   mutating func advance(_ unjudged: UnjudgedSaves, _ backend: inout Backend, _ step: inout Step) {
+    if !saving.isEmpty { saving = saving.filter { backend.upstream.hasUnprovenStorage(ofGuild: $0.key) } }
     guard !requests.isEmpty || !returned.isEmpty else { return }
     for guild in Set(requests.guilds).union(returned.keys).sorted() {
       requests.remove(for: guild) { [time = step.time] in
@@ -190,7 +202,9 @@ struct GuildStorages {
     let isKept = GuildStorageFrames.save(guild, content).asFrame(.toCharServer) {
       backend.upstream.submit($0, stream: nil, reign: items.reign, shards: backend.shards, &step)
     }
-    if isKept == true { returned[guild] = nil }
+    guard isKept == true else { return }
+    returned[guild] = nil
+    saving[guild] = items
   }
 
   // MARK: Saves

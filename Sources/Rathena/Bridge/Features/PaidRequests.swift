@@ -28,6 +28,11 @@ enum PaidRequests {
     Refusals().journal(request, of: reign, from: nil, .staleReign, &step)
   }
 
+  /// For an answer with value that reaches nobody. It does not say which shard has asked.
+  static func record(undelivered answer: Frame, _ step: inout Step) {
+    record(unanswered: answer, of: Reign(shard: .bridge, host: HostID(rawValue: 0), epoch: .none), &step)
+  }
+
   static func receive(_ frame: Frame, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
     -> Outcome
   {

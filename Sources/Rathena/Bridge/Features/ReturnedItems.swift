@@ -57,6 +57,25 @@ struct ReturnedItems {
     return true
   }
 
+  /// Hands the items to the operator, as 3857 frames.
+  func record(guild: UInt32, _ step: inout Step) {
+    guard let size = items.map(\.count).max() else { return }
+    let capacity = (FrameTable.largest - ReturnedItems.listStart) / size
+    for first in stride(from: 0, to: items.count, by: capacity) {
+      let part = items[first...].prefix(capacity)
+      let body = [UInt8](part.joined())
+      let length = ReturnedItems.listStart + body.count
+      let list: [UInt8] = written(length) {
+        $0.command(Command.boundItems)
+        $0.u16(UInt16(length))
+        $0.u16(UInt16(part.count))
+        $0.u16(UInt16(truncatingIfNeeded: guild))
+        $0.append(body)
+      }
+      list.asFrame(.toMapServer) { PaidRequests.record(undelivered: $0, &step) }
+    }
+  }
+
   /// An `s_storage` with the items. As in rAthena, rented items and those without room are lost.
   ///
   /// Only the item database knows what stacks, so two single items keep a slot each while there is one.
