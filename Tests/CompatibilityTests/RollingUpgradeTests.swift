@@ -92,7 +92,8 @@ struct RollingUpgradeTests {
     }
   }
 
-  @Test("backups of 0.2.0 restore, and its three home candidates start with their databases and survive the loss of home")
+  @Test(
+    "backups of 0.2.0 restore, and its three home candidates start with their databases and survive the loss of home")
   func threeHomes() async throws {
     try await onOwnThread {
       guard try ThreeHomes.canRun() else { return }

@@ -223,7 +223,8 @@ final class HomeService: Service {
     guard let entry, entry.role == .replica, entry.canServe, entry.lagSeconds ?? 0 < 5, otherMembers.contains(host)
     else {
       throw Fault(
-        .failoverBlocked, ["reason": "\(name(of: host)) has no current secondary database, or cannot run rAthena's servers"])
+        .failoverBlocked,
+        ["reason": "\(name(of: host)) has no current secondary database, or cannot run rAthena's servers"])
     }
     guard !isMoving else { throw Fault(.failoverBlocked, ["reason": "home is already moving"]) }
     prepareMove { [unowned self] in move(to: host, .order) }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import Configuration
 import Control
 import Glibc
 import KeyStore
