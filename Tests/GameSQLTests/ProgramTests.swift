@@ -84,6 +84,22 @@ final class ProgramTests {
     #expect(try client.rows("SELECT COUNT(*), @@character_set_client FROM t") == [["5", "gbk"]])
   }
 
+  @Test("a connection that ends during a query is a loss of home only with failover", arguments: [false, true])
+  func endedConnection(hasFailover: Bool) throws {
+    if hasFailover {
+      try FileManager.default.createDirectory(atPath: folder + "/conf", withIntermediateDirectories: true)
+      try FileManager.default.copyItem(atPath: folder + "/inter.conf", toPath: folder + "/conf/inter_athena.conf")
+      try start("--operator-tree=\(folder)", "--replica-port=\(database.port)", "--primary-port=\(database.port)")
+    } else {
+      try start()
+    }
+    let client = try connect()
+    defer { client.close() }
+    let problem = failure { try client.execute("KILL CONNECTION_ID()") }
+    #expect(problem.contains("athena-mesh"))
+    #expect(problem.contains("the connection to home was lost") == hasFailover, "\(problem)")
+  }
+
   @Test("a map-server on trial changes no row, and its writes are reported")
   func heldWrites() throws {
     _ = try database.rows(

@@ -116,7 +116,8 @@ final class BlockingSession {
     case .refused(let code, let message): return .error(code: code, message: message)
     case .connectionLost(let reason):
       close()
-      return .failed(reason, mayHaveRun: true)
+      // With failover, the connection leads to mesh-home, which closes it when this host stops being home.
+      return tree.detours.isEmpty ? .failed(reason, mayHaveRun: true) : .homeLost
     }
   }
 }

@@ -45,7 +45,7 @@ final class HomeClient {
     bridge.answered = { [unowned self] in deliver($0) }
     bridge.broke = { [unowned self] in
       for id in calls.keys.sorted() where calls[id]?.route == .bridge {
-        deliver(FromHome(id: id, .failed("the connection to home was lost", mayHaveRun: true)))
+        deliver(FromHome(id: id, .homeLost))
       }
     }
   }

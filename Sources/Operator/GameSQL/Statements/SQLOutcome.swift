@@ -10,6 +10,8 @@ package enum SQLOutcome: Equatable, Sendable {
   /// The statement was refused, or no answer came.
   case failed(String, mayHaveRun: Bool)
 
+  package static let homeLost: SQLOutcome = .failed("the connection to home was lost", mayHaveRun: true)
+
   var isDone: Bool { if case .done = self { true } else { false } }
 }
 
