@@ -258,7 +258,7 @@ let package = Package(
     tests("EventLoopTests", ["EventLoop", "Wire", "AllocationCounter"]),
     tests(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
-      exclude: ["second_implementation.py", "Vectors"]),
+      exclude: ["second_implementation.py"]),
     tests("GossipTests", ["Gossip", "Wire"]),
     tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Wire", "WorldData"]),
     tests("WorldDataTests", ["ScriptPermits", "WorldData", "Hashing", "Wire"]),

@@ -3,14 +3,16 @@ import SecureChannel
 import Testing
 import Wire
 
-/// The public test vectors in `Vectors`.
+/// Public test vectors, which stand beside the package and are not part of it.
 enum SharedData {
-  static let folder: URL = URL(filePath: #filePath).deletingLastPathComponent()
+  static let folder = URL(filePath: #filePath).appending(path: "../../../../shared/data").standardizedFileURL
+  static let isThere = FileManager.default.fileExists(atPath: folder.path())
+  static let absence: Comment = "skipped: ../shared/data is not there"
 
   static func decode<Content: Decodable>(_ type: Content.Type, from name: String) throws -> Content {
     let decoder = JSONDecoder()
     decoder.keyDecodingStrategy = .convertFromSnakeCase
-    return try decoder.decode(type, from: Data(contentsOf: folder.appending(path: "Vectors").appending(path: name)))
+    return try decoder.decode(type, from: Data(contentsOf: folder.appending(path: "vectors").appending(path: name)))
   }
 }
 

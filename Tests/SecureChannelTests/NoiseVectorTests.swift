@@ -3,7 +3,7 @@ import Testing
 import Wire
 
 /// Every `25519_ChaChaPoly_{BLAKE2b,SHA256}` row of the public vector files.
-@Suite struct NoiseVectorTests {
+@Suite(.enabled(if: SharedData.isThere, SharedData.absence)) struct NoiseVectorTests {
   private struct File: Decodable {
     let vectors: [Row]
   }

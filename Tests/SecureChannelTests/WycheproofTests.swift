@@ -3,7 +3,7 @@ import Testing
 import Wire
 
 /// The public Wycheproof vectors of our four primitives, whole files.
-@Suite struct WycheproofTests {
+@Suite(.enabled(if: SharedData.isThere, SharedData.absence)) struct WycheproofTests {
   private struct File<Group: Decodable>: Decodable {
     let numberOfTests: Int
     let testGroups: [Group]
