@@ -18,7 +18,7 @@ extension NodeTests.MeshTests {
       process = try LabProcess(
         name: "lab", executable: "/usr/bin/env",
         arguments: ["TMPDIR=\(scratch)/temporary", binaries() + "/mesh-ctl", "lab", "run"] + arguments,
-        logPath: scratch + "/output", errorPath: log)
+        logPath: log)
     }
 
     deinit {
@@ -82,6 +82,20 @@ extension NodeTests.MeshTests {
     #expect(run.process.terminate(within: 10) != nil)
   }
 
+  private static func makeTree(in scratch: String) throws -> String {
+    let tree = scratch + "/rathena"
+    let installation = try LabProcess(
+      name: "install", executable: binaries() + "/mesh-standin",
+      arguments: ["install", tree, "--map", "alpha", "--map", "beta"], logPath: scratch + "/log")
+    try #require(installation.waitForEnding(within: 60) == .exited(0), "\(installation.logTail())")
+    mkdir(tree + "/npc/re", 0o700)
+    try LabFiles.write("npc: npc/visits.txt\n", to: tree + "/npc/re/scripts_main.conf")
+    try LabFiles.write(
+      "-\tscript\tVisits\t-1,{\nOnInit:\n\tquery_sql \"DELETE FROM visits\";\n\tend;\n}\n",
+      to: tree + "/npc/visits.txt")
+    return tree
+  }
+
   @Test("the default demo warns of nothing")
   func noWarnings() async throws {
     try await onOwnThread { try Self.expectNoWarnings([], nodes: 5) }
@@ -92,26 +106,19 @@ extension NodeTests.MeshTests {
     try await onOwnThread {
       let scratch = try Lab.scratchFolder()
       defer { Lab.removeScratch(scratch) }
-      let tree = scratch + "/rathena"
-      let installation = try LabProcess(
-        name: "install", executable: binaries() + "/mesh-standin",
-        arguments: ["install", tree, "--map", "alpha", "--map", "beta"], logPath: scratch + "/log")
-      try #require(installation.waitForEnding(within: 60) == .exited(0), "\(installation.logTail())")
-      mkdir(tree + "/npc/re", 0o700)
-      try LabFiles.write("npc: npc/visits.txt\n", to: tree + "/npc/re/scripts_main.conf")
-      try LabFiles.write(
-        "-\tscript\tVisits\t-1,{\nOnInit:\n\tquery_sql \"DELETE FROM visits\";\n\tend;\n}\n",
-        to: tree + "/npc/visits.txt")
-      try Self.expectNoWarnings(["--nodes", "3", "--rathena", tree], nodes: 3)
+      try Self.expectNoWarnings(["--nodes", "3", "--rathena", Self.makeTree(in: scratch)], nodes: 3)
     }
   }
 
-  @Test("the demo has a host to kill when the first host gets every shard")
-  func victim() async throws {
+  @Test("the demo has a host to kill when the first host gets every shard", arguments: [true, false])
+  func victim(plays: Bool) async throws {
     try await onOwnThread {
+      let scratch = try Lab.scratchFolder()
+      defer { Lab.removeScratch(scratch) }
       var options = Lab.Options(binaries: try binaries())
-      options.plays = true
-      let run = LabRun(nodes: 3, options: options, say: { _ in })
+      options.plays = plays
+      let world = plays ? .small : LabWorld(.rathena(try Self.makeTree(in: scratch)))
+      let run = LabRun(nodes: 3, options: options, world: world, say: { _ in })
       let (lab, _, shards) = try run.start()
       defer { lab.stop() }
       func owners() -> Set<String?> { Set(lab.shards().map(\.owner?.name)) }

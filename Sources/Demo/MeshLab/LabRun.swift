@@ -211,15 +211,8 @@ package struct LabRun {
     if !isKept {
       say("building, signing and publishing a world ...")
       var world = world
-      let scratch = lab.folder + "/world-tree"
-      if let home = lab.play?.home {
-        world = LabWorld(.rathena(home.root), shards: home.shards, voters: world.voters)
-      } else if case .rathena(let tree) = world.maps {
-        // `world build` writes the list of a fork's files into the tree.
-        world.maps = .rathena(try LabTree(copying: tree, into: scratch).root)
-      }
+      if let home = lab.play?.home { world = LabWorld(.rathena(home.root), shards: home.shards, voters: world.voters) }
       try lab.publish(world)
-      LabFiles.remove(scratch)
     }
     var owned = lab.waitForOwners(copies: min(world.copies, nodes), within: 120)
     if needsVictim, !isKept, owned.missing.isEmpty, try provideVictim(in: lab, owned.shards) {

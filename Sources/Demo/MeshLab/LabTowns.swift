@@ -1,5 +1,3 @@
-import Control
-import RathenaTree
 import WorldData
 
 /// The maps of a tree that get a shard each in the lab. Players start on the first one.
@@ -14,23 +12,12 @@ package struct LabTowns {
   private let width: Int
 
   package init(of root: String) throws {
-    let files = TreeFolder(root: root, sizeLimit: MapCache.sizeLimit)
-    var caches: [MapCache] = []
-    for path in TreeFiles.mapCaches(root, isRenewal: RenewalMode.isRenewal(root)) {
-      guard case .found(let bytes) = files.read(path) else { continue }
-      do throws(MapCacheError) {
-        caches.append(try MapCache(bytes))
-      } catch {
-        throw LabError("\(path) is no map cache: \(error.cause)")
-      }
-    }
-    let search = MapCacheSearch(caches)
-    let index = try MapIndex(of: root)
-    let list = try MapList(file: "conf/map_athena.conf", read: { files.read($0) })
-    let usable: [MapName] = list.entries.map(\.name).filter { (map: MapName) -> Bool in
+    let maps = try LabTreeMaps(of: root)
+    let search: MapCacheSearch = maps.search
+    let usable: [MapName] = maps.names.filter { (map: MapName) -> Bool in
       // Only some builds can load a large map, and nobody can enter an instance's template.
       guard let found = search[map], !found.entry.size.isLarge, !map.isTemplate else { return false }
-      return index.has(map.text) && ShardName(map.text) != nil
+      return ShardName(map.text) != nil
     }
     let usual: [MapName] = LabPlay.maps.compactMap { (name: String) -> MapName? in usable.first { $0.text == name } }
     let towns: [MapName] = usual + usable.filter { !usual.contains($0) }

@@ -55,7 +55,7 @@ extension Lab {
       try LabFiles.write(try LabWorld.cache(maps: count), to: cache)
       build += ["--map-cache", cache]
     case .caches(let files): for path in files { build += ["--map-cache", path] }
-    case .rathena(let root): build += ["--rathena", root]
+    case .rathena(let root): build += play == nil ? try optionsForMaps(of: root) : ["--rathena", root]
     }
     if world.copies == 1 { build += ["--set", "map_settings.min_replication=1"] }
     if let shards = world.shards { build += ["--shards", shards] }
@@ -73,6 +73,15 @@ extension Lab {
     }
     try control(build)
     try signAndPublish(file)
+  }
+
+  /// A world with a tree's rules would make every host without map-servers unfit to own a shard.
+  private func optionsForMaps(of root: String) throws(LabError) -> [String] {
+    let maps: LabTreeMaps
+    do { maps = try LabTreeMaps(of: root) } catch { throw LabError("the maps of \(root) cannot be read: \(error)") }
+    let list = folder + "/maps.conf"
+    try LabFiles.write(maps.names.map { "map: \($0.text)\n" }.joined(), to: list)
+    return ["--maps", list] + maps.cachePaths.flatMap { ["--map-cache", $0] }
   }
 
   package func signAndPublish(_ file: String, days: Int? = nil) throws(LabError) {
