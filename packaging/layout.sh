@@ -1,30 +1,46 @@
 #!/usr/bin/env bash
 # The files of a release. Sourced, in the source folder, by bootstrap/package and bootstrap/install.
 
-release_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-home mesh-sandbox mesh-standin)
-# Not the rest of Foundation, whose Unicode data alone has 40 MB.
-swift_libraries='libswift[^/]*|libFoundationEssentials|libdispatch|libBlocksRuntime'
+# multicall.c lists them too.
+swift_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-home mesh-standin)
+release_programs=("${swift_programs[@]}" mesh-sandbox)
 
 # Makes Package.swift link the C libraries' archives. A missing one fails now, and not after the compilation.
 link_statically() {
   local archive
   export MESH_STATIC=1 MESH_LIBUV_ARCHIVE=libuv.a
   [ "$(gcc -print-file-name=libuv_a.a)" = libuv_a.a ] || MESH_LIBUV_ARCHIVE=libuv_a.a
-  for archive in $MESH_LIBUV_ARCHIVE libsodium.a liblz4.a libz.a libsqlite3.a; do
+  archives=("$MESH_LIBUV_ARCHIVE" libsodium.a liblz4.a libz.a libsqlite3.a)
+  for archive in "${archives[@]}"; do
     [ -f "$(gcc -print-file-name="$archive")" ] || { echo "error: this system has no static library $archive" >&2; return 69; }
   done
 }
 
-# libraries_of PROGRAM: the paths of the shared libraries that it loads.
-libraries_of() { ldd "$1" | sed -n 's/.* => \(\/.*\) (0x[0-9a-f]*)$/\1/p'; }
+# link_programs BUILD: links the objects of that build into the programs of a release, and prints their folder.
+link_programs() {
+  local folder=$1/linked program others
+  link_statically || return
+  rm -rf "$folder"
+  mkdir "$folder" || return
+  cc -O2 -fPIE -c -o "$folder/multicall.o" packaging/multicall.c || return
+  for program in "${swift_programs[@]}"; do cat "$1/$program.product/Objects.LinkFileList"; done | sort -u >"$folder/objects"
+  # The objects were compiled for the shared runtime, so they do not name all of its archives.
+  swiftc -static-stdlib -use-ld=lld -Xlinker --gc-sections -Xlinker --strip-all -o "$folder/multicall" \
+    "$folder/multicall.o" "@$folder/objects" "${archives[@]/#/-l:}" \
+    -l_FoundationCShims -l_FoundationCollections -lswiftSynchronization >&2 || return
+  others=$(readelf -d "$folder/multicall" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' |
+    grep -Ev '^(ld-linux.*|libc|libm|libgcc_s|libstdc\+\+)\.so' | xargs) || true
+  [ -z "$others" ] || { echo "error: the programs would need these on every host: $others" >&2; return 1; }
+  for program in "${swift_programs[@]}"; do ln "$folder/multicall" "$folder/$program" || return; done
+  cc -s -o "$folder/mesh-sandbox" "@$1/mesh-sandbox.product/Objects.LinkFileList" || return
+  [ ! -f "$1/.commit" ] || cp "$1/.commit" "$folder/"
+  echo "$folder"
+}
 
-# swift_runtime_of PROGRAM: the paths of those that come from Swift's toolchain.
-swift_runtime_of() { libraries_of "$1" | sed -En "\,/($swift_libraries)\.so[^/]*$,p"; }
-
-# build_release [PROGRAM...]: builds the release and these further programs, and prints their folder.
+# build_release [PROGRAM...]: builds the release and prints its folder. The further programs are in the folder above.
 # shellcheck disable=SC2120  # only bootstrap/bench names one
 build_release() {
-  local program folder others
+  local folder
   . bootstrap/requirements
   local build=(
     -c release "${lean[@]}" -Xswiftc -Osize -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify --scratch-path .build-package
@@ -36,13 +52,8 @@ build_release() {
   local -x MESH_PACKAGE_BUILD=1 MESH_TESTS="${release_programs[*]} $*"
   swift_build "${build[@]}" >&2 || return
   folder=$(swift build "${build[@]}" --show-bin-path) || return
-  for program in "${release_programs[@]}"; do
-    others=$(libraries_of "$folder/$program" |
-      grep -Ev "/($swift_libraries|ld-linux[^/]*|libc|libm|libgcc_s|libstdc\+\+)\.so" | xargs) || true
-    [ -z "$others" ] || { echo "error: $program would need these on every host: $others" >&2; return 1; }
-  done
   note_commit "$folder"
-  echo "$folder"
+  link_programs "$folder"
 }
 
 # require_programs FOLDER
@@ -58,20 +69,9 @@ require_programs() {
 }
 
 # copy_release PROGRAMS TO: the programs, and the files that they look for beside bin.
-# Swift's runtime goes into bin, so that an upgrade that replaces bin cannot leave an older one behind.
 copy_release() {
-  local program library copy
   mkdir -p "$2"/{bin,bootstrap,conf,extension}
-  for program in "${release_programs[@]}"; do
-    strip --remove-section=.comment -o "$2/bin/$program" "$1/$program"
-    # shellcheck disable=SC2016  # the loader's variable
-    chrpath --replace '$ORIGIN' "$2/bin/$program" >/dev/null
-    while IFS= read -r library; do
-      copy=$2/bin/${library##*/}
-      [ -e "$copy" ] || strip --remove-section=.comment -o "$copy" "$library"
-      chmod 644 "$copy"
-    done < <(swift_runtime_of "$1/$program")
-  done
+  cp --preserve=links "${release_programs[@]/#/"$1/"}" "$2/bin/"
   cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sockets.so" Sources/Programs/mesh-sockets/sockets.c
   cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sql-errors.so" Sources/Programs/mesh-sql-errors/sql_errors.c
   [ ! -f "$1/.commit" ] || cp "$1/.commit" "$2/bin/"
