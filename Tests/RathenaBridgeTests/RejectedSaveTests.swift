@@ -209,10 +209,12 @@ extension Rig {
     rig.send(player.save(final: true))
     rig.work()
     let retrieval = Made.frame(Command.returnBoundItems, [2: player.character, 6: player.account], u16: [10: 7])
-    #expect(rig.send(retrieval) == .refused(.notHere))
+    rig.handle(.door(player.door, .closed))
+    #expect(rig.send(retrieval) == .withheld)
     rig.tick()
-    rig.work()
-    #expect(rig.send(retrieval) == .passed)
+    #expect(!rig.upstream.contains(retrieval))
+    rig.work(until: retrieval)
+    #expect(rig.upstream.contains(retrieval) && !rig.multiplexer.hasKeptSaves)
   }
 
   @Test(arguments: [true, false]) func boundItemsWaitForTheReportOnTheInventory(isWritten: Bool) {
@@ -222,10 +224,9 @@ extension Rig {
     let retrieval = Made.frame(Command.returnBoundItems, [2: player.character, 6: player.account], u16: [10: 7])
     rig.send(retrieval)
     #expect(!rig.upstream.contains(retrieval))
-    rig.send(other.save())
-    let accepted = rig.work(until: retrieval) { $0.command == Command.saveStorage && !isWritten ? trigger : nil }
+    #expect(rig.send(other.save(final: true)) == .passed)
+    rig.work(until: retrieval) { $0.command == Command.saveStorage && !isWritten ? trigger : nil }
     #expect(rig.upstream.contains(retrieval) == isWritten)
-    #expect((accepted + rig.work()).contains(other.save()))
   }
 
   @Test(arguments: [true, false]) func aStatusThatReplacesAnUnreportedOneFollowsAReload(isReplaced: Bool) {

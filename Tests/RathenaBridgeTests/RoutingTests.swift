@@ -169,7 +169,9 @@ struct RoutingTests {
       }
     }
     rig.up(one, Rig.reign(1), ask(Made.player(1)))
+    rig.up(one, Rig.reign(1), Made.askStorage(Made.player(1), table: 1))
     rig.up(two, Rig.reign(2), ask(Made.player(2)))
+    rig.up(two, Rig.reign(2), Made.askStorage(Made.player(2), table: 1))
     rig.forget()
     rig.down(Self.frame(0x3856, [(2, Made.player(1).account)]))
     rig.down(Made.frame(0x3857, size: 8, u16: [6: 3]))

@@ -81,6 +81,11 @@ struct BridgeOutput {
       effects.commands.append(.announceQuarantines)
     }
     if isActive { recentWrites.note(effects.writes[firstWrite...]) }
+    // Not among the recent writes, whose repetition would undo the later ones of `keepTaken`.
+    for taken in output.storedTaken {
+      let isOfOwner = multiplexer.owner(of: taken.reign.shard) == taken.reign
+      effects.writes.append(isOfOwner ? BridgeState.write(taken, except: []) : BridgeState.write(orphans: taken))
+    }
     if !output.awaitingCommit.isEmpty || output.commitTicket != nil, effects.writes.count > firstWrite,
       !multiplexer.settings.breaks(.entryNotCommitted)
     {

@@ -11,6 +11,7 @@ struct BridgeParts {
   var policy: Policy
   var chat: Chat = Chat()
   var guildStorages: GuildStorages = GuildStorages()
+  var boundItems: BoundItemRequests = BoundItemRequests()
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   var creations: Creations = Creations()
@@ -149,6 +150,8 @@ struct BridgeParts {
     step.send(to: stream, upTo: ChangeServerFrame.answerSize) { $0.changeRefusedFrame(player, address) }
     sessions.crossingRefused(player.account)
   }
+
+  mutating func advanceBoundItems(_ step: inout Step) { boundItems.advance(sessions, gate, &backend, &step) }
 
   mutating func flush(_ step: inout Step) {
     backend.upstream.flush(presence: presence, servers: backend.servers, shards: &backend.shards, &step)

@@ -9,6 +9,7 @@ package import Wire
 /// |---|---|
 /// | "@player/" account 4 | character 4, shard 8, host 8, epoch 8, state 1 |
 /// | "@taken/" shard 8 | host 8, epoch 8, sequence 8 |
+/// | "@orphans/" shard 8 | the same, for an earlier owner |
 /// | "@written/" shard 8 | the same, and the `SaveTarget`s that are excepted |
 /// | "@last/" character 4 | shard 8, host 8, epoch 8: who had him last, while older saves may still come |
 /// | "@castle/" castle 2 | shard 8: where it was conquered last |
@@ -25,6 +26,7 @@ package enum BridgeState {
   package static let shard: ShardID = .bridge
   private static let player: [UInt8] = Array("@player/".utf8)
   private static let taken: [UInt8] = Array("@taken/".utf8)
+  private static let orphans: [UInt8] = Array("@orphans/".utf8)
   private static let login: [UInt8] = Array("@login/".utf8)
   private static let account: [UInt8] = Array("@account/".utf8)
   private static let last: [UInt8] = Array("@last/".utf8)
@@ -86,6 +88,10 @@ package enum BridgeState {
         for target in targets { target.write(into: &$0) }
       }
     )
+  }
+
+  static func write(orphans taken: MultiplexerEffects.Taken) -> StateWrite {
+    (shard, key(orphans) { $0.shardID(taken.reign.shard) }, write(taken, except: []).value)
   }
 
   static func write(quarantineOf host: HostID, since: UInt64?) -> StateWrite {
@@ -256,11 +262,11 @@ package enum BridgeState {
       }
     }
     if key.starts(with: answer) { return .answer }
-    guard let prefix = [taken, partlyTaken].first(where: key.starts) else { throw .invalid }
+    guard let prefix = [taken, orphans, partlyTaken].first(where: key.starts) else { throw .invalid }
     return try parse(key.dropFirst(prefix.count), value) { name, reader throws(WireError) in
       let reign = Reign(shard: try name.shardID(), host: try reader.hostID(), epoch: Epoch(try reader.u64()))
       let sequence = try reader.u64()
-      if prefix == taken { return .input(.handled(reign, sequence: sequence)) }
+      if prefix != partlyTaken { return .input(.handled(reign, sequence: sequence)) }
       var targets: Set<SaveTarget> = []
       while !reader.isAtEnd { targets.insert(try SaveTarget(from: &reader)) }
       return .input(.written(reign, sequence: sequence, except: targets))

@@ -287,6 +287,9 @@ struct HostFrames {
       parts.refuseCrossing(of: change.player, change.address, stream.id, &step)
       return nil
     }
+    if frame.command == Command.askStorage {
+      parts.boundItems.finish(before: frame, in: stream.reign, parts.sessions, &parts.backend, &step)
+    }
     if try parts.answerFromCache(frame, from: stream, &step) { return nil }
     let isVolunteer = parts.policy.isVolunteer(stream.reign.host)
     switch frame.command {
@@ -300,8 +303,9 @@ struct HostFrames {
     case Command.allOffline: parts.sessions.setAllOffline(at: stream.reign, &parts.backend, &step)
     case Command.authRequest: return try enter(frame, at: stream, &parts, &step)
     case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &parts, &step)
-    // The char-server would take the items from an older inventory, and the kept save would then bring them back.
-    case Command.returnBoundItems where SaveKeeping.keepsItems(ofSubjectOf: frame, parts): return .notHere
+    case Command.returnBoundItems:
+      try parts.boundItems.add(frame, askedIn: stream.reign, &step)
+      parts.advanceBoundItems(&step)
     case Command.changeServer, Command.backToCharSelect:
       let stated = try withStatedLogin(frame, parts.sessions, isVolunteer: isVolunteer, step.dialect)
       return stated.asFrame(step.dialect.toCharServer) {

@@ -53,6 +53,7 @@ package struct Multiplexer {
     if parts.backend.upstream.needsFlush { parts.flush(&step) }
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
       parts.sessions.finishLogouts(&parts.backend, &step)
+      parts.advanceBoundItems(&step)
     }
     if step.hasProvenSaves { hosts.retryCustomEntries(&parts, &step) }
     parts.guildStorages.advance(parts.sessions.unjudged, &parts.backend, &step)
@@ -153,7 +154,8 @@ package struct Multiplexer {
     case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
     case .onlyBridge(let isOnly): parts.claims.isExclusive = isOnly && !settings.isDatabaseReplicated
     case .committed(let ticket):
-      parts.claims.noteCommit(through: ticket)
+      parts.backend.tickets.noteCommit(through: ticket)
+      parts.advanceBoundItems(&step)
       parts.claims.advance(&parts.answers, &parts.backend, &step)
     case .restoreAnswer(let answer):
       parts.claims.restore(answer)
@@ -209,6 +211,7 @@ package struct Multiplexer {
     parts.sessions.stopServing()
     parts.doorRequests = DoorRequests(settings: parts.settings)
     parts.guildStorages.stopServing(&step)
+    parts.boundItems = BoundItemRequests()
     parts.attachments = UnsavedAttachments()
     parts.answers = KeptAnswers()
     parts.creations.stopServing()

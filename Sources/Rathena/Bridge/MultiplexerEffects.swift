@@ -63,6 +63,8 @@ package struct MultiplexerEffects {
   /// To be kept where the next bridge finds them.
   package var variables: [SharedVariable] = []
   package var taken: [Taken] = []
+  /// Those of `taken` that are to be stored at once, behind `answers`. They have no kept targets.
+  package var storedTaken: [Taken] = []
   package var journal: [Journal] = []
   /// To be kept where a bridge after this one finds it.
   package var presence: [PresenceChange] = []
@@ -108,6 +110,7 @@ package struct MultiplexerEffects {
     relays.clear()
     variables.clear()
     taken.clear()
+    storedTaken.clear()
     journal.clear()
     presence.clear()
     marks.clear()

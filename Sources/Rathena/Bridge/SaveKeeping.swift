@@ -48,13 +48,6 @@ enum SaveKeeping {
     return true
   }
 
-  /// Whether a kept save may still replace this character's inventory.
-  static func keepsItems(ofSubjectOf frame: Frame, _ parts: BridgeParts) -> Bool {
-    guard let player = (try? frame.subject()).flatMap(parts.identifier) else { return false }
-    return parts.backend.upstream.checks.isRejected(SaveTarget(Command.saveStorage, of: player.character))
-      || parts.sessions.unjudged.holdsEntry(of: player.account)
-  }
-
   static func resumeLoads(_ parts: inout BridgeParts, _ step: inout Step) {
     for (target, load) in parts.postponedLoads.takeDue(parts.backend.upstream.checks) {
       load.request.asFrame(.toCharServer) { request in

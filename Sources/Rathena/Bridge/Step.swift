@@ -116,6 +116,7 @@ struct Backend {
   var servers: MapServers
   var upstream: Upstream
   var cache: CharacterCache = CharacterCache()
+  var tickets: CommitTickets = CommitTickets()
 
   /// Some outbox may have saves of players who have gone on since.
   var oweSaves: Bool { shards.oweSaves || upstream.checks.hasRejections }

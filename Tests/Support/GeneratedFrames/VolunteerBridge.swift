@@ -96,6 +96,8 @@ package final class VolunteerBridge {
       if let frame = try? Frame(bytes, table: dialect.toMapServer) { toMapServer(frame) }
     }
     deadlines += effects.deadlines
+    let ticket = effects.commitTicket
     effects.removeAll()
+    if let ticket { handle(.committed(ticket: ticket)) }
   }
 }

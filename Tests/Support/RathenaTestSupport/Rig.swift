@@ -42,6 +42,9 @@ struct Rig {
 
   /// Owners say at once that nothing is left of earlier reigns, unless a test does it.
   var ownersCatchUp = true
+  /// The replicas of `@bridge` confirm each ticket at once.
+  var commits: Bool = true
+  var lastTicket: UInt64?
 
   /// Hosts are of class 0 unless a test describes them.
   private var described: Set<HostID> = []
@@ -89,7 +92,11 @@ struct Rig {
     deadlines += effects.deadlines
     timers += effects.deadlines
     if effects.closesUpstream { upstreamCloses += 1 }
+    let ticket = effects.commitTicket
     effects.removeAll()
+    guard let ticket else { return }
+    lastTicket = ticket
+    if commits { handle(.committed(ticket: ticket)) }
   }
 
   private mutating func describe(_ host: HostID) {

@@ -50,8 +50,6 @@ struct AttachmentClaims {
   private var lines: [UInt32: Line] = [:]
   /// On the present link, oldest first. The limit of `ExpectedAnswers` applies.
   private var reads: Deque<Read> = []
-  private var lastTicket: UInt64 = 0
-  private var committed: UInt64 = 0
 
   var isIdle: Bool { lines.isEmpty }
 
@@ -66,8 +64,6 @@ struct AttachmentClaims {
     reads = []
     lines = lines.mapValues { Line(requests: $0.requests, claim: $0.claim, mayBeRemoved: true) }
   }
-
-  mutating func noteCommit(through ticket: UInt64) { committed = ticket }
 
   /// True if a map-server's authorised frame has joined its character's line, and must not be sent now.
   mutating func takes(
@@ -104,7 +100,7 @@ struct AttachmentClaims {
     guard backend.shards.isActive, backend.upstream.isReady, var line = lines[character] else { return }
     defer { lines[character] = line.claim == nil && line.requests.isEmpty ? nil : line }
     switch (line.phase, line.claim) {
-    case (.committing(let ticket), let kept?) where ticket <= committed:
+    case (.committing(let ticket), let kept?) where backend.tickets.isCommitted(ticket):
       if answers.contains(kept), let claim = AttachmentClaim(kept) {
         line.phase = remove(claim, of: character, again: line.mayBeRemoved, &backend.upstream, &step)
         return
@@ -122,9 +118,8 @@ struct AttachmentClaims {
       line.mayBeRemoved = true
     }
     if let kept = line.claim {
-      lastTicket += 1
       answers.storeAgain(kept.number, of: character, &step)
-      (line.phase, step.effects.commitTicket) = (.committing(ticket: lastTicket), lastTicket)
+      line.phase = .committing(ticket: backend.tickets.take(&step))
       return
     }
     while let request = line.requests.first, request.claimant == nil {

@@ -22,6 +22,9 @@ struct FirewallGate {
   /// Indices in `effects.downstream` of refunds whose requests were never booked. They must earn no credit.
   private var unbooked: [Int] = []
 
+  /// The editor may write back a character that it has loaded.
+  var isEditing: Bool { !editor.isIdle }
+
   // MARK: - Frames
 
   /// Nil for a malformed frame. `stream` is nil for a save that the shard's present owner has recovered.

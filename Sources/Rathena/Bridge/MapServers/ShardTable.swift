@@ -249,6 +249,9 @@ struct ShardTable {
     }
   }
 
+  /// Some owner has yet to hand in the saves of its predecessors.
+  var isCatchingUp: Bool { entries.values.contains { $0.takesPlayers && !$0.isCaughtUp } }
+
   /// Whether the shard's log may have saves of this reign that its owner has yet to hand to this bridge.
   func mayHoldSaves(of reign: Reign) -> Bool {
     guard let entry = entries[reign.shard], !entry.maps.isEmpty else { return false }

@@ -26,14 +26,6 @@ struct SaveChecks {
     }
   }
 
-  /// The target that the char-server edits for this frame, while its saves are not surely written. A repeated save would
-  /// bring back the guild-bound items that have been taken out.
-  func unwrittenInventory(editedBy frame: Frame) -> SaveTarget? {
-    guard frame.command == Command.returnBoundItems, let character = try? frame.subject().character else { return nil }
-    let target = SaveTarget(Command.saveStorage, of: character)
-    return unwritten.count(of: target) > 0 ? target : nil
-  }
-
   func connectionReady(_ step: inout Step) { if settings.checksSaves { watch.greet(&step) } }
 
   mutating func connectionLost() {

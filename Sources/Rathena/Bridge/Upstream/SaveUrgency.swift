@@ -35,7 +35,7 @@ enum SaveUrgency: Equatable {
     // rAthena writes variables, and nothing else, whenever a script ends.
     case Command.saveRegistry: self = .unrelated
     case Command.changeServer, Command.backToCharSelect, Command.characterOffline, Command.sendMail,
-      Command.openAuction, Command.bid, Command.returnBoundItems:
+      Command.openAuction, Command.bid:
       self = .afterShard
     case let command:
       if let position = SaveUrgency.savesAfterStatus.firstIndex(of: command) {

@@ -234,7 +234,7 @@ struct Upstream {
     if scratch.isRepeatedDeletion(frame) || !settings.isDatabaseReplicated && VariableMark.mail.value(in: frame) != nil
     {
       step.counters.droppedUnneeded &+= 1
-    } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, proof(awaitedBy: frame) == nil {
+    } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, progress.newGuilds.proof(awaitedBy: frame) == nil {
       if stream == nil, couldDouble(frame, of: reign, wasSent: false, madeAt: step.now.wall, &step) { return true }
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
     } else if isReady || Command.mayWait(frame.command) {
@@ -291,7 +291,6 @@ struct Upstream {
         if mayRepeat, couldDouble(frame, of: entry.reign, wasSent: entry.proof != nil, madeAt: entry.at, &step) {
           return
         }
-        guard checks.unwrittenInventory(editedBy: frame) == nil else { return step.counters.count(.notHere) }
         if entry.replacesSentSave, settings.checksSaves {
           SavePreludes.reload(before: frame, presence, on: link, &step)
         }
@@ -333,19 +332,8 @@ struct Upstream {
 
   /// Nil unless the backlog's first frame must wait for an answer.
   private func awaitedProof(_ dialect: LinkDialect) -> UInt64? {
-    guard !progress.newGuilds.isEmpty || beginsWithBoundItems else { return nil }
-    return try? waiting.first?.frame.unpacked(table: dialect.toCharServer) { proof(awaitedBy: $0) }
-  }
-
-  private var beginsWithBoundItems: Bool {
-    waiting.first?.frame.bytes.withUnsafeBytes(Command.of) == Command.returnBoundItems
-  }
-
-  /// The save of a new guild's founder waits for the guild's id, and the removal of bound items for a save's report.
-  private func proof(awaitedBy frame: Frame) -> UInt64? {
-    // A report comes without a further request.
-    if let target = checks.unwrittenInventory(editedBy: frame), !checks.isRejected(target) { return requests.asked }
-    return progress.newGuilds.proof(awaitedBy: frame)
+    guard !progress.newGuilds.isEmpty else { return nil }
+    return try? waiting.first?.frame.unpacked(table: dialect.toCharServer) { progress.newGuilds.proof(awaitedBy: $0) }
   }
 
   /// A question about a player is void once the player has left that map-server: the next one would get the answer.
@@ -440,17 +428,20 @@ struct Upstream {
   }
 
   private func acknowledgeSent(_ reign: Reign, _ shards: ShardTable, _ step: inout Step) {
-    guard sent.count(of: reign) == 0, let sequence = sentThrough(reign, shards) else { return }
-    step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
+    if let taken = acknowledgement(of: reign, shards) { step.effects.taken.append(taken) }
+  }
+
+  /// Nil while the reign has frames in the backlog, or unproven ones.
+  func acknowledgement(of reign: Reign, _ shards: ShardTable) -> MultiplexerEffects.Taken? {
+    guard sent.count(of: reign) == 0, let sequence = sentThrough(reign, shards) else { return nil }
+    return MultiplexerEffects.Taken(reign: reign, sequence: sequence)
   }
 
   /// Releases the saves that the latest answers have proven. True when that has made room to send the backlog.
   mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
     requests.endSettledQuestions()
     requests.unrepeatable.end(provenBy: requests.settled)
-    if progress.newGuilds.end(provenBy: requests.settled) && hasBacklog || beginsWithBoundItems {
-      progress.needsFlush = true
-    }
+    if progress.newGuilds.end(provenBy: requests.settled), hasBacklog { progress.needsFlush = true }
     if progress.pace.noteAnswers(through: requests.settled, at: step.time) { progress.needsFlush = true }
     let hadRoom = hasRoomToSend
     var proven: [Reign: UInt64] = [:]
