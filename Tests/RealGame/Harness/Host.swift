@@ -72,12 +72,12 @@ final class Host {
 
   /// Like `run`, and throws if the command fails.
   @discardableResult
-  func control(_ arguments: [String]) throws -> String {
-    try run(arguments).demand("mesh-ctl \(arguments[0]) at \(name)")
+  func control(_ arguments: [String], watch: ((String) -> Void)? = nil) throws -> String {
+    try run(arguments, watch: watch).demand("mesh-ctl \(arguments[0]) at \(name)")
   }
 
-  func control<Answer: Decodable>(json arguments: [String]) throws -> Answer {
-    let output = try control(arguments + ["--json"])
+  func control<Answer: Decodable>(json arguments: [String], watch: ((String) -> Void)? = nil) throws -> Answer {
+    let output = try control(arguments + ["--json"], watch: watch)
     guard let answer = JSONLine.decode(Answer.self, from: output.utf8) else {
       throw LabError("unexpected output of mesh-ctl \(arguments[0]): \(output.prefix(300))")
     }

@@ -217,12 +217,9 @@ struct WorkspaceTests {
   private func deploy(expecting method: DeployCost.Method, options: [String] = ["--no-trial"]) throws {
     let (loads, start) = (players.map(\.loads), LabClock.now)
     let steps = DeploySteps()
-    let words: [String] = ["deploy", "--yes", "--json"] + options
-    let output = try mesh.home.run(words + mesh.passphrase, watch: steps.watch).demand("mesh-ctl deploy")
+    let words: [String] = ["deploy", "--yes"] + options
+    let reply: DeployReply = try mesh.home.control(json: words + mesh.passphrase, watch: steps.watch)
     let parts = steps.figures()
-    guard let reply = JSONLine.decode(DeployReply.self, from: output.utf8) else {
-      throw LabError("unexpected output of mesh-ctl deploy: \(output.prefix(300))")
-    }
     for player in players { _ = try player.insist("zeny") }
     guard let cost = reply.cost, cost.method == method else { throw LabError("the plan is \(reply.cost?.text ?? "")") }
     let command: String = (["deploy"] + options).joined(separator: " ")

@@ -18,14 +18,14 @@ struct CacheWriter {
     if let value { add(value) }
   }
 
-  /// The encoding of `Writer.varint`.
   mutating func addNumber(_ number: Int) {
-    var rest = UInt64(truncatingIfNeeded: number)
-    while rest >= 0x80 {
-      bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-      rest >>= 7
+    // A varint has at most 10 bytes.
+    var room: (UInt64, UInt64) = (0, 0)
+    withUnsafeMutableBytes(of: &room) { (buffer: UnsafeMutableRawBufferPointer) -> Void in
+      var writer = Writer(buffer)
+      writer.varint(UInt64(truncatingIfNeeded: number))
+      for byte in writer.written { bytes.append(byte) }
     }
-    bytes.append(UInt8(rest))
   }
 
   mutating func addBytes(_ content: some Collection<UInt8>) {
