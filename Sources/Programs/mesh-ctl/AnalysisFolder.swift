@@ -20,8 +20,8 @@ struct AnalysisFolder {
   }
 
   /// Each thread needs its own `name`. A cache that cannot be read or written costs only time.
-  func withCache<Value>(_ name: String, _ body: (AnalysisCache) throws(ScriptFailure) -> Value) throws(ScriptFailure)
-    -> Value
+  func withCache<Value, Failure: Error>(_ name: String, _ body: (AnalysisCache) throws(Failure) -> Value)
+    throws(Failure) -> Value
   {
     guard let path, let program = AnalysisFolder.program else { return try body(AnalysisCache()) }
     let file = "\(path)/\(name).analysis"

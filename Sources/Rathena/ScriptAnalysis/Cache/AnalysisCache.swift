@@ -36,20 +36,30 @@ package final class AnalysisCache {
 
   /// - Parameter inputs: everything that `analyse` depends on.
   func value<Value: Cacheable>(_ kind: StaticString, of inputs: [[UInt8]], analyse: () -> Value) -> Value {
-    let key: Digest = AnalysisCache.key(kind, inputs)
-    if let bytes = earlier[key], let known = try? CacheReader.decode(Value.self, from: bytes) {
-      entries[key] = bytes
-      return known
-    }
+    value(at: AnalysisCache.key(kind, inputs), analyse: analyse)
+  }
+
+  func value<Value: Cacheable>(at key: Digest, analyse: () -> Value) -> Value {
+    if let known = stored(Value.self, at: key) { return known }
     let result: Value = analyse()
-    var writer = CacheWriter()
-    writer.add(result)
-    entries[key] = writer.bytes
-    misses += 1
+    store(result, at: key)
     return result
   }
 
-  private static func key(_ kind: StaticString, _ inputs: [[UInt8]]) -> Digest {
+  func stored<Value: Cacheable>(_: Value.Type, at key: Digest) -> Value? {
+    guard let bytes = earlier[key], let known = try? CacheReader.decode(Value.self, from: bytes) else { return nil }
+    entries[key] = bytes
+    return known
+  }
+
+  func store<Value: Cacheable>(_ value: Value, at key: Digest) {
+    var writer = CacheWriter()
+    writer.add(value)
+    entries[key] = writer.bytes
+    misses += 1
+  }
+
+  static func key(_ kind: StaticString, _ inputs: [[UInt8]]) -> Digest {
     var hash = Blake2b()
     hash.update(kind)
     for input in inputs {

@@ -92,6 +92,7 @@ package struct ScriptGrouper: MapGrouper {
   package func newcomers(
     _ maps: [MapName], joining shards: [ShardName: [MapName]]
   ) -> [(maps: [MapName], shard: ShardName?)] {
+    guard !maps.isEmpty else { return [] }
     var shardOfMap: [Int: ShardName] = [:]
     for (shard, members) in shards {
       for map in members.compactMap({ graph.index[$0] }) { shardOfMap[map] = shard }

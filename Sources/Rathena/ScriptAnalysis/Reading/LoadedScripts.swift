@@ -1,3 +1,4 @@
+import Hashing
 package import WorldData
 
 /// An NPC, shop or portal as a script file defines it.
@@ -33,6 +34,8 @@ package struct LoadedScripts {
   private(set) var functions: [String: Int] = [:]
   /// The keys of `functions`, one per line, for the keys of an `AnalysisCache`.
   private(set) var functionList: [UInt8] = []
+  /// For each loaded file, the hash of everything that its definitions depend on.
+  private(set) var fileKeys: [String: Digest] = [:]
   private(set) var monsters: [MapName: Int] = [:]
   /// The events of permanent monster spawns.
   private(set) var spawnEvents: [(map: MapName, event: String, place: Place)] = []
@@ -70,7 +73,9 @@ package struct LoadedScripts {
   private mutating func note(_ text: String, at place: Place) { notes.append(ScriptNote(place: place, text: text)) }
 
   private mutating func load(_ bytes: [UInt8], _ path: String, _ cache: AnalysisCache) {
-    let file: ScriptFile = cache.value("script", of: [[UInt8](path.utf8), functionList, bytes]) {
+    let key: Digest = AnalysisCache.key("script", [[UInt8](path.utf8), functionList, bytes])
+    fileKeys[path] = key
+    let file: ScriptFile = cache.value(at: key) {
       ScriptFile.parse(bytes, path: path, functions: Set(functions.keys))
     }
     for definition in file.definitions {

@@ -62,10 +62,11 @@ extension String {
 
   /// The text before and after the first `separator`.
   func cut(at separator: String) -> (before: String, after: String)? {
+    guard let first = separator.utf8.first, utf8.contains(first) else { return nil }
     let bytes = Array(utf8)
     let mark = Array(separator.utf8)
     var index = 0
-    while !mark.isEmpty, index + mark.count <= bytes.count {
+    while index + mark.count <= bytes.count {
       if bytes[index] == mark[0], bytes[index...].starts(with: mark) {
         return (String(scriptBytes: bytes[..<index]), String(scriptBytes: bytes[(index + mark.count)...]))
       }
