@@ -73,7 +73,7 @@ struct WorldRecipe {
       maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
       shards: shards)
     if rathena != nil { console.say("listing what each shard's scripts may do ...") }
-    try scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL)
+    try scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL, saved: saved)
     world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
       .subtracting(world.templates(revokedSQL))
     let report = scripts?.report(on: world)

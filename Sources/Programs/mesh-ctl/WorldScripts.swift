@@ -91,12 +91,17 @@ struct WorldScripts {
   var neighbours: [MapName: Set<MapName>] { ties.neighbours }
 
   /// Records the instance maps, the permits, the call sites and the shards that have any.
-  func complete(_ world: inout World, listsCallSites: Bool, marksDatabaseShards: Bool) throws(Fault) {
+  func complete(_ world: inout World, listsCallSites: Bool, marksDatabaseShards: Bool, saved: AnalysisFolder)
+    throws(Fault)
+  {
     world.tree?.instanceMaps = ties.instanceMaps
     world.tree?.facts = facts
     guard listsCallSites else { return }
     if fileCount > 0, world.tree?.rules != nil {
-      let table = PermitTable(scripts, databases, shards: Self.groups(of: world), instanceMaps: ties.instanceMaps)
+      let shards: [ShardName: [MapName]] = Self.groups(of: world)
+      let table: PermitTable = saved.withCache("permits") { (cache: AnalysisCache) -> PermitTable in
+        PermitTable(scripts, databases, shards: shards, instanceMaps: ties.instanceMaps, cache: cache)
+      }
       guard let permits = WorldPermits(saveFacts.added(to: monsters?.added(to: table) ?? table)) else {
         let reason = "the permits of the scripts exceed \(WorldPermits.packedSizeLimit >> 10) KiB; use fewer shards"
         throw Fault(.worldInput, ["reason": reason])

@@ -1,5 +1,6 @@
 import Hashing
 import ScriptAnalysis
+import ScriptPermits
 import WorldData
 
 enum FuzzScripts {
@@ -34,6 +35,11 @@ private func analyse(with cache: AnalysisCache, read: TreeReader) {
   _ = try? SaveFacts(isRenewal: true, cache: cache, read: read)
   guard let scripts = try? LoadedScripts(isRenewal: true, cache: cache, read: read) else { return }
   _ = try? DatabaseScripts(among: ["db/skill_db.yml"], beside: scripts, cache: cache, read: read)
+  // The collector relies on the parser's invariants, so only its own entries are forged.
+  guard let parsed = try? LoadedScripts(isRenewal: true, read: read),
+    let items = try? DatabaseScripts(among: [], beside: parsed, read: read)
+  else { return }
+  _ = PermitTable(parsed, items, shards: [:], instanceMaps: [], cache: cache)
 }
 
 /// Reads the input as a script, as a list of scripts, as databases, as a header and as a cached analysis.

@@ -1,17 +1,30 @@
+import Hashing
 package import ScriptPermits
 package import WorldData
 
 extension PermitTable {
   /// What the scripts of each shard can do. Every map-server loads the `instanceMaps`.
   package init(
-    _ scripts: LoadedScripts, _ databases: DatabaseScripts, shards: [ShardName: [MapName]], instanceMaps: [MapName]
+    _ scripts: LoadedScripts, _ databases: DatabaseScripts, shards: [ShardName: [MapName]], instanceMaps: [MapName],
+    cache: AnalysisCache = AnalysisCache()
   ) {
     let atlas = ShardAtlas(scripts, shards: shards, instanceMaps: Set(instanceMaps))
-    self.init(PermitCollector(scripts, databases, atlas).permits)
+    var collector = PermitCollector(scripts, databases, atlas)
+    let context: [UInt8] = collector.context.withBytes { [UInt8]($0) }
+    var permits: [Permit: PermitScope] = collector.permitsWithoutNPC(databases)
+    let files: [String: [Int]] = Dictionary(grouping: scripts.npcs.indices) { scripts.npcs[$0].place.file }
+    for (file, npcs) in files {
+      let key: Digest = AnalysisCache.key("permits", [context, [UInt8](file.utf8)])
+      let part: PermitTable = collector.table(ofNPCs: npcs, at: key, in: cache)
+      for (permit, scope) in part.all { permits[permit] = permits[permit]?.union(scope) ?? scope }
+    }
+    self.init(permits)
   }
 }
 
 /// Finds the shards on which each piece of code can run, and gives them its permits.
+///
+/// Results are cached, so whatever the collector reads must be part of `context` or of `stamp`.
 private struct PermitCollector {
   private typealias Acts = Set<ScriptTracer.Act>
 
@@ -24,23 +37,82 @@ private struct PermitCollector {
 
   private static let startUpLabels: [String] = ["oninit", "oninterifinit", "oninterifinitonce"]
 
-  private(set) var permits: [Permit: PermitScope] = [:]
+  private var permits: [Permit: PermitScope] = [:]
   private let scripts: LoadedScripts
   private let tracer: ScriptTracer
   private let functionNames: [Int: String]
   private var atlas: ShardAtlas
   private var pending: [Visit] = []
   private var visited: Set<Visit> = []
+  private var npcsByLabel: [String: [Int]] = [:]
+  private var readBodies: Set<Int> = []
+  private var soughtLabels: Set<String> = []
 
   init(_ scripts: LoadedScripts, _ databases: DatabaseScripts, _ atlas: ShardAtlas) {
     (self.scripts, self.atlas) = (scripts, atlas)
     tracer = ScriptTracer(scripts.bodies + databases.bodies, functions: scripts.functions)
     functionNames = Dictionary(uniqueKeysWithValues: scripts.functions.map { ($1, $0) })
     for (index, npc) in scripts.npcs.enumerated() {
-      if let body = npc.body { add(npc: index, body: body) }
-      // The shard of a duplicate has copies of its sources.
-      if npc.original != nil { copy(index, to: self.atlas.home(of: index)) }
+      guard let body = npc.body else { continue }
+      for label in scripts.bodies[body].flow.spans.keys { npcsByLabel[label, default: []].append(index) }
     }
+  }
+
+  /// The hash of what the permits of any file can depend on: maps, NPCs, functions and the texts in shared variables.
+  var context: Digest {
+    var writer = CacheWriter()
+    atlas.describe(to: &writer)
+    writer.addNumber(scripts.npcs.count)
+    for npc in scripts.npcs {
+      writer.add(npc.name)
+      writer.add(npc.uniqueName)
+      writer.add(npc.place.file)
+      writer.addOptional(npc.map?.text)
+      writer.addOptional(npc.original)
+      writer.addNumber(npc.body == nil ? 0 : 1)
+    }
+    let functions: [Int] = functionNames.keys.filter { scripts.bodies[$0].flow.hasEffects }.sorted()
+    let names: [String] = functions.compactMap { functionNames[$0] }
+    writer.add(names)
+    writer.addBytes(stamp(files: functions.map { scripts.bodies[$0].file }, labels: []))
+    for variable in tracer.shared.keys.sorted() {
+      writer.add(variable)
+      writer.addOptional(tracer.shared[variable])
+    }
+    return AnalysisCache.key("context", [writer.bytes])
+  }
+
+  private func stamp(files: [String], labels: [String]) -> [UInt8] {
+    var writer = CacheWriter()
+    for file in files {
+      if let key = scripts.fileKeys[file] { writer.addDigest(key) }
+    }
+    for label in labels { writer.addOptional(npcsByLabel[label]) }
+    return writer.bytes
+  }
+
+  mutating func table(ofNPCs npcs: [Int], at key: Digest, in cache: AnalysisCache) -> PermitTable {
+    if let known = cache.stored(FilePermits.self, at: key),
+      known.stamp == stamp(files: known.files, labels: known.labels)
+    {
+      return known.table
+    }
+    (readBodies, soughtLabels) = ([], [])
+    for npc in npcs {
+      if let body = readBody(of: npc) { add(npc: npc, body: body) }
+      // The shard of a duplicate has copies of its sources.
+      if scripts.npcs[npc].original != nil { copy(npc, to: atlas.home(of: npc)) }
+    }
+    let found = PermitTable(finish())
+    let files: [String] = Set(readBodies.map { scripts.bodies[$0].file }).sorted()
+    let labels: [String] = soughtLabels.sorted()
+    let state: [UInt8] = stamp(files: files, labels: labels)
+    cache.store(FilePermits(table: found, files: files, labels: labels, stamp: state), at: key)
+    return found
+  }
+
+  /// The permits that item scripts and spawn lines cause.
+  mutating func permitsWithoutNPC(_ databases: DatabaseScripts) -> [Permit: PermitScope] {
     for index in databases.bodies.indices {
       add(tracer.acts(from: [""], in: scripts.bodies.count + index, of: nil), of: nil, on: .all)
     }
@@ -50,9 +122,17 @@ private struct PermitCollector {
       guard let row = PermitCommands.rows["summon"]?.first, NamePattern.isExact(event) else { continue }
       addGuest(event, row, [], of: nil, on: place)
     }
+    return finish()
+  }
+
+  /// Follows the pending labels, and takes the permits that were granted since the last call.
+  private mutating func finish() -> [Permit: PermitScope] {
     while let visit = pending.popLast() {
       add(acts(from: [visit.label], of: visit.npc), of: visit.npc, on: visit.scope)
     }
+    let granted: [Permit: PermitScope] = permits
+    (permits, visited) = ([:], [])
+    return granted
   }
 
   private mutating func grant(_ kind: Permit.Kind, _ subject: String, _ scope: PermitScope, _ operands: [[String]] = [])
@@ -67,12 +147,27 @@ private struct PermitCollector {
 
   private func name(_ npc: Int) -> String { scripts.npcs[npc].uniqueName }
 
-  private func spans(of npc: Int) -> [String: Range<Int>] {
-    scripts.npcs[npc].body.map { scripts.bodies[$0].flow.spans } ?? [:]
+  private mutating func readBody(of npc: Int) -> Int? {
+    guard let body = scripts.npcs[npc].body else { return nil }
+    readBodies.insert(body)
+    return body
   }
 
-  private func acts(from labels: [String], of npc: Int) -> Acts {
-    scripts.npcs[npc].body.map { tracer.acts(from: labels, in: $0, of: scripts.npcs[npc]) } ?? []
+  private mutating func spans(of npc: Int) -> [String: Range<Int>] {
+    guard let body = readBody(of: npc) else { return [:] }
+    return scripts.bodies[body].flow.spans
+  }
+
+  private mutating func acts(from labels: [String], of npc: Int) -> Acts {
+    guard let body = readBody(of: npc) else { return [] }
+    return tracer.acts(from: labels, in: body, of: scripts.npcs[npc])
+  }
+
+  private mutating func candidates(named name: String, label: String) -> [Int] {
+    if let found = atlas.npcs(like: name) { return found }
+    guard NamePattern.isExact(label) else { return [] }
+    soughtLabels.insert(label)
+    return npcsByLabel[label] ?? []
   }
 
   private static func needsClassZero(_ acts: Acts) -> Bool {
@@ -131,7 +226,8 @@ private struct PermitCollector {
   private mutating func handlers(of event: String) -> [(npc: Int, label: String)] {
     guard let (name, label) = event.cut(at: "::") else { return [] }
     let (pattern, isExact) = (Array(label.lowercased().utf8), NamePattern.isExact(label))
-    return (atlas.npcs(like: name) ?? (isExact ? Array(scripts.npcs.indices) : [])).flatMap { npc in
+    let npcs: [Int] = candidates(named: name, label: label.lowercased())
+    return npcs.flatMap { npc in
       spans(of: npc).keys.filter {
         isExact ? $0.utf8.elementsEqual(pattern) : NamePattern.matches(pattern, Array($0.utf8))
       }

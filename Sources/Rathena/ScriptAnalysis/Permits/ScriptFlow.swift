@@ -32,6 +32,9 @@ struct ScriptFlow {
   /// It assigns to a variable that it was given.
   var writesArguments: Bool = false
 
+  /// Whether a call of this body can affect a permit.
+  var hasEffects: Bool { !steps.isEmpty || writesArguments }
+
   func steps(from starts: [Range<Int>]) -> [Step] {
     var (pending, labels, found) = (starts, Set<String>(), Set<Int>())
     while let span = pending.popLast() {

@@ -17,7 +17,7 @@ struct ScriptTracer {
 
   private let bodies: [ScriptBody]
   private let functions: [String: Int]
-  private let shared: [String: [Expression]]
+  let shared: [String: [Expression]]
   /// The bodies that can pause, or assign to an argument, also through a function.
   private var pausing: [Pause: Set<Int>] = [:]
   private var writing: Set<Int> = []
@@ -105,7 +105,7 @@ struct ScriptTracer {
       if NamePattern.isExact(name) { return functions[name.lowercased()].map { [$0] } ?? [] }
       let pattern = Array(name.lowercased().utf8)
       return functions.filter { NamePattern.matches(pattern, Array($0.key.utf8)) }.values.sorted()
-    }.filter { !bodies[$0].flow.steps.isEmpty || bodies[$0].flow.writesArguments }
+    }.filter { bodies[$0].flow.hasEffects }
     let values = !callees.isEmpty && count < Self.invocationLimit ? arguments.map { evaluator.values(of: $0) } : nil
     return callees.map { Invocation(body: $0, arguments: values) }
   }

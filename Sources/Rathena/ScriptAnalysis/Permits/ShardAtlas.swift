@@ -18,6 +18,18 @@ struct ShardAtlas {
     (mapIndex, npcIndex) = (NameIndex(scopes.keys), NameIndex(scripts.npcByName.keys))
   }
 
+  /// Writes the shard of each map, for the key of an `AnalysisCache`.
+  func describe(to writer: inout CacheWriter) {
+    writer.addNumber(scopes.count)
+    for map in scopes.keys.sorted() {
+      var ids: [Int] = []
+      if case .shards(let shards)? = scopes[map] { ids = shards.map { Int(truncatingIfNeeded: $0.rawValue) } }
+      ids.sort()
+      writer.add(map)
+      writer.add(ids)
+    }
+  }
+
   func home(ofMap name: String) -> PermitScope? { scopes[name] ?? scopes[name.before(".gat")] }
 
   func home(of npc: Int) -> PermitScope { scripts.npcs[npc].map.flatMap { scopes[$0.text] } ?? .all }
