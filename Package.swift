@@ -153,7 +153,8 @@ let package = Package(
     // What a program says to a database, and the client of MariaDB.
     shell("Database", ["CMariaDB"]),
     room(
-      "RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch"],
+      "RathenaTree",
+      ["Hashing", "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch"],
       path: "Sources/Rathena/Tree"),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),

@@ -30,6 +30,7 @@ private let allowedImports: [String: Set<String>] = [
   "Control": ["Wire", "FoundationEssentials", "Glibc"],
   "Database": ["CMariaDB", "Glibc"],
   "Rathena/Tree": [
+    "Hashing", "Synchronization",
     "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch", "Glibc",
   ],
   "Enrolment": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "Glibc"],

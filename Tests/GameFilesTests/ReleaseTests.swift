@@ -60,6 +60,15 @@ struct ReleaseTests {
     #expect(try home.store.content(of: #require(try home.deploy()["map-server"])) == Array("two".utf8))
   }
 
+  @Test func aDeployRepairsTheStoredCopyOfAnUnchangedScript() throws {
+    let home = try Site.home()
+    let script = try #require(try home.deploy()["npc/a.txt"])
+    try Data("bad".utf8).write(to: URL(filePath: "\(home.store.folder)/objects/\(script.address.hex)"))
+    _ = try home.deploy()
+    let stored: [UInt8] = try home.store.content(of: script)
+    #expect(String(decoding: stored, as: UTF8.self) == "mes \"one\";\n")
+  }
+
   @Test func aHostWithItsOwnBuildKeepsIt() throws {
     let (home, host) = (try Site.home(), try Site.host())
     for path in ["map-server", "Makefile"] { try host.write(path, "own") }

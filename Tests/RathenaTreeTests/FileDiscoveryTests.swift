@@ -37,7 +37,10 @@ struct FileDiscoveryTests {
   }
 
   private func exported() throws -> [String: String] {
-    try RuleExport(of: tree.root, interConfiguration: "").files.mapValues { String(decoding: $0, as: UTF8.self) }
+    let export = try RuleExport(of: tree.root, interConfiguration: "")
+    var texts: [String: String] = export.contents.mapValues { String(decoding: $0, as: UTF8.self) }
+    for path in export.summaries.keys { texts[path] = try tree.text(path) }
+    return texts
   }
 
   @Test func aStockTreeNeedsNoManifest() throws {

@@ -21,8 +21,9 @@ struct TypedManifestTests {
 
   private func expectOnlyThePrizesShared(_ discovery: FileDiscovery) throws {
     try Data(discovery.manifest.content).write(to: URL(filePath: tree.root + "/" + FileManifest.path))
-    let files = try RuleExport(of: tree.root, interConfiguration: "").files
-    #expect(files["db/bot.json"] == nil && files["realm/prizes.csv"] != nil && discovery.warnings.isEmpty)
+    let export = try RuleExport(of: tree.root, interConfiguration: "")
+    let files: Set<String> = Set(export.contents.keys).union(export.summaries.keys)
+    #expect(!files.contains("db/bot.json") && files.contains("realm/prizes.csv") && discovery.warnings.isEmpty)
     let again = try FileDiscovery(of: tree.root, interConfiguration: "")
     #expect(again.manifest == discovery.manifest && again.notes.isEmpty)
   }

@@ -1,4 +1,3 @@
-import Glibc
 import Hashing
 import KeyStore
 import RathenaTree
@@ -6,9 +5,6 @@ import WorldData
 
 /// Remembers the address of home's map-server program, which takes a second to read and hash.
 struct ProgramStamp {
-  /// A file that changed more recently could change again without getting a later time.
-  private static let settlingSeconds: Int = 2
-
   private let path: String
   /// `nil` if the program is missing or has just changed.
   private let identity: String?
@@ -16,12 +12,7 @@ struct ProgramStamp {
   /// Create it before reading the program, so that a change during the reading outdates the stamp.
   init(root: String, store: ReleaseStore, now: Int) {
     path = store.folder + "/program-stamp"
-    var status = stat()
-    let isSettled =
-      stat("\(root)/\(ReleasePath.program)", &status) == 0 && status.st_ctim.tv_sec + Self.settlingSeconds <= now
-    identity =
-      isSettled
-      ? "\(status.st_dev) \(status.st_ino) \(status.st_size) \(status.st_ctim.tv_sec) \(status.st_ctim.tv_nsec)" : nil
+    identity = FileMemo.identity(of: "\(root)/\(ReleasePath.program)", now: now)
   }
 
   func matches(_ file: Release.File) -> Bool {

@@ -1,6 +1,6 @@
 package import Control
 import Hashing
-import RathenaTree
+package import RathenaTree
 package import Wire
 package import WorldData
 
@@ -11,18 +11,22 @@ package struct ReleaseDraft {
   package let withheld: [String]
   private let files: [Release.File]
   private let ownScripts: Set<String>
-  /// Without the program, if that is stored already.
+  private let root: String
+  /// Without the program, scripts and databases that the deployed release has.
   private let contents: [String: [UInt8]]
 
   /// - Parameter now: Unix seconds.
-  package init(of root: String, interConfiguration: String, after deployed: Release?, in store: ReleaseStore, now: Int)
-    throws(Fault)
-  {
-    let export = try RuleExport(of: root, interConfiguration: interConfiguration)
+  package init(
+    of root: String, interConfiguration: String, after deployed: Release?, in store: ReleaseStore, now: Int,
+    memo: FileMemo = .unused
+  ) throws(Fault) {
+    self.root = root
+    let export = try RuleExport(of: root, interConfiguration: interConfiguration, memo: memo)
     (rules, ownScripts) = (export.rules, export.ownScripts)
     try FileManifest(of: root).requireNotPrivate([ReleasePath.program] + ReleasePath.schemaFiles)
-    var contents = export.files
-    withheld = contents.keys.filter { ReleasePath.kind(of: $0) != .rule }.sorted()
+    var contents = export.contents
+    let paths: [String] = Array(contents.keys) + Array(export.summaries.keys)
+    withheld = paths.filter { ReleasePath.kind(of: $0) != .rule }.sorted()
     for path in withheld { contents[path] = nil }
     let stamp = ProgramStamp(root: root, store: store, now: now)
     let known = deployed?[ReleasePath.program].flatMap { store.has($0) && stamp.matches($0) ? [$0] : nil } ?? []
@@ -30,9 +34,25 @@ package struct ReleaseDraft {
       let content = try TreePath.content(path, in: root, limit: Release.fileSizeLimit)
       contents[path] = path == "sql-files/main.sql" ? content.map(ReleaseDraft.withoutAccounts) : content
     }
+    var all: [Release.File] = known
+    all += contents.map { Release.File(path: $0, size: $1.count, address: Digest(ofFile: $1)) }
+    let unchanged: Set<Release.File> = Set(deployed?.files ?? [])
+    for (path, summary) in export.summaries where ReleasePath.kind(of: path) == .rule {
+      guard let address = Digest(hex: summary.address) else { preconditionFailure("an export hashes its files") }
+      let file = Release.File(path: path, size: summary.size, address: address)
+      all.append(file)
+      if !unchanged.contains(file) { contents[path] = try ReleaseDraft.read(file, in: root) }
+    }
     self.contents = contents
-    files = known + contents.map { Release.File(path: $0, size: $1.count, address: Digest(ofFile: $1)) }
+    files = all
     if known.isEmpty, let program = files.first(where: { $0.path == ReleasePath.program }) { stamp.record(program) }
+  }
+
+  private static func read(_ file: Release.File, in root: String) throws(Fault) -> [UInt8] {
+    guard let content = try TreePath.content(file.path, in: root, limit: Release.fileSizeLimit),
+      Digest(ofFile: content) == file.address
+    else { throw Fault(.deployBlocked, ["reason": "\(file.path) was edited while it was read; repeat the command"]) }
+    return content
   }
 
   /// The schema creates the server account, and operators put its password there.
@@ -67,10 +87,13 @@ package struct ReleaseDraft {
     for file in files {
       // A deploy without changes to the rules also repairs damaged objects.
       guard changes.isEmpty ? (try? store.content(of: file)) == nil : !store.has(file) else { continue }
-      guard let content = contents[file.path] else {
+      if let content = contents[file.path] {
+        try store.add(content, as: file)
+      } else if file.path != ReleasePath.program {
+        try store.add(ReleaseDraft.read(file, in: root), as: file)
+      } else {
         throw Fault(.deployBlocked, ["reason": "the stored copy of \(file.path) was damaged; repeat the command"])
       }
-      try store.add(content, as: file)
     }
     guard let deployed else { return release }
     release.previous = deployed.version

@@ -19,6 +19,14 @@ struct AnalysisFolder {
     return "\(ProductVersion.text) \(status.st_ino) \(status.st_size) \(changed.tv_sec) \(changed.tv_nsec)"
   }
 
+  func loadMemo() -> FileMemo {
+    withCache("files") { (cache: AnalysisCache) -> FileMemo in FileMemo(entries: cache.storedTable(), now: time(nil)) }
+  }
+
+  func save(_ memo: FileMemo) {
+    withCache("files") { (cache: AnalysisCache) -> Void in cache.storeTable(memo.entries) }
+  }
+
   /// Each thread needs its own `name`. A cache that cannot be read or written costs only time.
   func withCache<Value, Failure: Error>(_ name: String, _ body: (AnalysisCache) throws(Failure) -> Value)
     throws(Failure) -> Value

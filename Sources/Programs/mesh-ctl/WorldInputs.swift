@@ -9,11 +9,12 @@ import WorldData
 struct WorldInputs {
   let caches: [(path: String, cache: MapCache)]
   let list: MapList
-  let tree: WorldTree?
+  let reading: TreeFiles.Reading?
   /// One for each wanted map that is too large, or may be.
   let sizeWarnings: [String]
   let ignoredLines: [String]
 
+  var tree: WorldTree? { reading.map { WorldTree(files: $0) } }
   var search: MapCacheSearch { MapCacheSearch(caches.map(\.cache)) }
 
   /// - Parameters:
@@ -21,7 +22,8 @@ struct WorldInputs {
   ///   - maps: the list; `nil`: that of the tree, or else every map of the caches.
   ///   - cellLimit: MAX_MAP_SIZE of the tree, if it is known.
   init(
-    caches: [String], rathena: String?, isRenewal: Bool, maps: String?, interConfiguration: String, cellLimit: Int?
+    caches: [String], rathena: String?, isRenewal: Bool, maps: String?, interConfiguration: String, cellLimit: Int?,
+    memo: FileMemo
   ) throws(Fault) {
     let paths = caches.isEmpty ? rathena.map { WorldInputs.cachePaths($0, isRenewal) } ?? [] : caches
     self.caches = try paths.map { path throws(Fault) in (path, try WorldInputs.cache(path, cellLimit)) }
@@ -47,7 +49,8 @@ struct WorldInputs {
       list = MapList(names: MapCacheSearch(self.caches.map(\.cache)).names)
     }
     ignoredLines = ignored
-    tree = try rathena.map { root throws(Fault) in try WorldTree(reading: root, interConfiguration: interConfiguration)
+    reading = try rathena.map { root throws(Fault) in
+      try TreeFiles.read(root, interConfiguration: interConfiguration, memo: memo)
     }
   }
 
@@ -120,10 +123,12 @@ struct WorldInputs {
 
 extension Console {
   /// Measures the build of a tree and prints its problems.
-  func measureBuild(of root: String, known: BuildProfile? = nil) throws(Fault) -> BuildReport? {
+  func measureBuild(of root: String, known: BuildProfile? = nil, memo: FileMemo = .unused) throws(Fault)
+    -> BuildReport?
+  {
     // A missing tree is reported when its files are read.
     guard PrivateFile.exists(root) else { return nil }
-    let report = try BuildProbe(root: root).measure().completed(by: known)
+    let report = try BuildProbe(root: root).measure(memo: memo).completed(by: known)
     for problem in report.problems {
       say("\(problem.severity == .note ? "note" : "warning"): \(problem.sentence.printable(limit: 200))")
       for line in problem.explanation { say("  " + line.printable(limit: 300)) }

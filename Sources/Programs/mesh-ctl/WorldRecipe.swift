@@ -30,6 +30,7 @@ struct WorldRecipe {
   var analysisFolder: String?
   /// From an earlier world with the same map-server program.
   var knownProfile: BuildProfile?
+  var memo: FileMemo = .unused
 
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
@@ -43,7 +44,8 @@ struct WorldRecipe {
     let isRenewal = !preRenewal && profile?.isRenewal != false
     let inputs = try WorldInputs(
       caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
-      interConfiguration: console.setup().settings.supervisor.interConfiguration, cellLimit: measured?.mapCellLimit)
+      interConfiguration: console.setup().settings.supervisor.interConfiguration, cellLimit: measured?.mapCellLimit,
+      memo: memo)
     console.say(inputs.ignoredLines, as: "warning", limit: 20)
     console.say(inputs.sizeWarnings, as: "warning", limit: World.mapLimit)
     console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)
@@ -57,8 +59,8 @@ struct WorldRecipe {
     let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
     if rathena != nil { console.say("analysing the scripts ...") }
     let saved = AnalysisFolder(path: analysisFolder)
-    let analysis = SideThread<WorldScripts?, Fault> { [rathena] () throws(Fault) in
-      try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, saved: saved)
+    let analysis = SideThread<WorldScripts?, Fault> { [rathena, memo] () throws(Fault) in
+      try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, saved: saved, memo: memo)
     }
     let objects = try read(builder, inputs, console)
     let scripts = try analysis.value()
@@ -104,7 +106,7 @@ struct WorldRecipe {
 
   private func measureBuild(_ console: Console) throws(Fault) -> BuildReport? {
     guard let rathena else { return nil }
-    let report = try console.measureBuild(of: rathena, known: knownProfile)
+    let report = try console.measureBuild(of: rathena, known: knownProfile, memo: memo)
     let profile = report?.profile
     if let profile { console.say("build: \(profile.summary)") }
     if preRenewal, profile?.isRenewal == true {

@@ -29,7 +29,9 @@ struct WorldScripts {
   private let notes: [ScriptNote]
 
   /// Returns `nil` without a tree.
-  init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String], saved: AnalysisFolder) throws(Fault) {
+  init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String], saved: AnalysisFolder, memo: FileMemo)
+    throws(Fault)
+  {
     guard let root else { return nil }
     let (folder, dataFolder) = (
       TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit), try MapIndex(of: root).dataFolder
@@ -54,7 +56,9 @@ struct WorldScripts {
         return (try MonsterDatabase(isRenewal: isRenewal, cache: cache, read: read), saveFacts)
       }
     }
-    let programQueries = SideThread<[MapList.Place], Fault> { () throws(Fault) in try ProgramQueries.places(in: root) }
+    let programQueries = SideThread<[MapList.Place], Fault> { () throws(Fault) in
+      try ProgramQueries.places(in: root, memo: memo)
+    }
     do throws(ScriptFailure) {
       let scripts = try saved.withCache("scripts") { (cache: AnalysisCache) throws(ScriptFailure) -> LoadedScripts in
         try LoadedScripts(isRenewal: isRenewal, lists: lists, maps: maps, cache: cache, read: read)

@@ -13,16 +13,19 @@ package enum TreeFiles {
     /// Every file and folder that the listings depend on, whether it exists or not.
     package let inputs: [String]
     package let hasSkippedFiles: Bool
+    package let summaries: [String: FileSummary]
   }
 
   /// Both listings in one pass.
   ///
   /// - Parameter interConfiguration: the value of `supervisor.inter_config`.
-  package static func read(_ root: String, interConfiguration: String = "") throws(Fault) -> Reading {
-    let rules = try RuleSet(of: root, interConfiguration: interConfiguration)
+  package static func read(_ root: String, interConfiguration: String = "", memo: FileMemo = .unused) throws(Fault)
+    -> Reading
+  {
+    let rules = try RuleSet(of: root, interConfiguration: interConfiguration, memo: memo)
     return Reading(
       listing: try exactListing(rules.exactFiles, of: root), rules: try rules.listing(), inputs: rules.inputs,
-      hasSkippedFiles: !rules.skipped.isEmpty)
+      hasSkippedFiles: !rules.skipped.isEmpty, summaries: rules.summaries)
   }
 
   package static func rules(of root: String, interConfiguration: String = "") throws(Fault) -> TreeListing {

@@ -15,6 +15,7 @@ struct Deploy {
   private let keyring: Keyring
   private let network: Network
   private let store: ReleaseStore
+  private let memo: FileMemo
   private let root: String
   private let inter: String
   /// The newest one.
@@ -39,11 +40,12 @@ struct Deploy {
     // The node drops a slow reader, so the unlocking must not compete with this long reply.
     world = try console.newestWorld()
     earlyUnlock = try Deploy.unlockEarly(command, of: network, console)
+    memo = AnalysisFolder(path: store.folder).loadMemo()
   }
 
   func run() throws(Fault) -> DeployReply {
     console.say("reading \(root) ...")
-    var records = try TreeRecords(of: root, console)
+    var records = try TreeRecords(of: root, memo: memo, console)
     var isKept = false
     // Otherwise home's tree would differ from the world.
     defer { if !isKept { records.restore() } }
@@ -55,7 +57,7 @@ struct Deploy {
   private func deploy(_ records: inout TreeRecords, isKept: inout Bool, after passed: Trial?) throws(Fault)
     -> DeployReply
   {
-    let publication = try Publication(of: root, after: world, in: network, console)
+    let publication = try Publication(of: root, after: world, in: network, memo: memo, console)
     // The map-server loads while the world is built.
     var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records)
     let built = try build(publication, catalogue: world.catalogue)
@@ -119,7 +121,7 @@ struct Deploy {
     let catalogue = hasFile ? try WorldFile(worldPath(target.version)).world.catalogue : world.catalogue
     if !hasFile { console.say("note: the client files and the support contact stay as they are") }
     reply.changes += DeployChanges.lines(from: world.catalogue, to: catalogue)
-    let draft = try Publication(of: root, after: world, in: network, console).draft
+    let draft = try Publication(of: root, after: world, in: network, memo: memo, console).draft
     let obstacle = draft.reloadObstacle(paths, since: deployed, to: target, store)
     let cost = try DeployForecast(changesGame: !paths.isEmpty, obstacle: obstacle)
       .cost(forcesReplacement: command.replace, console)
@@ -135,7 +137,7 @@ struct Deploy {
     console.say("restoring the files ...")
     try LocalNode.uninterrupted { () throws(Fault) in
       reply.notes = try restore(target)
-      let publication = try Publication(of: root, after: world, in: network, console)
+      let publication = try Publication(of: root, after: world, in: network, memo: memo, console)
       let built = try build(publication, catalogue: catalogue)
       console.sayRestrictions(of: built.world)
       try publish(built, publication, signer, cost, previous: target.previous)
@@ -147,7 +149,7 @@ struct Deploy {
 
   func discard() throws(Fault) -> DeployReply {
     console.say("reading \(root) ...")
-    let publication = try Publication(of: root, after: world, in: network, console)
+    let publication = try Publication(of: root, after: world, in: network, memo: memo, console)
     guard let deployed = publication.deployed else {
       throw Fault(.deployBlocked, ["reason": "version \(world.version) was published without its files"])
     }
@@ -175,6 +177,8 @@ struct Deploy {
     if publication.deployed != nil, !publication.programChanges.contains(ReleasePath.program) {
       builder.knownProfile = world.tree?.profile
     }
+    builder.memo = memo
+    defer { AnalysisFolder(path: store.folder).save(memo) }
     var before = world
     before.catalogue = catalogue
     return try builder.build(after: before, network, keyring, console)

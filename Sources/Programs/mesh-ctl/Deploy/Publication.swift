@@ -4,6 +4,7 @@ import GameFiles
 import Glibc
 import Hashing
 import KeyStore
+import RathenaTree
 import SecureChannel
 import WorldData
 
@@ -17,13 +18,15 @@ struct Publication {
   let store: ReleaseStore
   private let console: Console
 
-  init(of root: String, after world: World?, in network: Network, _ console: Console) throws(Fault) {
+  init(of root: String, after world: World?, in network: Network, memo: FileMemo = .unused, _ console: Console)
+    throws(Fault)
+  {
     self.console = console
     store = try console.releaseStore(of: network)
     deployed = world.flatMap(store.release(of:))
     draft = try ReleaseDraft(
       of: root, interConfiguration: console.setup().settings.supervisor.interConfiguration, after: deployed, in: store,
-      now: time(nil))
+      now: time(nil), memo: memo)
     ruleChanges = world?.tree?.rules.map { [draft] in draft.rules.differences(from: $0, limit: .max) } ?? []
     programChanges = deployed.map(draft.programChanges) ?? []
   }

@@ -19,10 +19,10 @@ struct TreeRecords {
   private var originals: [String: [UInt8]?] = [:]
 
   /// Brings the manifest up to date.
-  init(of root: String, isRestored: Bool = false, _ console: Console) throws(Fault) {
+  init(of root: String, isRestored: Bool = false, memo: FileMemo = .unused, _ console: Console) throws(Fault) {
     (self.root, self.console) = (root, console)
     inter = try console.setup().settings.supervisor.interConfiguration
-    discovery = try FileDiscovery(of: root, interConfiguration: inter, isRestored: isRestored)
+    discovery = try FileDiscovery(of: root, interConfiguration: inter, isRestored: isRestored, memo: memo)
     console.say(discovery.warnings, as: "warning", limit: TreeRecords.shownLimit)
     _ = try writeManifest()
   }

@@ -34,6 +34,13 @@ package final class AnalysisCache {
     return head + writer.bytes
   }
 
+  /// A table that another module keeps in a cache of its own. It is empty if the earlier run has stored none.
+  package func storedTable() -> [String: [String]] {
+    stored([String: [String]].self, at: AnalysisCache.key("table", [])) ?? [:]
+  }
+
+  package func storeTable(_ table: [String: [String]]) { store(table, at: AnalysisCache.key("table", [])) }
+
   /// - Parameter inputs: everything that `analyse` depends on.
   func value<Value: Cacheable>(_ kind: StaticString, of inputs: [[UInt8]], analyse: () -> Value) -> Value {
     value(at: AnalysisCache.key(kind, inputs), analyse: analyse)

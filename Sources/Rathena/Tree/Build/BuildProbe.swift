@@ -36,18 +36,20 @@ package struct BuildProbe: Sendable {
   }
 
   /// - Throws: for unreadable sources and an invalid override file. What the compiler cannot measure is reported in the result.
-  package func measure(isCancelled: @escaping () -> Bool = { false }) throws(Fault) -> BuildReport {
+  package func measure(memo: FileMemo = .unused, isCancelled: @escaping () -> Bool = { false }) throws(Fault)
+    -> BuildReport
+  {
     let tree = SourceTree(root: try PrivateFile.whole(root))
     let overrides = try LengthOverrides(root: root)
     let command = CompileCommand(tree)
     var measurement = Measurement()
     if tree.has("src/common/mmo.hpp") {
-      let survey = try tree.survey()
-      let key = cacheKey(tree, survey, command)
+      let digest = try tree.digest(memo)
+      let key = cacheKey(tree, digest, command)
       if let cached = cached(key) {
         measurement = cached
       } else {
-        measurement = compile(tree, survey, command, isCancelled)
+        measurement = try compile(tree, tree.findSenders(), command, isCancelled)
         measurement.key = key
         if measurement.failures.isEmpty { store(measurement) }
       }
@@ -56,7 +58,7 @@ package struct BuildProbe: Sendable {
   }
 
   private func compile(
-    _ tree: SourceTree, _ survey: SourceTree.Survey, _ command: CompileCommand, _ isCancelled: @escaping () -> Bool
+    _ tree: SourceTree, _ senders: [String], _ command: CompileCommand, _ isCancelled: @escaping () -> Bool
   ) -> Measurement {
     var failures: [String] = []
     func attempt<Part>(_ name: String, _ body: () throws(ProbeFailure) -> Part) -> Part? {
@@ -81,18 +83,18 @@ package struct BuildProbe: Sendable {
       }
       result.client = attempt("client packets") { () throws(ProbeFailure) in
         guard tree.has(ClientProbe.mainUnit) else { throw ProbeFailure(reason: "\(ClientProbe.mainUnit) is missing") }
-        return try ClientProbe(tree, senders: survey.senders, compiler: compiler)
+        return try ClientProbe(tree, senders: senders, compiler: compiler)
       }
     }
     result.failures = failures
     return result
   }
 
-  private func cacheKey(_ tree: SourceTree, _ survey: SourceTree.Survey, _ command: CompileCommand) -> UInt64 {
+  private func cacheKey(_ tree: SourceTree, _ digest: UInt64, _ command: CompileCommand) -> UInt64 {
     var system = utsname()
     uname(&system)
     let options = command.options.map { $0.replacing(tree.root, with: "") }
-    let text = "\(BuildProbe.revision) \(ProductVersion.text) \(survey.digest) \(command.compiler) \(options)"
+    let text = "\(BuildProbe.revision) \(ProductVersion.text) \(digest) \(command.compiler) \(options)"
     return (Array(text.utf8) + withUnsafeBytes(of: system.machine) { Array($0) }).withUnsafeBytes(TreeListing.check)
   }
 

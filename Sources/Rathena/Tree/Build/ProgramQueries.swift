@@ -1,5 +1,4 @@
 package import Control
-import KeyStore
 package import WorldData
 
 /// Finds the SQL in a map-server's C++ that uses other tables than stock rAthena does.
@@ -18,15 +17,19 @@ package enum ProgramQueries {
   private static let verbs: Set<Substring> = ["SELECT", "INSERT", "REPLACE", "DELETE", "SET"]
 
   /// Empty for a tree without sources.
-  package static func places(in root: String) throws(Fault) -> [MapList.Place] {
+  package static func places(in root: String, memo: FileMemo) throws(Fault) -> [MapList.Place] {
     var places: [MapList.Place] = []
-    try FolderWalk.read(
-      ["src/custom", "src/map"].filter(SourceTree(root: root).has), of: root,
-      wants: { SourceTree.isSource($0) && !$0.hasPrefix(InstalledExtension.folder + "/") }, skipped: { _, _ in },
-      { path, content throws(Fault) in
-        guard content.contains(text: "Sql") || content.contains(text: "mysql") else { return }
-        places += lines(in: content).map { MapList.Place(file: path, line: $0) }
-      })
+    let folders: [String] = ["src/custom", "src/map"].filter(SourceTree(root: root).has)
+    let wants: (String) -> Bool = { SourceTree.isSource($0) && !$0.hasPrefix(InstalledExtension.folder + "/") }
+    let derive: (String, [UInt8]) -> [String] = { _, content in
+      guard content.contains(text: "Sql") || content.contains(text: "mysql") else { return [] }
+      return ProgramQueries.lines(in: content).map { String($0) }
+    }
+    let sources = try memo.walk("queries", folders, of: root, wants: wants, derive: derive)
+    for source in sources {
+      let numbers: [Int] = source.facts.compactMap { Int($0) }
+      places += numbers.map { MapList.Place(file: source.path, line: $0) }
+    }
     return places.sorted { ($0.file, $0.line) < ($1.file, $1.line) }
   }
 

@@ -12,13 +12,6 @@ struct SourceTree {
   /// Absolute.
   let root: String
 
-  /// The result of one pass over the servers' sources.
-  struct Survey {
-    var digest: UInt64 = 0
-    /// Translation units of the map-server that may write to clients.
-    var senders: [String] = []
-  }
-
   func has(_ path: String) -> Bool { modified(path) != nil }
 
   func bytes(_ path: String) -> [UInt8]? {
@@ -49,14 +42,22 @@ struct SourceTree {
     return names.sorted()
   }
 
-  func survey() throws(Fault) -> Survey {
-    var checks = ""
+  /// One number for the servers' sources.
+  func digest(_ memo: FileMemo) throws(Fault) -> UInt64 {
+    let derive: (String, [UInt8]) -> [String] = { _, content in ["\(content.withUnsafeBytes(TreeListing.check))"] }
+    let sources = try memo.walk("source", ["src"], of: root, wants: SourceTree.isSource, derive: derive)
+    var checks: String = ""
+    for source in sources { checks += "\(source.path) \(source.facts[0])\n" }
+    return Array(checks.utf8).withUnsafeBytes(TreeListing.check)
+  }
+
+  /// Translation units of the map-server that may write to clients.
+  func findSenders() throws(Fault) -> [String] {
     var units: [(path: String, content: [UInt8])] = []
     var includedSenders: [String] = []
     func sends(_ content: [UInt8]) -> Bool { SendSite.functions.contains { content.contains(text: $0) } }
     try FolderWalk.read(["src"], of: root, wants: SourceTree.isSource, skipped: { _, _ in }) {
       path, content throws(Fault) in
-      checks += "\(path) \(content.withUnsafeBytes(TreeListing.check))\n"
       if path.hasPrefix("src/map/"), path.hasSuffix(".cpp") {
         units.append((path, content))
       } else if path.hasPrefix("src/map/") || path.hasPrefix("src/custom/"), path != "src/map/clif.hpp", sends(content)
@@ -67,7 +68,7 @@ struct SourceTree {
     let senders = units.filter { unit in
       sends(unit.content) || includedSenders.contains { unit.content.contains(text: $0) }
     }
-    return Survey(digest: Array(checks.utf8).withUnsafeBytes(TreeListing.check), senders: senders.map(\.path))
+    return senders.map(\.path)
   }
 
   /// A source of `program` (`map` or `char`) that was changed after the program was linked.

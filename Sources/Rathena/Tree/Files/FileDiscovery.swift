@@ -11,18 +11,23 @@ package struct FileDiscovery {
   private let root: String
   private let interConfiguration: String
   private let typed: TypedManifest?
+  private let memo: FileMemo
   private var rules: RuleSet
 
   /// - Parameter isRestored: the tree is a backup's. Its manifest was published, and counts as hosts have read it.
-  package init(of root: String, interConfiguration: String, isRestored: Bool = false) throws(Fault) {
+  package init(of root: String, interConfiguration: String, isRestored: Bool = false, memo: FileMemo = .unused)
+    throws(Fault)
+  {
+    self.memo = memo
     (self.root, self.interConfiguration) = (root, interConfiguration)
     let typed: TypedManifest? = if isRestored { nil } else { try TypedManifest(of: root) }
     let given: FileManifest = if let typed { typed.manifest } else { try FileManifest(of: root) }
     (self.typed, manifest) = (typed, given)
     rules = try RuleSet(
-      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: given)
+      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: given,
+      memo: memo)
     notes = typed?.corrections ?? []
-    let (program, sources) = (PathMentions.paths(inProgram: root + "/map-server"), try sourceMentions())
+    let (program, sources) = (try programMentions(), try sourceMentions())
     // The sources have the lists of all build options, and may be newer than the program.
     let compiled = sources.filter { path in program?.contains { $0.hasSuffix(path) } ?? true }.union(program ?? [])
     let lists = compiled.sorted().filter(isOwnScriptList)
@@ -99,33 +104,39 @@ package struct FileDiscovery {
 
   private mutating func readRules() throws(Fault) {
     rules = try RuleSet(
-      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: manifest)
+      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: manifest,
+      memo: memo)
   }
 
   private func isNew(_ path: String) -> Bool { !manifest.names(path) && !rules.accounts(for: path) }
 
+  private func programMentions() throws(Fault) -> Set<String>? {
+    let path: String = root + "/map-server"
+    let paths: [String]? = try memo.facts("program", of: path) { () throws(Fault) -> [String]? in
+      PathMentions.paths(inProgram: path)?.sorted()
+    }
+    return paths.map { Set<String>($0) }
+  }
+
   private func sourceMentions() throws(Fault) -> Set<String> {
     var paths: Set<String> = []
     let folders = ["common", "config", "custom", "map"].map { "src/" + $0 }
-    try FolderWalk.read(folders, of: root, wants: SourceTree.isSource, skipped: { _, _ in }) {
-      _, content throws(Fault) in
-      paths.formUnion(PathMentions.source.paths(in: content))
-    }
+    let derive: (String, [UInt8]) -> [String] = { _, content in PathMentions.source.paths(in: content).sorted() }
+    let sources = try memo.walk("mentions", folders, of: root, wants: SourceTree.isSource, derive: derive)
+    for source in sources { paths.formUnion(source.facts) }
     return paths
   }
 
   /// The values of a fork's settings, and what scripts load with `@loadnpc` and `@reloadnpcfile`.
   private func ruleMentions() -> Set<String> {
     var texts = (rules.map.gameLines + rules.inter.gameLines).filter { !$0.key.hasSuffix("npc") }.map(\.bytes)
+    var loaded: Set<String> = []
+    for path in rules.scripts { loaded.formUnion(rules.summaries[path]?.loadedScripts ?? []) }
     for (path, content) in rules.contents {
       if path.hasPrefix("conf/") { texts.append(content) }
-      var start = 0
-      while rules.scripts.contains(path), let found = RuleText.offset(of: "loadnpc", in: content, from: start) {
-        start = RuleText.offset(of: "\n", in: content, from: found) ?? content.count
-        texts.append(Array(content[found..<start]))
-      }
+      if rules.scripts.contains(path) { loaded.formUnion(FileSummary.findLoadedScripts(in: content)) }
     }
-    return texts.reduce(into: []) { $0.formUnion(PathMentions.text.paths(in: $1)) }
+    return texts.reduce(into: loaded) { $0.formUnion(PathMentions.text.paths(in: $1)) }
   }
 
   private func entries(_ key: String, of path: String) -> [String] {

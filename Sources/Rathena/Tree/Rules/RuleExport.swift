@@ -5,14 +5,16 @@ package import WorldData
 /// with these files as its source.
 package struct RuleExport {
   package let rules: TreeListing
-  /// By normalized path, which may lead outside the tree.
-  package let files: [String: [UInt8]]
+  /// Settings and lists by normalized path, which may lead outside the tree.
+  package let contents: [String: [UInt8]]
+  /// The other files, which leave the host as they are.
+  package let summaries: [String: FileSummary]
   /// The scripts of a tree with a `FileManifest`, which may be anywhere and have any suffix.
   package let ownScripts: Set<String>
 
-  package init(of root: String, interConfiguration: String) throws(Fault) {
+  package init(of root: String, interConfiguration: String, memo: FileMemo = .unused) throws(Fault) {
     try TreeFiles.requireTree(root)
-    let set = try RuleSet(of: root, interConfiguration: interConfiguration, keepsContent: true)
+    let set = try RuleSet(of: root, interConfiguration: interConfiguration, keepsContent: true, memo: memo)
     rules = try set.listing()
     ownScripts = set.manifest.content.isEmpty ? [] : set.scripts
     var files = set.contents
@@ -20,6 +22,7 @@ package struct RuleExport {
       files[settings.kind.rawValue] = RuleText.joined(
         settings.gameLines.map { ArraySlice("\($0.key): ".utf8) + $0.bytes })
     }
-    self.files = files
+    contents = files
+    summaries = set.summaries
   }
 }

@@ -44,8 +44,11 @@ struct RuleSet {
   private(set) var skipped: [String: String] = [:]
   /// The byte-exact listing that format-1 worlds compare.
   private(set) var exactFiles: [TreeListing.File] = []
-  /// With `keepsContent`: each file as it may leave this host.
+  /// The scripts and databases outside `conf`.
+  private(set) var summaries: [String: FileSummary] = [:]
+  /// With `keepsContent`: each other file as it may leave this host.
   private(set) var contents: [String: [UInt8]] = [:]
+  private let memo: FileMemo
   private let keepsContent: Bool
   private let referencesOnly: Bool
   private var excluded: Set<String> = []
@@ -76,12 +79,13 @@ struct RuleSet {
   ///   - manifest: instead of the tree's.
   init(
     of root: String, interConfiguration: String, referencesOnly: Bool = false, keepsContent: Bool = false,
-    manifest: FileManifest? = nil
+    manifest: FileManifest? = nil, memo: FileMemo = .unused
   ) throws(Fault) {
     self.manifest = if let manifest { manifest } else { try FileManifest(of: root) }
     self.keepsContent = keepsContent
     self.referencesOnly = referencesOnly
     self.root = root
+    self.memo = memo
     map = try MixedSettings(.map, of: root, interConfiguration: interConfiguration)
     inter = try MixedSettings(.inter, of: root, interConfiguration: interConfiguration)
     findHostFiles()
@@ -121,6 +125,8 @@ struct RuleSet {
       || (TreeListing.counts(path) || path.hasPrefix(dataFolder + "/")) && countsUnreferenced(path)
   }
 
+  private var memoKind: String { referencesOnly ? "references" : "checks" }
+
   private var skipsScripts: Bool { referencesOnly && !keepsContent }
 
   private static func check(_ content: [UInt8]) -> UInt64 { content.withUnsafeBytes { TreeListing.check($0) } }
@@ -151,11 +157,15 @@ struct RuleSet {
     }
     var unread: [String: String] = [:]
     defer { skipped.merge(unread) { $1 } }
-    try FolderWalk.read(TreeListing.roots, of: root, wants: wants, skipped: { unread[$0] = $1 }) {
-      path, content throws(Fault) in
-      let exact = referencesOnly ? nil : RuleSet.check(content)
-      if let exact { exactFiles.append(TreeListing.File(path: path, check: exact)) }
-      if roles[path] != nil || countsUnreferenced(path) { try add(path, content, exact: exact) }
+    let skip: (String, String) -> Void = { unread[$0] = $1 }
+    let derive: (String, [UInt8]) -> [String] = { [referencesOnly] path, content in
+      FileSummary.facts(of: path, content, referencesOnly: referencesOnly)
+    }
+    let listed = try memo.walk(memoKind, TreeListing.roots, of: root, wants: wants, skipped: skip, derive: derive)
+    for (path, facts) in listed {
+      let summary = FileSummary(facts)
+      if !referencesOnly { exactFiles.append(TreeListing.File(path: path, check: summary.exactCheck)) }
+      if roles[path] != nil || countsUnreferenced(path) { try add(path, known: summary) }
     }
     let folder = dataFolder
     guard !folder.isEmpty, !TreeListing.counts(folder + "/x") else { return }
@@ -164,9 +174,9 @@ struct RuleSet {
       opened.append(path)
       return true
     }
-    try FolderWalk.read(
-      [folder], of: folder.hasPrefix("/") ? "" : root, wants: isVisible, skipped: { unread[$0] = $1 },
-      { path, content throws(Fault) in if countsUnreferenced(path) { try add(path, content, exact: nil) } })
+    let base: String = folder.hasPrefix("/") ? "" : root
+    let moved = try memo.walk(memoKind, [folder], of: base, wants: isVisible, skipped: skip, derive: derive)
+    for (path, facts) in moved where countsUnreferenced(path) { try add(path, known: FileSummary(facts)) }
   }
 
   private func countsUnreferenced(_ path: String) -> Bool {
@@ -197,8 +207,8 @@ struct RuleSet {
         postponed.append(path)
       } else if case .data? = roles[path], files[path] == nil, isDenied(path) {
         skipped[path] = "Permission denied"
-      } else if files[path] == nil, let content = try TreePath.content(path, in: root) {
-        try add(path, content, exact: nil)
+      } else {
+        try add(path, known: nil)
       }
     }
     pending = postponed
@@ -219,10 +229,31 @@ struct RuleSet {
       notes: ["Rename the file, and change the line that loads it."])
   }
 
-  /// - Parameter exact: the check of `content`, if known.
-  private mutating func add(_ path: String, _ content: [UInt8], exact: UInt64?) throws(Fault) {
+  private mutating func add(_ path: String, known: FileSummary?) throws(Fault) {
     guard files[path] == nil else { return }
     let role = roles[path] ?? (path.hasPrefix("conf/") ? .settings(.plain) : .data)
+    guard case .data = role, !path.hasPrefix("conf/") else {
+      if let content = try TreePath.content(path, in: root) { try add(path, content, as: role) }
+      return
+    }
+    var found: FileSummary? = known
+    if found == nil { found = try summarize(path) }
+    guard let summary = found else { return }
+    for included in summary.includes { refer(to: included, as: .data) }
+    summaries[path] = summary
+    files[path] = File(check: referencesOnly || summary.size == 0 ? nil : summary.check, isFiltered: false)
+  }
+
+  /// `nil` if the file does not exist.
+  private func summarize(_ path: String) throws(Fault) -> FileSummary? {
+    let facts = try memo.facts(memoKind, of: TreePath.resolved(path, in: root)) { () throws(Fault) -> [String]? in
+      guard let content = try TreePath.content(path, in: root) else { return nil }
+      return FileSummary.facts(of: path, content, referencesOnly: referencesOnly)
+    }
+    return facts.map { FileSummary($0) }
+  }
+
+  private mutating func add(_ path: String, _ content: [UInt8], as role: Role) throws(Fault) {
     try followReferences(of: path, content, role)
     guard !referencesOnly else {
       files[path] = File(check: nil, isFiltered: false)
@@ -236,19 +267,15 @@ struct RuleSet {
       changed = PrivateSettings.removed(from: changed ?? content)
     }
     if keepsContent { contents[path] = isFiltered ? changed : content }
-    let check = changed.map(RuleSet.check) ?? exact ?? RuleSet.check(content)
+    let check = RuleSet.check(changed ?? content)
     files[path] = File(check: (changed ?? content).isEmpty ? nil : check, isFiltered: isFiltered)
   }
 
   private mutating func followReferences(of path: String, _ content: [UInt8], _ role: Role) throws(Fault) {
-    if path.hasSuffix(".yml") || path.hasSuffix(".yaml") {
-      for imported in RuleText.paths(after: "Path:", in: content) { refer(to: imported, as: role) }
-      return
-    }
-    switch role {
+    let syntax: Role = FileSummary.isYAML(path) ? .data : role
+    switch syntax {
     case .data:
-      guard path.hasSuffix(".conf") else { return }
-      for included in RuleText.paths(after: "@include", in: content) { refer(to: included, as: role) }
+      for included in FileSummary.findIncludes(of: path, content) { refer(to: included, as: role) }
     case .scriptList:
       for pair in ConfigurationDialect.map.pairs(in: content) where pair.key == "import" || pair.key == "npc" {
         try requireText(pair.value)

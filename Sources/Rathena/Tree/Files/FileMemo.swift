@@ -1,0 +1,97 @@
+import Control
+import Glibc
+import KeyStore
+import Synchronization
+
+/// Remembers facts that were derived from files, so that an unchanged file is not read again.
+package final class FileMemo: Sendable {
+  /// Remembers nothing, so every file is read.
+  package static let unused: FileMemo = FileMemo(entries: [:], now: nil)
+  /// A file that changed more recently could change again without getting a later time.
+  private static let settlingSeconds: Int = 2
+
+  private let earlier: [String: [String]]
+  private let now: Int?
+  private let used: Mutex<[String: [String]]> = Mutex([:])
+
+  /// - Parameters:
+  ///   - entries: those of an earlier memo of the same program.
+  ///   - now: Unix seconds, before any file is read.
+  package init(entries: [String: [String]], now: Int?) {
+    earlier = entries
+    self.now = now
+  }
+
+  /// The facts that this memo was asked for.
+  package var entries: [String: [String]] { used.withLock { $0 } }
+
+  /// A text that changes with each change of the file. `nil` if the file cannot be read, or has just changed.
+  ///
+  /// Call this before reading the file, so that a change during the reading outdates the result.
+  package static func identity(of path: String, now: Int) -> String? {
+    // Unlike `stat`, opening makes NFS ask its server for the times.
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+    guard descriptor >= 0 else { return nil }
+    defer { close(descriptor) }
+    var status = stat()
+    guard fstat(descriptor, &status) == 0, status.st_ctim.tv_sec <= now - settlingSeconds else { return nil }
+    let (changed, modified) = (status.st_ctim, status.st_mtim)
+    let times: String = "\(changed.tv_sec) \(changed.tv_nsec) \(modified.tv_sec) \(modified.tv_nsec)"
+    return "\(status.st_dev) \(status.st_ino) \(status.st_size) \(times)"
+  }
+
+  /// - Parameters:
+  ///   - kind: a name for `derive`.
+  ///   - derive: reads the file, and depends on nothing else.
+  func facts(_ kind: String, of path: String, derive: () throws(Fault) -> [String]?) throws(Fault) -> [String]? {
+    let key: String? = makeKey(kind, path)
+    if let known = recall(key) { return known }
+    guard let derived = try derive() else { return nil }
+    remember(derived, at: key)
+    return derived
+  }
+
+  /// The facts of each file that `FolderWalk.read` would read, in the same order.
+  func walk(
+    _ kind: String, _ folders: [String], of root: String, wants: @escaping (String) -> Bool,
+    skipped: @escaping (String, String) -> Void = { _, _ in }, derive: (String, [UInt8]) -> [String]
+  ) throws(Fault) -> [(path: String, facts: [String])] {
+    var found: [(path: String, facts: [String])] = []
+    var key: String?
+    let needsReading: (String) -> Bool = { [self] path in
+      guard wants(path) else { return false }
+      guard !path.hasSuffix("/") else { return true }
+      key = makeKey(kind, "\(root)/\(path)")
+      guard let known = recall(key) else { return true }
+      found.append((path, known))
+      return false
+    }
+    try FolderWalk.read(folders, of: root, wants: needsReading, skipped: skipped) { path, content throws(Fault) in
+      let derived: [String] = derive(path, content)
+      remember(derived, at: key)
+      found.append((path, derived))
+    }
+    // The walk counts only the files that it reads.
+    guard found.count <= FolderWalk.fileLimit else {
+      throw Fault(.cannotRead, ["file": root, "reason": "it has more than \(FolderWalk.fileLimit) files"], at: root)
+    }
+    return found
+  }
+
+  private func makeKey(_ kind: String, _ path: String) -> String? {
+    guard let now, let state = FileMemo.identity(of: path, now: now) else { return nil }
+    return "\(kind) \(state) \(path)"
+  }
+
+  private func recall(_ key: String?) -> [String]? {
+    guard let key else { return nil }
+    guard let known = earlier[key] else { return used.withLock { $0[key] } }
+    remember(known, at: key)
+    return known
+  }
+
+  private func remember(_ facts: [String], at key: String?) {
+    guard let key else { return }
+    used.withLock { $0[key] = facts }
+  }
+}
