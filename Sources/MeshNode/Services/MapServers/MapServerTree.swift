@@ -21,6 +21,8 @@ final class MapServerTree: Sendable {
     var reading: Reading
     var root: String
     var stamp: TreeStamp
+    /// The entries of a `FileMemo`.
+    var facts: [String: [String]]
     /// In monotonic time.
     var expiry: UInt64
   }
@@ -63,19 +65,21 @@ final class MapServerTree: Sendable {
 
   /// The tree as it is now. The last reading counts until a file or folder that it depends on changes.
   ///
-  /// A reading takes 0.2 s of CPU time, and the check of its stamp a small part of that.
+  /// Until that reading expires, the next one skips the unchanged scripts and databases.
   func read() throws(Fault) -> Reading {
     let (folder, now) = (root, SystemClock.monotonic)
-    if let known = state.withLock({ $0 }), known.root == folder, now < known.expiry, known.stamp.isCurrent {
-      return known.reading
-    }
+    var known: State? = state.withLock { $0 }
+    if let last = known, last.root != folder || now >= last.expiry { known = nil }
+    if let known, known.stamp.isCurrent { return known.reading }
     let start = TreeStamp.now
-    let files = try TreeFiles.read(folder, interConfiguration: interConfiguration)
+    let memo = FileMemo(entries: known?.facts ?? [:], now: Int(start / Nanoseconds.seconds(1)))
+    let files = try TreeFiles.read(folder, interConfiguration: interConfiguration, memo: memo)
     let reading = Reading(files: WorldTree(files: files), maps: try MapServerTree.maps(folder))
     // The setting may name a link, of which the inputs have only the target.
     let stamp = TreeStamp(of: files.inputs + [interConfiguration], readSince: start)
     let trust = files.hasSkippedFiles ? MapServerTree.trustAfterError : MapServerTree.longestTrust
-    state.withLock { $0 = State(reading: reading, root: folder, stamp: stamp, expiry: now &+ trust) }
+    let expiry: UInt64 = min(known?.expiry ?? UInt64.max, now &+ trust)
+    state.withLock { $0 = State(reading: reading, root: folder, stamp: stamp, facts: memo.entries, expiry: expiry) }
     return reading
   }
 
