@@ -261,7 +261,7 @@ let package = Package(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
       exclude: ["second_implementation.py"]),
     tests("GossipTests", ["Gossip", "Wire"]),
-    tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Wire", "WorldData"]),
+    tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Hashing", "Wire", "WorldData"]),
     tests("WorldDataTests", ["ScriptPermits", "WorldData", "Hashing", "Wire"]),
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
     // Rigs and frames that the suites of the roles share, through `@testable import`.

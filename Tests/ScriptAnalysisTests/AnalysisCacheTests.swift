@@ -1,3 +1,4 @@
+import Hashing
 import ScriptAnalysis
 import TestTier
 import Testing
@@ -35,6 +36,14 @@ import WorldData
 
   private static func reopened(_ cache: AnalysisCache) -> AnalysisCache {
     AnalysisCache(decoding: cache.encoded(program: "one"), program: "one")
+  }
+
+  private static func describe(_ tree: ToyTree, to cache: AnalysisCache) {
+    cache.knownFile = { (path: String) -> AnalysisCache.KnownFile? in
+      guard let bytes = tree.files[path] else { return nil }
+      let digest: Digest = bytes.withUnsafeBytes { Digest(of: $0) }
+      return (bytes.count, digest.hex)
+    }
   }
 
   private static func pick(_ choices: [String], _ chance: inout Chance) -> String {
@@ -81,6 +90,7 @@ import WorldData
         let fresh = try Self.analysis(of: tree, AnalysisCache())
         for isRepeated in [false, true] {
           cache = Self.reopened(cache)
+          if chance.below(2) == 0 { Self.describe(tree, to: cache) }
           let cached = try Self.analysis(of: tree, cache)
           let misses: Int = cache.misses
           try #require(cached == fresh, "seed \(seed), step \(step)")
@@ -100,6 +110,29 @@ import WorldData
       misses.append(cache.misses)
     }
     #expect(misses == [3, 1, 2])
+  }
+
+  @Test func aKnownFileIsNotRead() throws {
+    func results(_ tree: ToyTree, _ cache: AnalysisCache) throws -> [String] {
+      let scripts = try LoadedScripts(isRenewal: true, cache: cache, read: tree.read)
+      let facts = try GameFacts(isRenewal: true, files: ["i.yml"], cache: cache, read: tree.read)
+      var queries = ScriptQueries(scripts, instanceMaps: [])
+      try queries.addDatabases(among: ["i.yml"], cache: cache, read: tree.read)
+      return [Self.dump(scripts), Self.dump(facts), Self.dump(queries)]
+    }
+    let tree = ToyTree(npc("aa", "A", "$a++;"), ["i.yml": #"Script: bonus_script "{ é }", 1; query_sql "DO 1";"#])
+    let first = AnalysisCache()
+    let fresh: [String] = try results(tree, first)
+    let second = Self.reopened(first)
+    Self.describe(tree, to: second)
+    let cached: [String] = try results(ToyTree(""), second)
+    #expect(cached == fresh)
+  }
+
+  @Test func anEditBetweenHashingAndAnalysisIsRefused() {
+    let cache = AnalysisCache()
+    Self.describe(ToyTree(npc("aa", "A", "$a++;")), to: cache)
+    #expect(throws: ScriptFailure.self) { try Self.analysis(of: ToyTree(npc("aa", "A", "$b++;")), cache) }
   }
 
   @Test func aDamagedCacheAndThatOfAnotherProgramAreNotUsed() throws {

@@ -10,6 +10,7 @@ struct AnalysisFolder {
 
   /// `nil`: nothing is kept.
   let path: String?
+  var knownFile: (String) -> AnalysisCache.KnownFile? = { _ in nil }
 
   /// Names the file of this program, because two builds of one version may analyse scripts differently.
   private static var program: String? {
@@ -35,6 +36,7 @@ struct AnalysisFolder {
     let file = "\(path)/\(name).analysis"
     let saved: [UInt8]? = try? TreePath.content(file, in: ".", limit: AnalysisFolder.sizeLimit)
     let cache = AnalysisCache(decoding: saved ?? [], program: program)
+    cache.knownFile = knownFile
     let value = try body(cache)
     if cache.misses > 0 {
       try? PrivateFile.makeFolder(path)

@@ -59,8 +59,11 @@ struct WorldRecipe {
     let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
     if rathena != nil { console.say("analysing the scripts ...") }
     let saved = AnalysisFolder(path: analysisFolder)
+    let summaries: [String: FileSummary] = inputs.reading?.summaries ?? [:]
     let analysis = SideThread<WorldScripts?, Fault> { [rathena, memo] () throws(Fault) in
-      try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, saved: saved, memo: memo)
+      try WorldScripts(
+        root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, summaries: summaries,
+        analysisFolder: saved.path, memo: memo)
     }
     let objects = try read(builder, inputs, console)
     let scripts = try analysis.value()

@@ -29,19 +29,28 @@ struct WorldScripts {
   private let notes: [ScriptNote]
 
   /// Returns `nil` without a tree.
-  init?(root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String], saved: AnalysisFolder, memo: FileMemo)
-    throws(Fault)
-  {
+  init?(
+    root: String?, isRenewal: Bool, maps: Set<MapName>, files: [String], summaries: [String: FileSummary],
+    analysisFolder: String?, memo: FileMemo
+  ) throws(Fault) {
     guard let root else { return nil }
     let (folder, dataFolder) = (
       TreeFolder(root: root, sizeLimit: ScriptSource.fileSizeLimit), try MapIndex(of: root).dataFolder
     )
     let lists = try FileManifest(of: root).scriptLists(isRenewal: isRenewal)
-    func read(_ path: String) -> MapList.Reading {
+    func location(_ path: String) -> String {
       // `db_path` moves the first file of each database, but not its imports.
       let isMoved =
         ["db/instance_db.yml", "db/castle_db.yml", "db/mob_db.yml"].contains(path) || SaveFacts.databases.contains(path)
-      let reading = folder.read(isMoved ? dataFolder + path.dropFirst(2) : path)
+      return isMoved ? dataFolder + path.dropFirst(2) : path
+    }
+    func knownFile(_ path: String) -> AnalysisCache.KnownFile? {
+      guard let summary = summaries[location(path)] else { return nil }
+      return (summary.size, summary.address)
+    }
+    let saved = AnalysisFolder(path: analysisFolder, knownFile: knownFile)
+    func read(_ path: String) -> MapList.Reading {
+      let reading = folder.read(location(path))
       // A map-server goes on without a file that it cannot read.
       if case .failed = reading { return .missing }
       return reading
@@ -70,7 +79,9 @@ struct WorldScripts {
         }
       }
       let gameFacts = SideThread<GameFacts, ScriptFailure> { () throws(ScriptFailure) in
-        try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, read: read)
+        try saved.withCache("facts") { (cache: AnalysisCache) throws(ScriptFailure) -> GameFacts in
+          try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, cache: cache, read: read)
+        }
       }
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       ties = ScriptTies(
@@ -78,8 +89,11 @@ struct WorldScripts {
       facts = try gameFacts.value()
       databases = try itemScripts.value()
       (monsters, saveFacts) = try tables.value()
-      queries = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
-      try queries.addDatabases(among: files, read: read)
+      var found = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
+      try saved.withCache("queries") { (cache: AnalysisCache) throws(ScriptFailure) -> Void in
+        try found.addDatabases(among: files, cache: cache, read: read)
+      }
+      queries = found
       grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
       fileCount = scripts.fileCount
       notes = scripts.notes + instances.notes

@@ -6,6 +6,11 @@ import WorldData
 ///
 /// The key of an entry is the hash of everything that its analysis reads, so an entry cannot become stale.
 package final class AnalysisCache {
+  /// The address is the hash of the content, in hexadecimal.
+  package typealias KnownFile = (size: Int, address: String)
+
+  /// Describes the file at a path, if the caller has hashed the file already.
+  package var knownFile: (String) -> KnownFile? = { _ in nil }
   /// What this run has used. Other entries are not saved again.
   package private(set) var entries: [Digest: [UInt8]] = [:]
   /// The number of files that this run had to analyse.
@@ -41,11 +46,7 @@ package final class AnalysisCache {
 
   package func storeTable(_ table: [String: [String]]) { store(table, at: AnalysisCache.key("table", [])) }
 
-  /// - Parameter inputs: everything that `analyse` depends on.
-  func value<Value: Cacheable>(_ kind: StaticString, of inputs: [[UInt8]], analyse: () -> Value) -> Value {
-    value(at: AnalysisCache.key(kind, inputs), analyse: analyse)
-  }
-
+  /// - Parameter key: the hash of everything that `analyse` depends on.
   func value<Value: Cacheable>(at key: Digest, analyse: () -> Value) -> Value {
     if let known = stored(Value.self, at: key) { return known }
     let result: Value = analyse()

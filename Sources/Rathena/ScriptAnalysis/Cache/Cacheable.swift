@@ -89,6 +89,15 @@ extension Int: Cacheable {
   func save(to writer: inout CacheWriter) { writer.addNumber(self) }
 }
 
+extension UInt8: Cacheable {
+  static func restored(from reader: inout CacheReader) throws -> UInt8 {
+    guard let byte = UInt8(exactly: try reader.nextNumber()) else { throw WireError.invalid }
+    return byte
+  }
+
+  func save(to writer: inout CacheWriter) { writer.addNumber(Int(self)) }
+}
+
 extension Bool: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> Bool { try reader.nextNumber() != 0 }
   func save(to writer: inout CacheWriter) { writer.addNumber(self ? 1 : 0) }

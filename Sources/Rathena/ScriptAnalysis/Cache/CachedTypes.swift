@@ -5,12 +5,13 @@ import WorldData
 
 extension ScriptFile: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> ScriptFile {
-    try ScriptFile(definitions: reader.next(), stop: reader.nextOptional())
+    try ScriptFile(definitions: reader.next(), stop: reader.nextOptional(), hasByteOrderMark: reader.next())
   }
 
   func save(to writer: inout CacheWriter) {
     writer.add(definitions)
     writer.addOptional(stop)
+    writer.add(hasByteOrderMark)
   }
 }
 

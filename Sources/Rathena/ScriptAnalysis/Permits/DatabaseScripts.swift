@@ -12,11 +12,11 @@ package struct DatabaseScripts {
   ) throws(ScriptFailure) {
     var (source, seen) = (ScriptSource(), Set<[UInt8]>())
     for file in files where file.hasSuffix(".yml") {
-      guard let bytes = try source.bytes(of: file, read) else { continue }
-      let found: [Script] = cache.value("database", of: [[UInt8](file.utf8), scripts.functionList, bytes]) {
+      let found = try source.analysis("database", of: file, context: scripts.functionList, cache: cache, read: read) {
+        (bytes: [UInt8]) -> [Script] in
         DatabaseScripts.parse(bytes, file: file, functions: Set(scripts.functions.keys))
       }
-      for script in found where seen.insert(script.text).inserted { bodies.append(script.body) }
+      for script in found?.value ?? [] where seen.insert(script.text).inserted { bodies.append(script.body) }
     }
   }
 

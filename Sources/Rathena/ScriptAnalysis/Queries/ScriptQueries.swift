@@ -27,17 +27,27 @@ package struct ScriptQueries {
   }
 
   /// Adds the queries in the scripts of items and other YAML databases.
-  package mutating func addDatabases(among files: [String], read: TreeReader) throws(ScriptFailure) {
+  package mutating func addDatabases(among files: [String], cache: AnalysisCache = AnalysisCache(), read: TreeReader)
+    throws(ScriptFailure)
+  {
     var source = ScriptSource()
     for file in files where file.hasSuffix(".yml") {
-      guard let bytes = try source.bytes(of: file, read), !bytes.starts(ofCommand: Self.commandPrefix).isEmpty else {
-        continue
+      let found = try source.analysis("queries", of: file, cache: cache, read: read) { (bytes: [UInt8]) -> [Int] in
+        ScriptQueries.linesWithQueries(in: bytes)
       }
-      for (index, line) in bytes.textLines.enumerated() where !["#", "//"].contains(where: line.trimmed.hasPrefix) {
-        guard line.cut(at: "query_sql") != nil || line.cut(at: "query_logsql") != nil else { continue }
-        add(at: Place(file: file, line: index + 1), reason: "it is in a YAML database; move it into a script function")
+      for line in found?.value ?? [] {
+        add(at: Place(file: file, line: line), reason: "it is in a YAML database; move it into a script function")
       }
     }
+  }
+
+  private static func linesWithQueries(in bytes: [UInt8]) -> [Int] {
+    guard !bytes.starts(ofCommand: commandPrefix).isEmpty else { return [] }
+    var numbers: [Int] = []
+    for (index, line) in bytes.textLines.enumerated() where !["#", "//"].contains(where: line.trimmed.hasPrefix) {
+      if line.cut(at: "query_sql") != nil || line.cut(at: "query_logsql") != nil { numbers.append(index + 1) }
+    }
+    return numbers
   }
 
   /// Adds SQL that any map-server can run, and that has no template.

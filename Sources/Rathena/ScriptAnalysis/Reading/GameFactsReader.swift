@@ -6,7 +6,9 @@ extension GameFacts {
   /// - Parameters:
   ///   - files: all files of the game. Scripts and YAML databases among them are searched for bonus scripts.
   ///   - scripts: the loaded scripts, which may have any suffix.
-  package init(isRenewal: Bool, files: [String], scripts: [String] = [], read: TreeReader) throws(ScriptFailure) {
+  package init(
+    isRenewal: Bool, files: [String], scripts: [String] = [], cache: AnalysisCache = AnalysisCache(), read: TreeReader
+  ) throws(ScriptFailure) {
     self.init()
     for item in try YAMLDatabase("db/castle_db.yml", fields: ["Map"], isRenewal: isRenewal, read: read).items {
       let map = item.entries.first { $0.path == ["Body", "-", "Map"] }.flatMap { MapName($0.value.before(".gat")) }
@@ -18,7 +20,10 @@ extension GameFacts {
       $0.hasSuffix(".yml") || ($0.hasSuffix(".txt") || $0.hasSuffix(".npc")) && !$0.hasPrefix("conf/")
     }
     for file in Set(texts + scripts).sorted() {
-      bonusScripts.formUnion(GameFacts.bonusScripts(in: try source.bytes(of: file, read) ?? []))
+      let found = try source.analysis("bonus", of: file, cache: cache, read: read) { (bytes: [UInt8]) -> [[UInt8]] in
+        GameFacts.bonusScripts(in: bytes)
+      }
+      if let found { bonusScripts.formUnion(found.value) }
       guard isValid else { throw ScriptFailure(file: file, reason: "more than \(Self.limit) different bonus scripts") }
     }
   }

@@ -54,15 +54,20 @@ package struct LoadedScripts {
     notes = list.notes
     var source = ScriptSource()
     for (path, listed) in list.files {
-      guard let bytes = try source.bytes(of: path, read) else {
+      let found = try source.analysis("script", of: path, context: functionList, cache: cache, read: read) {
+        (bytes: [UInt8]) -> ScriptFile in
+        ScriptFile.parse(bytes, path: path, functions: Set(functions.keys))
+      }
+      guard let found else {
         note("\(path) is missing", at: listed)
         continue
       }
-      if bytes.hasByteOrderMark {
+      if found.value.hasByteOrderMark {
         note("rAthena does not load a script with a byte order mark", at: Place(file: path, line: 1))
       } else {
         fileCount += 1
-        load(bytes, path, cache)
+        fileKeys[path] = found.key
+        load(found.value, path)
       }
     }
   }
@@ -72,12 +77,7 @@ package struct LoadedScripts {
 
   private mutating func note(_ text: String, at place: Place) { notes.append(ScriptNote(place: place, text: text)) }
 
-  private mutating func load(_ bytes: [UInt8], _ path: String, _ cache: AnalysisCache) {
-    let key: Digest = AnalysisCache.key("script", [[UInt8](path.utf8), functionList, bytes])
-    fileKeys[path] = key
-    let file: ScriptFile = cache.value(at: key) {
-      ScriptFile.parse(bytes, path: path, functions: Set(functions.keys))
-    }
+  private mutating func load(_ file: ScriptFile, _ path: String) {
     for definition in file.definitions {
       var body: Int?
       if let parsed = definition.body {

@@ -17,9 +17,11 @@ struct ScriptFile {
 
   var definitions: [Definition] = []
   var stop: Stop?
+  var hasByteOrderMark: Bool = false
 
   /// - Parameter earlier: the global functions of the files that are loaded before this file.
   static func parse(_ bytes: [UInt8], path: String, functions earlier: Set<String>) -> ScriptFile {
+    guard !bytes.hasByteOrderMark else { return ScriptFile(hasByteOrderMark: true) }
     var (file, scanner, functions) = (ScriptFile(), ScriptScanner(bytes), earlier)
     while let fields = scanner.header() {
       let line = scanner.line

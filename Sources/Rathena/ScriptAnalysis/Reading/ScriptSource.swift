@@ -1,3 +1,4 @@
+import Hashing
 package import WorldData
 
 /// A file, relative to rAthena's root, and a line in it.
@@ -30,21 +31,60 @@ package struct ScriptSource {
 
   /// Returns `nil` for a missing file.
   mutating func bytes(of path: String, depth: Int = 0, _ read: TreeReader) throws(ScriptFailure) -> [UInt8]? {
-    func require(_ holds: Bool, _ reason: String) throws(ScriptFailure) {
-      if !holds { throw ScriptFailure(file: path, reason: reason) }
-    }
-    files += 1
-    try require(depth <= Self.importDepthLimit, "imports are nested more than \(Self.importDepthLimit) deep")
-    try require(files <= Self.fileLimit, "more than \(Self.fileLimit) files are loaded")
+    try countFile(path, depth: depth)
     switch read(path) {
     case .missing: return nil
     case .failed(let reason): throw ScriptFailure(file: path, reason: reason)
     case .found(let bytes):
-      size += bytes.count
-      try require(bytes.count <= Self.fileSizeLimit, "the file is larger than \(Self.fileSizeLimit >> 20) MiB")
-      try require(size <= Self.totalSizeLimit, "the scripts are larger than \(Self.totalSizeLimit >> 20) MiB in all")
+      try countBytes(bytes.count, of: path)
       return bytes
     }
+  }
+
+  /// The analysis of a file, with its key in the cache. A file that the cache knows is not read.
+  ///
+  /// - Parameter context: everything besides the file's path and content that `analyse` depends on.
+  mutating func analysis<Value: Cacheable>(
+    _ kind: StaticString, of path: String, context: [UInt8] = [], depth: Int = 0, cache: AnalysisCache,
+    read: TreeReader, analyse: ([UInt8]) -> Value
+  ) throws(ScriptFailure) -> (value: Value, key: Digest)? {
+    func makeKey(_ address: String) -> Digest {
+      AnalysisCache.key(kind, [[UInt8](path.utf8), context, [UInt8](address.utf8)])
+    }
+    let known: AnalysisCache.KnownFile? = cache.knownFile(path)
+    if let known {
+      let expected: Digest = makeKey(known.address)
+      if let stored = cache.stored(Value.self, at: expected) {
+        try countFile(path, depth: depth)
+        try countBytes(known.size, of: path)
+        return (stored, expected)
+      }
+    }
+    guard let content = try bytes(of: path, depth: depth, read) else { return nil }
+    let digest: Digest = content.withUnsafeBytes { Digest(of: $0) }
+    if let known, known.address != digest.hex {
+      throw ScriptFailure(file: path, reason: "it was edited while it was read; repeat the command")
+    }
+    let key: Digest = makeKey(digest.hex)
+    let value: Value = cache.value(at: key) { analyse(content) }
+    return (value, key)
+  }
+
+  private mutating func countFile(_ path: String, depth: Int) throws(ScriptFailure) {
+    files += 1
+    try require(depth <= Self.importDepthLimit, path, "imports are nested more than \(Self.importDepthLimit) deep")
+    try require(files <= Self.fileLimit, path, "more than \(Self.fileLimit) files are loaded")
+  }
+
+  private mutating func countBytes(_ count: Int, of path: String) throws(ScriptFailure) {
+    size += count
+    try require(count <= Self.fileSizeLimit, path, "the file is larger than \(Self.fileSizeLimit >> 20) MiB")
+    try require(
+      size <= Self.totalSizeLimit, path, "the scripts are larger than \(Self.totalSizeLimit >> 20) MiB in all")
+  }
+
+  private func require(_ holds: Bool, _ path: String, _ reason: String) throws(ScriptFailure) {
+    if !holds { throw ScriptFailure(file: path, reason: reason) }
   }
 }
 

@@ -21,18 +21,18 @@ struct YAMLDatabase {
     try include(path, mode: isRenewal ? "Renewal" : "Prerenewal", depth: 0, read)
   }
 
-  private func outline(of bytes: [UInt8]) -> [YAMLOutline.Entry] {
-    let names: String = fields.joined(separator: " ")
-    return cache.value("outline", of: [[UInt8](names.utf8), bytes]) { () -> [YAMLOutline.Entry] in
-      YAMLOutline(bytes).entries.filter { isNeeded($0.path) }
-    }
+  private static func isNeeded(_ path: [String], _ fields: [String]) -> Bool {
+    path.count < 3 || path[0] != "Body" || fields.contains(path[2])
   }
 
-  private func isNeeded(_ path: [String]) -> Bool { path.count < 3 || path[0] != "Body" || fields.contains(path[2]) }
-
   private mutating func include(_ path: String, mode: String, depth: Int, _ read: TreeReader) throws(ScriptFailure) {
-    guard let bytes = try source.bytes(of: path, depth: depth, read) else { return }
-    let entries = outline(of: bytes)
+    let wanted: [String] = fields
+    let names = [UInt8](wanted.joined(separator: " ").utf8)
+    let outline = try source.analysis("outline", of: path, context: names, depth: depth, cache: cache, read: read) {
+      (bytes: [UInt8]) -> [YAMLOutline.Entry] in
+      YAMLOutline(bytes).entries.filter { YAMLDatabase.isNeeded($0.path, wanted) }
+    }
+    let entries: [YAMLOutline.Entry] = outline?.value ?? []
     func sequence(_ path: [String]) -> [ArraySlice<YAMLOutline.Entry>] {
       entries.filter { $0.path.starts(with: path + ["-"]) }.split { $0.path.count == path.count + 1 }
     }
