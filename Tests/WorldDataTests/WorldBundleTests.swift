@@ -25,6 +25,19 @@ import WorldData
     #expect(WorldBundle(bundle.document, objects: Array(bundle.objects.dropFirst())) == nil)
   }
 
+  @Test func otherCellsUnderAVerifiedAddressAreRefused() throws {
+    let honest = try bundle()
+    let isVerified: (MapObject) -> Bool = { honest.objects.contains($0) }
+    let copy = try WorldBundle(honest.bytes, isVerified: isVerified)
+    #expect(copy.objects == honest.objects)
+    var objects: [MapObject] = honest.objects
+    objects[0] = MapObject(size: objects[0].size, stream: objects[1].stream, knownAddress: objects[0].address)
+    let forged = try #require(WorldBundle(honest.document, objects: objects))
+    #expect(throws: WorldBundle.Failure.object(honest.document.world.maps[0].name)) {
+      try WorldBundle(forged.bytes, isVerified: isVerified)
+    }
+  }
+
   @Test("any flipped bit is detected, and a damaged map is named")
   func flippedBits() throws {
     let bundle = try bundle(6)

@@ -108,9 +108,11 @@ package struct MapCache: Sendable {
   /// The entry that rAthena would find.
   package subscript(name: MapName) -> Entry? { index[name].map { entries[$0] } }
 
+  package func compressedCells(_ entry: Entry) -> [UInt8] { [UInt8](bytes[entry.offset..<entry.offset + entry.length]) }
+
   /// Inflates, checks and addresses the cells of an entry of this cache.
   package func object(_ entry: Entry) throws(MapCacheError) -> MapObject {
-    let stream = [UInt8](bytes[entry.offset..<entry.offset + entry.length])
+    let stream = compressedCells(entry)
     do throws(MapObjectError) {
       return try MapObject(size: entry.size, stream: stream)
     } catch {

@@ -62,6 +62,13 @@ package struct MapObject: Hashable, Sendable {
     self.address = address
   }
 
+  /// For a stream that has been inflated before, and has given this address.
+  package init(size: MapSize, stream: [UInt8], knownAddress: Digest) {
+    self.size = size
+    self.stream = stream
+    address = knownAddress
+  }
+
   /// Compresses cells, for maps that have no stream yet and for those whose stream is too long.
   package init(size: MapSize, cells: UnsafeRawBufferPointer) throws(MapObjectError) {
     guard cells.count == size.cells, let stream = Zlib.deflate(cells, level: 9) else { throw .stream }

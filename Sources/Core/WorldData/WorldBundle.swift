@@ -70,12 +70,17 @@ package struct WorldBundle: Sendable {
   }
 
   /// Reads a bundle and verifies every object. The signature of the document is for others to look at.
-  package init(_ bytes: [UInt8], progress: (_ done: Int, _ of: Int) -> Void = { _, _ in }) throws(Failure) {
+  ///
+  /// - Parameter isVerified: whether the caller already has this stream under this address, so it need not be inflated.
+  package init(
+    _ bytes: [UInt8], progress: (_ done: Int, _ of: Int) -> Void = { _, _ in },
+    isVerified: (MapObject) -> Bool = { _ in false }
+  ) throws(Failure) {
     guard bytes.count <= WorldBundle.sizeLimit else { throw .tooLarge }
     self = try bytes.withUnsafeBytes { buffer in
       Result { () throws(Failure) in
         var reader = Reader(buffer)
-        return try WorldBundle(reading: &reader, progress)
+        return try WorldBundle(reading: &reader, progress, isVerified)
       }
     }.get()
   }
@@ -83,13 +88,15 @@ package struct WorldBundle: Sendable {
   /// For fuzzers and whoever has a reader.
   package init(_ reader: inout Reader) throws(WireError) {
     do throws(Failure) {
-      try self.init(reading: &reader) { _, _ in }
+      try self.init(reading: &reader, { _, _ in }, { _ in false })
     } catch {
       throw error == .cut ? .truncated : .invalid
     }
   }
 
-  private init(reading reader: inout Reader, _ progress: (Int, Int) -> Void) throws(Failure) {
+  private init(reading reader: inout Reader, _ progress: (Int, Int) -> Void, _ isVerified: (MapObject) -> Bool)
+    throws(Failure)
+  {
     let start = reader.offset
     guard let magic = try? reader.take(8), magic.elementsEqual(WorldBundle.magic) else { throw .notABundle }
     guard let length = try? reader.u32(), let document = try? reader.take(Int(length)) else { throw .cut }
@@ -102,9 +109,11 @@ package struct WorldBundle: Sendable {
     for map in maps {
       do throws(WireError) {
         let raw = try RawMapObject(&reader)
-        guard raw.size == map.size, let object = try? MapObject(size: raw.size, stream: [UInt8](raw.stream)),
-          object.address == map.address
-        else { throw WireError.invalid }
+        guard raw.size == map.size else { throw WireError.invalid }
+        let object = MapObject(size: raw.size, stream: [UInt8](raw.stream), knownAddress: map.address)
+        if !isVerified(object) {
+          guard (try? MapObject(size: object.size, stream: object.stream)) == object else { throw WireError.invalid }
+        }
         objects.append(object)
       } catch {
         throw error == .truncated ? .cut : .object(map.name)

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import KeyStore
 import RathenaTree
+import ScriptAnalysis
 import SecureChannel
 import Wire
 import WorldData
@@ -65,7 +66,9 @@ struct WorldRecipe {
         root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, summaries: summaries,
         analysisFolder: saved.path, memo: memo)
     }
-    let objects = try read(builder, inputs, console)
+    let objects = try saved.withCache("maps") { (cache: AnalysisCache) throws(Fault) -> [MapObject] in
+      try read(builder, inputs, cache, console)
+    }
     let scripts = try analysis.value()
     let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
       try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
@@ -205,12 +208,19 @@ struct WorldRecipe {
   }
 
   private func read(
-    _ builder: WorldBuilder, _ inputs: WorldInputs, _ console: Console
+    _ builder: WorldBuilder, _ inputs: WorldInputs, _ cache: AnalysisCache, _ console: Console
   ) throws(Fault) -> [MapObject] {
     let progress = ProgressLine("maps", of: builder.maps.count, console)
     var objects: [MapObject] = []
     for index in builder.maps.indices {
-      objects.append(try told(inputs) { () throws(WorldBuilder.Failure) in try builder.object(index) })
+      let found: MapCacheSearch.Found = builder.maps[index].found
+      let stream: [UInt8] = inputs.caches[found.cache].cache.compressedCells(found.entry)
+      if let object = cache.mapObject(size: found.entry.size, stream: stream) {
+        objects.append(object)
+      } else {
+        // The builder compresses a long stream again, and names a damaged one.
+        objects.append(try told(inputs) { () throws(WorldBuilder.Failure) in try builder.object(index) })
+      }
       progress.show(objects.count, builder.maps[index].name.text)
     }
     progress.end()

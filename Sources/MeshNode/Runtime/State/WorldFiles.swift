@@ -148,14 +148,14 @@ package struct WorldFiles: Sendable {
   }
 
   /// Most worlds bring the same maps again. Equal bytes need not be inflated.
-  private func has(_ wanted: MapObject) -> Bool {
+  private func hasSameBytes(_ wanted: MapObject) -> Bool {
     let stored: [UInt8]? = try? PrivateFile.read(path(of: wanted.address), limit: wanted.encodedSize) { [UInt8]($0) }
-    return stored == wanted.encoded || object(wanted.address) != nil
+    return stored == wanted.encoded
   }
 
   /// One sync for all of them: an object proves itself by its address, so one that a crash has cut short is noticed.
   private func keep(_ objects: [MapObject]) throws(Fault) {
-    let missing = objects.filter { !has($0) }
+    let missing = objects.filter { !hasSameBytes($0) && object($0.address) == nil }
     guard !missing.isEmpty else { return }
     for object in missing { try write(object.encoded, to: path(of: object.address), isDurable: false) }
     do throws(UVError) {
@@ -190,7 +190,7 @@ package struct WorldFiles: Sendable {
     case .failed(let reason): throw Fault(.cannotRead, ["file": file, "reason": reason], at: file)
     }
     do throws(WorldBundle.Failure) {
-      return try WorldBundle(content)
+      return try WorldBundle(content, isVerified: hasSameBytes)
     } catch {
       throw Fault(.worldFile, ["file": file, "reason": error.cause], at: file)
     }
