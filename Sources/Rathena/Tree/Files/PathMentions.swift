@@ -59,7 +59,7 @@ package enum PathMentions: CaseIterable, Sendable {
     (byte | 0x20 >= 0x61 && byte | 0x20 <= 0x7a) || (byte >= 0x2d && byte <= 0x39) || byte == 0x5f || byte == 0x40
   }
 
-  /// The paths in a compiled program; `nil` if the file is missing or is a script.
+  /// The paths in a compiled program; `nil` if the file is missing, unreadable or a script.
   static func paths(inProgram path: String) -> Set<String>? {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { return nil }
@@ -74,6 +74,7 @@ package enum PathMentions: CaseIterable, Sendable {
       paths.formUnion(PathMentions.program.paths(in: Array(piece[start..<count])))
       offset += step
     }
-    return offset == 0 ? nil : paths
+    let size: Int = lseek(descriptor, 0, SEEK_END)
+    return offset == 0 || offset < size ? nil : paths
   }
 }
