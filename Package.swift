@@ -153,7 +153,8 @@ let package = Package(
     // What a program says to a database, and the client of MariaDB.
     shell("Database", ["CMariaDB"]),
     room(
-      "RathenaTree", ["WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch"],
+      "RathenaTree",
+      ["Hashing", "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch"],
       path: "Sources/Rathena/Tree"),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
@@ -260,7 +261,7 @@ let package = Package(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
       exclude: ["second_implementation.py"]),
     tests("GossipTests", ["Gossip", "Wire"]),
-    tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Wire", "WorldData"]),
+    tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Hashing", "Wire", "WorldData"]),
     tests("WorldDataTests", ["ScriptPermits", "WorldData", "Hashing", "Wire"]),
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
     // Rigs and frames that the suites of the roles share, through `@testable import`.

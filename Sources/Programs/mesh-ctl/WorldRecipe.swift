@@ -2,6 +2,7 @@ import Configuration
 import Control
 import KeyStore
 import RathenaTree
+import ScriptAnalysis
 import SecureChannel
 import Wire
 import WorldData
@@ -30,6 +31,7 @@ struct WorldRecipe {
   var analysisFolder: String?
   /// From an earlier world with the same map-server program.
   var knownProfile: BuildProfile?
+  var memo: FileMemo = .unused
 
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
@@ -43,7 +45,8 @@ struct WorldRecipe {
     let isRenewal = !preRenewal && profile?.isRenewal != false
     let inputs = try WorldInputs(
       caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
-      interConfiguration: console.setup().settings.supervisor.interConfiguration, cellLimit: measured?.mapCellLimit)
+      interConfiguration: console.setup().settings.supervisor.interConfiguration, cellLimit: measured?.mapCellLimit,
+      memo: memo)
     console.say(inputs.ignoredLines, as: "warning", limit: 20)
     console.say(inputs.sizeWarnings, as: "warning", limit: World.mapLimit)
     console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)
@@ -57,10 +60,15 @@ struct WorldRecipe {
     let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
     if rathena != nil { console.say("analysing the scripts ...") }
     let saved = AnalysisFolder(path: analysisFolder)
-    let analysis = SideThread<WorldScripts?, Fault> { [rathena] () throws(Fault) in
-      try WorldScripts(root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, saved: saved)
+    let summaries: [String: FileSummary] = inputs.reading?.summaries ?? [:]
+    let analysis = SideThread<WorldScripts?, Fault> { [rathena, memo] () throws(Fault) in
+      try WorldScripts(
+        root: rathena, isRenewal: isRenewal, maps: builder.names, files: files, summaries: summaries,
+        analysisFolder: saved.path, memo: memo)
     }
-    let objects = try read(builder, inputs, console)
+    let objects = try saved.withCache("maps") { (cache: AnalysisCache) throws(Fault) -> [MapObject] in
+      try read(builder, inputs, cache, console)
+    }
     let scripts = try analysis.value()
     let shards = try told(inputs) { () throws(WorldBuilder.Failure) in
       try builder.shards(grouping, previous: regroup ? nil : before, grouper: scripts?.grouper)
@@ -73,7 +81,7 @@ struct WorldRecipe {
       maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
       shards: shards)
     if rathena != nil { console.say("listing what each shard's scripts may do ...") }
-    try scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL)
+    try scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL, saved: saved)
     world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
       .subtracting(world.templates(revokedSQL))
     let report = scripts?.report(on: world)
@@ -104,7 +112,7 @@ struct WorldRecipe {
 
   private func measureBuild(_ console: Console) throws(Fault) -> BuildReport? {
     guard let rathena else { return nil }
-    let report = try console.measureBuild(of: rathena, known: knownProfile)
+    let report = try console.measureBuild(of: rathena, known: knownProfile, memo: memo)
     let profile = report?.profile
     if let profile { console.say("build: \(profile.summary)") }
     if preRenewal, profile?.isRenewal == true {
@@ -200,12 +208,19 @@ struct WorldRecipe {
   }
 
   private func read(
-    _ builder: WorldBuilder, _ inputs: WorldInputs, _ console: Console
+    _ builder: WorldBuilder, _ inputs: WorldInputs, _ cache: AnalysisCache, _ console: Console
   ) throws(Fault) -> [MapObject] {
     let progress = ProgressLine("maps", of: builder.maps.count, console)
     var objects: [MapObject] = []
     for index in builder.maps.indices {
-      objects.append(try told(inputs) { () throws(WorldBuilder.Failure) in try builder.object(index) })
+      let found: MapCacheSearch.Found = builder.maps[index].found
+      let stream: [UInt8] = inputs.caches[found.cache].cache.compressedCells(found.entry)
+      if let object = cache.mapObject(size: found.entry.size, stream: stream) {
+        objects.append(object)
+      } else {
+        // The builder compresses a long stream again, and names a damaged one.
+        objects.append(try told(inputs) { () throws(WorldBuilder.Failure) in try builder.object(index) })
+      }
       progress.show(objects.count, builder.maps[index].name.text)
     }
     progress.end()

@@ -6,6 +6,11 @@ import WorldData
 ///
 /// The key of an entry is the hash of everything that its analysis reads, so an entry cannot become stale.
 package final class AnalysisCache {
+  /// The address is the hash of the content, in hexadecimal.
+  package typealias KnownFile = (size: Int, address: String)
+
+  /// Describes the file at a path, if the caller has hashed the file already.
+  package var knownFile: (String) -> KnownFile? = { _ in nil }
   /// What this run has used. Other entries are not saved again.
   package private(set) var entries: [Digest: [UInt8]] = [:]
   /// The number of files that this run had to analyse.
@@ -34,22 +39,35 @@ package final class AnalysisCache {
     return head + writer.bytes
   }
 
-  /// - Parameter inputs: everything that `analyse` depends on.
-  func value<Value: Cacheable>(_ kind: StaticString, of inputs: [[UInt8]], analyse: () -> Value) -> Value {
-    let key: Digest = AnalysisCache.key(kind, inputs)
-    if let bytes = earlier[key], let known = try? CacheReader.decode(Value.self, from: bytes) {
-      entries[key] = bytes
-      return known
-    }
+  /// A table that another module keeps in a cache of its own. It is empty if the earlier run has stored none.
+  package func storedTable() -> [String: [String]] {
+    stored([String: [String]].self, at: AnalysisCache.key("table", [])) ?? [:]
+  }
+
+  package func storeTable(_ table: [String: [String]]) { store(table, at: AnalysisCache.key("table", [])) }
+
+  /// - Parameter key: the hash of everything that `analyse` depends on.
+  func value<Value: Cacheable>(at key: Digest, analyse: () -> Value) -> Value {
+    if let known = stored(Value.self, at: key) { return known }
     let result: Value = analyse()
-    var writer = CacheWriter()
-    writer.add(result)
-    entries[key] = writer.bytes
-    misses += 1
+    store(result, at: key)
     return result
   }
 
-  private static func key(_ kind: StaticString, _ inputs: [[UInt8]]) -> Digest {
+  func stored<Value: Cacheable>(_: Value.Type, at key: Digest) -> Value? {
+    guard let bytes = earlier[key], let known = try? CacheReader.decode(Value.self, from: bytes) else { return nil }
+    entries[key] = bytes
+    return known
+  }
+
+  func store<Value: Cacheable>(_ value: Value, at key: Digest) {
+    var writer = CacheWriter()
+    writer.add(value)
+    entries[key] = writer.bytes
+    misses += 1
+  }
+
+  static func key(_ kind: StaticString, _ inputs: [[UInt8]]) -> Digest {
     var hash = Blake2b()
     hash.update(kind)
     for input in inputs {
