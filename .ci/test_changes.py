@@ -136,6 +136,7 @@ class Script(unittest.TestCase):
             ".ci/extension_lint.py": "print('passed: lint')",
             "bootstrap/test": (ROOT / "bootstrap/test").read_text(),
             "bootstrap/requirements": FAKE_REQUIREMENTS,
+            "packaging/layout.sh": 'link_programs() { echo "$1"; }\n',
             "Tests/GossipTests/A.swift": "import Gossip\n",
             "Tests/RealGame/Suite.swift": suites,
         }
