@@ -94,11 +94,12 @@ class Table(unittest.TestCase):
         self.assertEqual(swift_graph.IMPORT.findall(text), ["A", "B", "C", "E"])
 
 
-# Notes its call. It fails if $FAIL is its name, and leaves a new file if $EDIT is.
+# Notes its call. It fails if $FAIL is its name, leaves a new file if $EDIT is, and kills the run if $STOP is.
 FAKE: str = """#!/bin/bash
 name=${0#"$PWD"/}
 echo "$name $*" >>"$CALLS"
 [ "$name" != "${EDIT:-}" ] || touch edited
+[ "$name" != "${STOP:-}" ] || kill -KILL 0
 case $name in
   *.xctest) printf '{"payload": {"kind": "%s", "id": "t", "testID": "t"}}\\n' function testEnded >"$6" ;;
   */mesh-real-game) printf '%s\\n' "${KIND-tree: renewal}" 'skipped: a' 'skipped: b' 'expected: c' 'time: races 12 s' ;;
@@ -170,6 +171,7 @@ class Script(unittest.TestCase):
             capture_output=True,
             text=True,
             check=False,
+            start_new_session=True,
         )
         self.assertEqual(result.returncode, status, result.stderr + result.stdout)
         return result.stderr + result.stdout
@@ -239,6 +241,25 @@ class Script(unittest.TestCase):
         unit = ("unit", r"^ArchitectureTests\.|^ControlTests\.")
         self.assertEqual(filters, {unit, ("simulations", r"^GossipTests\."), ("processes", r"^NodeTests\.")})
         self.assertIn("docs/it's $(moved).md", self.calls("bootstrap/lint")[0])
+
+    def test_a_resumed_run_keeps_its_results(self) -> None:
+        self.assertIn("finds no run", self.play("--resume", status=64))
+        self.play(status=-9, STOP=GAME, FAIL="client/test")
+        self.assertIn("FAILED client exited", self.play("--resume", status=1))
+        self.assertFalse(self.record.exists())
+
+        self.play(status=-9, STOP=GAME)
+        self.assertIn("> MESH_FULL=1", self.play("--resume", "--full", status=64))
+        self.assertIn("of the interrupted run", self.play("--resume", "--seed", "2", status=64))
+        self.assertIn("4 passed, 0 failed", self.play("--resume"))
+        self.assertEqual(self.calls("swift") + self.calls("client/test"), [])
+        self.assertIn("--resume", self.calls(GAME)[0])
+        self.assertTrue(self.record.exists())
+
+        self.write(HEADER, "// edited\n")
+        self.assertIn("without changes", self.play("--resume", status=64))
+        self.commit()
+        self.assertIn("> commit: ", self.play("--resume", status=64))
 
     def test_options(self) -> None:
         for options in (["--full"], ["--stage", "lint"], ["--only", "races"], ["Gossip"]):

@@ -19,6 +19,7 @@ struct RunCommand: ParsableCommand {
   @Option(help: "The most suites that run at the same time.")
   var jobs: Int = min(8, sysconf(Int32(_SC_NPROCESSORS_ONLN)) + 1)
   @Option(help: "The folder for each suite's output.") var logs: String
+  @Flag(help: "Keep the results in that folder, and run only the suites that have none.") var resume: Bool = false
 
   func validate() throws {
     guard (1...32).contains(jobs) else { throw ValidationError("--jobs is a number from 1 to 32") }
@@ -26,7 +27,7 @@ struct RunCommand: ParsableCommand {
 
   func run() throws {
     guard geteuid() == 0 else { throw LabError("only root can make the namespaces of the real-game stage") }
-    guard try Runner(options, jobs: jobs, logs: logs).run() else { throw ExitCode.failure }
+    guard try Runner(options, jobs: jobs, logs: logs).run(resumes: resume) else { throw ExitCode.failure }
   }
 }
 

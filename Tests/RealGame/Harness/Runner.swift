@@ -8,9 +8,7 @@ struct Runner {
     let suite: String
     let process: LabProcess
     let folder: String
-    /// Bytes of its output that are printed.
-    var shown: Int = 0
-    var hasReportedFailure: Bool = false
+    var log: SuiteLog
   }
 
   private let options: RunOptions
@@ -25,12 +23,16 @@ struct Runner {
   }
 
   /// Returns whether everything passed.
-  func run() throws -> Bool {
-    var waiting = SuiteGroup.selected(by: options).map(\.name)
-    let coverage = CoverageReport(logs: logs, suites: waiting, tree: options.tree)
+  func run(resumes: Bool) throws -> Bool {
+    let suites = SuiteGroup.selected(by: options).map(\.name)
+    let coverage = CoverageReport(logs: logs, suites: suites, tree: options.tree)
     let kind = try prepare()
+    var waiting: [String] = []
+    for suite in suites {
+      var log = SuiteLog(of: suite, in: logs)
+      if resumes, log.hasPassed != nil { log.showNewResults() } else { waiting.append(suite) }
+    }
     var jobs: [Job] = []
-    var hasPassed = true
     var processor = ProcessorWatch()
     while !jobs.isEmpty || !waiting.isEmpty {
       if !waiting.isEmpty, jobs.isEmpty || jobs.count < jobLimit && processor.hasRoom() {
@@ -39,11 +41,14 @@ struct Runner {
       }
       LabClock.pause(0.5)
       for index in jobs.indices.reversed() {
-        let hasEnded = !jobs[index].process.isRunning
-        show(&jobs[index])
-        if hasEnded, try !finish(jobs.remove(at: index)) { hasPassed = false }
+        if jobs[index].process.isRunning {
+          jobs[index].log.showNewResults()
+        } else {
+          try finish(jobs.remove(at: index))
+        }
       }
     }
+    let hasPassed = suites.allSatisfy { SuiteLog(of: $0, in: logs).hasPassed == true }
     return try (options.only.isEmpty ? coverage.judge() : true) && hasPassed
   }
 
@@ -61,8 +66,8 @@ struct Runner {
   }
 
   private func start(_ suite: String, on kind: TreeKind) throws -> Job {
-    let (folder, log) = (try Lab.scratchFolder(), "\(logs)/\(suite).log")
-    unlink(log)
+    let (folder, log) = (try Lab.scratchFolder(), SuiteLog(of: suite, in: logs))
+    unlink(log.path)
     // The shell is process 1 and collects the servers that have ended. Linux can share CPU time by session, and each
     // server has one. Without a session of their own, the clients of all suites together would get one server's share.
     let words =
@@ -72,34 +77,20 @@ struct Runner {
         CommandLine.arguments[0], "suite", suite, "--folder", folder, "--kind", kind.rawValue,
       ] + options.arguments
     Report.write("\(suite): starting in \(folder)")
-    let process = try LabProcess(name: suite, executable: "/usr/bin/env", arguments: words, logPath: log)
-    return Job(suite: suite, process: process, folder: folder)
+    let process = try LabProcess(name: suite, executable: "/usr/bin/env", arguments: words, logPath: log.path)
+    return Job(suite: suite, process: process, folder: folder, log: log)
   }
 
-  /// Repeats the results. Notes stay in the suite's log.
-  private func show(_ job: inout Job) {
-    let bytes = Files.bytes(job.process.logPath, from: job.shown)
-    guard let end = bytes.lastIndex(of: UInt8(ascii: "\n")) else { return }
-    job.shown += end + 1
-    for line in String(decoding: bytes[..<end], as: UTF8.self).split(separator: "\n")
-    where ["passed: ", "failed: ", "skipped: ", "expected: ", "figure: ", "time: "].contains(where: line.hasPrefix) {
-      if line.hasPrefix("failed: ") { job.hasReportedFailure = true }
-      Report.write(String(line))
-    }
-  }
-
-  private func finish(_ job: Job) throws -> Bool {
-    let hasPassed = job.process.ending == .exited(0)
-    if !hasPassed, !job.hasReportedFailure {
-      Report.write("failed: \(job.suite): the suite has crashed; see \(job.process.logPath)")
-    }
+  private func finish(_ job: Job) throws {
     try Files.replace(
       CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
-    if options.keep || !hasPassed {
+    var log = job.log
+    try log.close(ending: job.process.ending)
+    log.showNewResults()
+    if options.keep || log.hasPassed != true {
       Report.write("\(job.suite): its machines are in \(job.folder)")
     } else {
       try Command.demand(["rm", "-rf", job.folder], folder: logs)
     }
-    return hasPassed
   }
 }
