@@ -23,6 +23,7 @@ struct ListedSkip {
   let reason: String
 
   private static let noGuildStorage: String = "a pre-renewal build lacks the guild skill that opens the storage"
+  private static let noChargeShout: String = "a pre-renewal build lacks the guild skills of Charge Shout"
   private static let noSanitizer: String = "the servers are built without AddressSanitizer"
 
   static let all: [ListedSkip] = [
@@ -30,5 +31,6 @@ struct ListedSkip {
     ListedSkip(tests: "sanitizer", tree: .preRenewal, reason: noSanitizer),
     ListedSkip(tests: "guild-storage.", tree: .preRenewal, reason: noGuildStorage),
     ListedSkip(tests: "play.guild-storage", tree: .preRenewal, reason: noGuildStorage),
+    ListedSkip(tests: "requests.banner", tree: .preRenewal, reason: noChargeShout),
   ]
 }

@@ -118,7 +118,8 @@ final class GuildStorageScene: ShardScene {
 
   /// A guild lists Bob, whose character names no guild. Plain rAthena crashes here, so there is nothing to compare.
   static func playStrayMember(in game: Game) {
-    game.test("\(name).stray-member") {
+    // It opens no storage, so the listed skip of this scene's rows must not match its name.
+    game.test("stray-member") {
       let cast = ShardCast(game.meshed, number: 9_001)
       defer { cast.dismiss() }
       let bob = try cast.player(
