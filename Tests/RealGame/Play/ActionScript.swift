@@ -123,6 +123,10 @@ enum ActionScript {
   }
 
   private static let entries: [String: [String]] = [
+    // An operator may have taken these rights from group 0. For the mesh, this group has no GM powers either.
+    "conf/import/groups.yml": [
+      "{Id: \(ShardCast.superPlayer), Commands: {changedress: true}, Permissions: {attendance: true}}"
+    ],
     "db/import/achievement_db.yml": [
       "{Id: \(achievement), Group: Adventure, Name: Play, Rewards: {TitleId: \(title)}}"
     ],
@@ -134,6 +138,7 @@ enum ActionScript {
       """
     ],
     "db/import/castle_db.yml": ["{Id: 15, WarpEnabled: true, WarpX: 107, WarpY: 180}"],
+    "db/import/elemental_db.yml": [CompanionScene.agni],
     "db/import/enchantgrade.yml": [
       """
       {Type: Weapon, Levels: [{Level: 1, Grades: [{Grade: None, Chances: [{Refine: 0, Chance: 10000}], \

@@ -155,7 +155,7 @@ struct MarketScenes {
   }
 
   func attendance() throws {
-    let player = try stage.newActor()
+    let player = try stage.newActor(group: ShardCast.superPlayer)
     try player.request(GamePacket(0x0a68, .u8(5)), answer: 0x0ae2)
     try player.request(GamePacket(0x0aef), answer: 0x0af0)
     try player.collectMail(try stage.number("SELECT id FROM mail WHERE dest_id = \(player.character)"), hasZeny: false)

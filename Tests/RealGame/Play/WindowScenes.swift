@@ -107,7 +107,7 @@ struct WindowScenes {
   }
 
   func costume() throws {
-    let player = try stage.newActor()
+    let player = try stage.newActor(group: ShardCast.superPlayer)
     try stage.expect(player, "dress", is: 1)
     try stage.cross(player, to: .geffen)
     player.send(GamePacket(0x0ae8))

@@ -6,6 +6,9 @@ final class CompanionScene: ParityScene {
   private static let (egg, prize): (Int, Int) = (9_001, 39_361)
   /// What `buffs` gives while all three have theirs.
   static let allBuffs: String = "true true true, 500 more flee"
+  /// Pre-renewal has no elementals.
+  static let agni: String =
+    "{Id: 2114, AegisName: EL_AGNI_S, Name: Agni, Level: 100, Size: Small, Element: Fire, ElementLevel: 4}"
 
   static let name: String = "companions"
   static let disturbances: Set<Disturbance> = Disturbance.keepingSessions
@@ -54,10 +57,7 @@ final class CompanionScene: ParityScene {
     items: [SceneContent.item(prize)],
     entries: [
       SceneContent.skillDatabase: [SceneContent.lastingSkill(summonAgni)],
-      // Pre-renewal has no elementals.
-      "db/import/elemental_db.yml": [
-        "{Id: 2114, AegisName: EL_AGNI_S, Name: Agni, Level: 100, Size: Small, Element: Fire, ElementLevel: 4}"
-      ],
+      "db/import/elemental_db.yml": [agni],
     ])
 
   private let stage: Stage
