@@ -8,9 +8,11 @@ struct UpgradeTests {
     "count": "$@upgrade_count += 1; return $@upgrade_count;"
   ])
 
+  /// A node of 0.1.0 mixes a map-server's two streams within a line. The small world's errors at each start would
+  /// therefore differ from those of the single map-server.
   static func plan(_ options: RunOptions) -> GamePlan {
     GamePlan(
-      shards: ShardLayout.single, contents: [content], startsPlain: true, buildsExtension: true,
+      shards: ShardLayout.single, contents: [content], hasWholeWorld: true, startsPlain: true, buildsExtension: true,
       release: options.earlierRelease)
   }
 
@@ -20,6 +22,8 @@ struct UpgradeTests {
   func play() throws {
     guard game.options.earlierRelease != nil else { throw LabError("this suite needs --earlier-release") }
     try game.startMesh()
+    // `setup` stops the plain map-server, the char-server and the login-server, in this order.
+    game.record("switch", problems: [], expecting: [.bridgeLost, .charServerLost])
     var count = 0
     /// A new player, because the node under the last one's door may have stopped.
     func countOn() throws {
