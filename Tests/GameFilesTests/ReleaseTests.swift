@@ -42,13 +42,12 @@ struct ReleaseTests {
     #expect(try String(contentsOfFile: backup + "/npc/b.txt", encoding: .utf8) == "new")
   }
 
-  @Test func aRebuiltProgramIsNoticedDespiteItsStamp() throws {
+  @Test func aRebuiltProgramIsNoticedDespiteTheMemo() throws {
     let home = try Site.home()
-    let stamp = home.store.folder + "/program-stamp"
     try home.write("map-server", "one")
     let first = try #require(try home.deploy()["map-server"])
-    #expect(try home.deploy(now: 0)["map-server"] == first && !FileManager.default.fileExists(atPath: stamp))
-    #expect(try home.deploy()["map-server"] == first && FileManager.default.fileExists(atPath: stamp))
+    #expect(try home.deploy(now: 0)["map-server"] == first && home.facts.isEmpty)
+    #expect(try home.deploy()["map-server"] == first && !home.facts.isEmpty)
 
     // A damaged copy stops one deploy, and the next repairs it.
     try Data("bad".utf8).write(to: URL(filePath: "\(home.store.folder)/objects/\(first.address.hex)"))

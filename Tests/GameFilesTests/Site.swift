@@ -55,10 +55,14 @@ final class Site {
   }
 
   private var last: (release: Release, rules: TreeListing)?
+  private(set) var facts: [String: [String]] = [:]
 
   /// By default, the program counts as unchanged for a while.
-  func deploy(now: Int = time(nil) + 60) throws -> Release {
-    let draft = try ReleaseDraft(of: root, interConfiguration: "", after: last?.release, in: store, now: now)
+  func deploy(now: UInt64 = UInt64.max) throws -> Release {
+    let memo = FileMemo(entries: facts, now: now)
+    let export = try RuleExport(of: root, interConfiguration: "")
+    let draft = try ReleaseDraft(export, of: root, after: last?.release, in: store, memo: memo)
+    facts = memo.entries
     let release = try draft.store(
       in: store, network: Site.network, version: (last?.release.version ?? 0) + 1, after: last?.release,
       changes: last.map { draft.rules.differences(from: $0.rules, limit: .max) } ?? [])

@@ -1,5 +1,4 @@
 import Glibc
-import MeshNode
 import RathenaTree
 import Testing
 

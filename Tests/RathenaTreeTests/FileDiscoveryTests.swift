@@ -3,6 +3,7 @@ import Foundation
 import MeshLab
 import RathenaTree
 import Testing
+import WorldData
 
 @Suite("The files of a fork")
 struct FileDiscoveryTests {
@@ -41,6 +42,25 @@ struct FileDiscoveryTests {
     var texts: [String: String] = export.contents.mapValues { String(decoding: $0, as: UTF8.self) }
     for path in export.summaries.keys { texts[path] = try tree.text(path) }
     return texts
+  }
+
+  @Test(arguments: ["npc/stock.txt", "npc/new.txt", "db/map_cache.dat", FileManifest.path])
+  func oneReadingServesUntilTheTreeChanges(path: String) throws {
+    // The files must be older than a tick of the clock.
+    _ = LabClock.wait(upTo: 10) { (try? RuleExport(of: tree.root, interConfiguration: "").currentReading()) != nil }
+    let discovery = try FileDiscovery(of: tree.root, interConfiguration: "")
+    let export: RuleExport = try discovery.export()
+    let fresh: TreeFiles.Reading = try TreeFiles.read(tree.root)
+    let reused: TreeFiles.Reading? = try export.currentReading()
+    #expect(reused?.rules == fresh.rules)
+    #expect(reused?.listing == fresh.listing)
+
+    try tree.write(path, "// edited\n")
+    let outdated: TreeFiles.Reading? = try export.currentReading()
+    let edited: TreeListing = try TreeFiles.rules(of: tree.root)
+    let again: TreeListing = try discovery.export().rules
+    #expect(outdated == nil)
+    #expect(again == edited)
   }
 
   @Test func aStockTreeNeedsNoManifest() throws {

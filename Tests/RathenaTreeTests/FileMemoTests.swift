@@ -16,7 +16,7 @@ struct FileMemoTests {
 
   private let tree: SampleTree
   /// At this time, all files count as unchanged for a while.
-  private let later: Int = time(nil) + 86_400
+  private let later: UInt64 = UInt64.max
 
   init() throws {
     tree = try SampleTree()
@@ -81,7 +81,7 @@ struct FileMemoTests {
   }
 
   @Test func aFileThatHasJustChangedIsNotRemembered() throws {
-    let memo = FileMemo(entries: [:], now: time(nil))
+    let memo = FileMemo(entries: [:], now: TreeStamp.now)
     try tree.write("npc/a.txt", "new\n")
     _ = try outcome(memo)
     let keys: [String] = memo.entries.keys.filter { $0.hasSuffix("npc/a.txt") }

@@ -6,6 +6,11 @@ package import WorldData
 
 /// The files of home's tree that a release distributes, read once and without passwords.
 package struct ReleaseDraft {
+  private struct Program {
+    let file: Release.File
+    let content: [UInt8]?
+  }
+
   package let rules: TreeListing
   /// Rules that each host must get by hand, because of their place.
   package let withheld: [String]
@@ -15,27 +20,26 @@ package struct ReleaseDraft {
   /// Without the program, scripts and databases that the deployed release has.
   private let contents: [String: [UInt8]]
 
-  /// - Parameter now: Unix seconds.
-  package init(
-    of root: String, interConfiguration: String, after deployed: Release?, in store: ReleaseStore, now: Int,
-    memo: FileMemo = .unused
-  ) throws(Fault) {
+  package init(_ export: RuleExport, of root: String, after deployed: Release?, in store: ReleaseStore, memo: FileMemo)
+    throws(Fault)
+  {
     self.root = root
-    let export = try RuleExport(of: root, interConfiguration: interConfiguration, memo: memo)
     (rules, ownScripts) = (export.rules, export.ownScripts)
     try FileManifest(of: root).requireNotPrivate([ReleasePath.program] + ReleasePath.schemaFiles)
     var contents = export.contents
     let paths: [String] = Array(contents.keys) + Array(export.summaries.keys)
     withheld = paths.filter { ReleasePath.kind(of: $0) != .rule }.sorted()
     for path in withheld { contents[path] = nil }
-    let stamp = ProgramStamp(root: root, store: store, now: now)
-    let known = deployed?[ReleasePath.program].flatMap { store.has($0) && stamp.matches($0) ? [$0] : nil } ?? []
-    for path in (known.isEmpty ? [ReleasePath.program] : []) + ReleasePath.schemaFiles {
+    for path in ReleasePath.schemaFiles {
       let content = try TreePath.content(path, in: root, limit: Release.fileSizeLimit)
       contents[path] = path == "sql-files/main.sql" ? content.map(ReleaseDraft.withoutAccounts) : content
     }
-    var all: [Release.File] = known
-    all += contents.map { Release.File(path: $0, size: $1.count, address: Digest(ofFile: $1)) }
+    var all: [Release.File] = contents.map { Release.File(path: $0, size: $1.count, address: Digest(ofFile: $1)) }
+    let stored: Release.File? = deployed?[ReleasePath.program].flatMap { store.has($0) ? $0 : nil }
+    if let program = try ReleaseDraft.readProgram(in: root, unless: stored, memo) {
+      all.append(program.file)
+      contents[ReleasePath.program] = program.content
+    }
     let unchanged: Set<Release.File> = Set(deployed?.files ?? [])
     for (path, summary) in export.summaries where ReleasePath.kind(of: path) == .rule {
       guard let address = Digest(hex: summary.address) else { preconditionFailure("an export hashes its files") }
@@ -45,7 +49,26 @@ package struct ReleaseDraft {
     }
     self.contents = contents
     files = all
-    if known.isEmpty, let program = files.first(where: { $0.path == ReleasePath.program }) { stamp.record(program) }
+  }
+
+  /// Reading and hashing the program takes a second, so one that is known to equal `stored` comes without content.
+  private static func readProgram(in root: String, unless stored: Release.File?, _ memo: FileMemo) throws(Fault)
+    -> Program?
+  {
+    let path: String = ReleasePath.program
+    func load() throws(Fault) -> Program? {
+      guard let content = try TreePath.content(path, in: root, limit: Release.fileSizeLimit) else { return nil }
+      let file = Release.File(path: path, size: content.count, address: Digest(ofFile: content))
+      return Program(file: file, content: content)
+    }
+    var loaded: Program?
+    let facts: [String]? = try memo.facts("address", of: "\(root)/\(path)") { () throws(Fault) -> [String]? in
+      loaded = try load()
+      return loaded.map { [$0.file.address.hex] }
+    }
+    if let loaded { return loaded }
+    if let stored, facts == [stored.address.hex] { return Program(file: stored, content: nil) }
+    return try load()
   }
 
   private static func read(_ file: Release.File, in root: String) throws(Fault) -> [UInt8] {

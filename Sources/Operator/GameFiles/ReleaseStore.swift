@@ -13,7 +13,6 @@ import WorldData
 ///   7.release            the signed list of a version
 ///   objects/ADDRESS      the content of a file
 ///   installed            the version in this host's tree
-///   program-stamp        at home, the inode, size, time and address of the tree's program
 ///   *.analysis           at home, the cached analyses of the tree's files
 ///   staging/             the rules of one release, as links to objects
 ///   live/ live-version   at home, the `DeployedTree` and its release

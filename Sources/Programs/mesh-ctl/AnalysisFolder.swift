@@ -21,7 +21,9 @@ struct AnalysisFolder {
   }
 
   func loadMemo() -> FileMemo {
-    withCache("files") { (cache: AnalysisCache) -> FileMemo in FileMemo(entries: cache.storedTable(), now: time(nil)) }
+    withCache("files") { (cache: AnalysisCache) -> FileMemo in
+      FileMemo(entries: cache.storedTable(), now: TreeStamp.now)
+    }
   }
 
   func save(_ memo: FileMemo) {

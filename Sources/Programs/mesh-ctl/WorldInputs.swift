@@ -23,7 +23,7 @@ struct WorldInputs {
   ///   - cellLimit: MAX_MAP_SIZE of the tree, if it is known.
   init(
     caches: [String], rathena: String?, isRenewal: Bool, maps: String?, interConfiguration: String, cellLimit: Int?,
-    memo: FileMemo
+    memo: FileMemo, export: RuleExport?
   ) throws(Fault) {
     let paths = caches.isEmpty ? rathena.map { WorldInputs.cachePaths($0, isRenewal) } ?? [] : caches
     self.caches = try paths.map { path throws(Fault) in (path, try WorldInputs.cache(path, cellLimit)) }
@@ -49,8 +49,9 @@ struct WorldInputs {
       list = MapList(names: MapCacheSearch(self.caches.map(\.cache)).names)
     }
     ignoredLines = ignored
-    reading = try rathena.map { root throws(Fault) in
-      try TreeFiles.read(root, interConfiguration: interConfiguration, memo: memo)
+    reading = try rathena.map { (root: String) throws(Fault) -> TreeFiles.Reading in
+      if let known = try export?.currentReading() { return known }
+      return try TreeFiles.read(root, interConfiguration: interConfiguration, memo: memo)
     }
   }
 

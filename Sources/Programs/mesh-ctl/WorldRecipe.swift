@@ -32,6 +32,8 @@ struct WorldRecipe {
   /// From an earlier world with the same map-server program.
   var knownProfile: BuildProfile?
   var memo: FileMemo = .unused
+  /// An earlier reading of the tree, which counts unless the tree has changed since.
+  var export: RuleExport?
 
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
@@ -46,7 +48,7 @@ struct WorldRecipe {
     let inputs = try WorldInputs(
       caches: mapCache, rathena: rathena, isRenewal: isRenewal, maps: maps,
       interConfiguration: console.setup().settings.supervisor.interConfiguration, cellLimit: measured?.mapCellLimit,
-      memo: memo)
+      memo: memo, export: export)
     console.say(inputs.ignoredLines, as: "warning", limit: 20)
     console.say(inputs.sizeWarnings, as: "warning", limit: World.mapLimit)
     console.say(inputs.list.notes.map { "\($0.place.shown): \($0.text.printable(limit: 120))" }, as: "note", limit: 20)

@@ -22,9 +22,12 @@ package enum TreeFiles {
   package static func read(_ root: String, interConfiguration: String = "", memo: FileMemo = .unused) throws(Fault)
     -> Reading
   {
-    let rules = try RuleSet(of: root, interConfiguration: interConfiguration, memo: memo)
-    return Reading(
-      listing: try exactListing(rules.exactFiles, of: root), rules: try rules.listing(), inputs: rules.inputs,
+    try reading(of: RuleSet(of: root, interConfiguration: interConfiguration, memo: memo))
+  }
+
+  static func reading(of rules: RuleSet) throws(Fault) -> Reading {
+    Reading(
+      listing: try exactListing(rules.exactFiles, of: rules.root), rules: try rules.listing(), inputs: rules.inputs,
       hasSkippedFiles: !rules.skipped.isEmpty, summaries: rules.summaries)
   }
 

@@ -72,7 +72,7 @@ final class MapServerTree: Sendable {
     if let last = known, last.root != folder || now >= last.expiry { known = nil }
     if let known, known.stamp.isCurrent { return known.reading }
     let start = TreeStamp.now
-    let memo = FileMemo(entries: known?.facts ?? [:], now: Int(start / Nanoseconds.seconds(1)))
+    let memo = FileMemo(entries: known?.facts ?? [:], now: start)
     let files = try TreeFiles.read(folder, interConfiguration: interConfiguration, memo: memo)
     let reading = Reading(files: WorldTree(files: files), maps: try MapServerTree.maps(folder))
     // The setting may name a link, of which the inputs have only the target.

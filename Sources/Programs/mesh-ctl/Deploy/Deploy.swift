@@ -57,7 +57,7 @@ struct Deploy {
   private func deploy(_ records: inout TreeRecords, isKept: inout Bool, after passed: Trial?) throws(Fault)
     -> DeployReply
   {
-    let publication = try Publication(of: root, after: world, in: network, memo: memo, console)
+    let publication = try Publication(of: root, records: records, after: world, in: network, memo: memo, console)
     // The map-server loads while the world is built.
     var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records)
     let built = try build(publication, catalogue: world.catalogue)
@@ -178,6 +178,7 @@ struct Deploy {
       builder.knownProfile = world.tree?.profile
     }
     builder.memo = memo
+    builder.export = publication.export
     defer { AnalysisFolder(path: store.folder).save(memo) }
     var before = world
     before.catalogue = catalogue

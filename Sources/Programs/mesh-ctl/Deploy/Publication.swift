@@ -10,6 +10,7 @@ import WorldData
 
 /// Home's tree as it was read once, compared with the newest world, and the way to publish it.
 struct Publication {
+  let export: RuleExport
   let draft: ReleaseDraft
   /// The release of the newest world; `nil` if that was published by hand.
   let deployed: Release?
@@ -18,15 +19,21 @@ struct Publication {
   let store: ReleaseStore
   private let console: Console
 
-  init(of root: String, after world: World?, in network: Network, memo: FileMemo = .unused, _ console: Console)
-    throws(Fault)
-  {
+  /// - Parameter records: have read this tree already.
+  init(
+    of root: String, records: TreeRecords? = nil, after world: World?, in network: Network, memo: FileMemo = .unused,
+    _ console: Console
+  ) throws(Fault) {
     self.console = console
     store = try console.releaseStore(of: network)
     deployed = world.flatMap(store.release(of:))
-    draft = try ReleaseDraft(
-      of: root, interConfiguration: console.setup().settings.supervisor.interConfiguration, after: deployed, in: store,
-      now: time(nil), memo: memo)
+    if let records {
+      export = try records.export()
+    } else {
+      let inter: String = try console.setup().settings.supervisor.interConfiguration
+      export = try RuleExport(of: root, interConfiguration: inter, memo: memo)
+    }
+    draft = try ReleaseDraft(export, of: root, after: deployed, in: store, memo: memo)
     ruleChanges = world?.tree?.rules.map { [draft] in draft.rules.differences(from: $0, limit: .max) } ?? []
     programChanges = deployed.map(draft.programChanges) ?? []
   }

@@ -34,6 +34,8 @@ struct TreeRecords {
     console.say("note: hosts get the item and monster tables of use_sql_db from \(StaticTableDump.path)")
   }
 
+  func export() throws(Fault) -> RuleExport { try discovery.export() }
+
   /// An observer for a trial; `nil` if every data file of the tree is accounted for.
   func observer() throws(Fault) -> OpenedFiles? {
     let files = try discovery.unexplainedFiles()

@@ -24,9 +24,12 @@ struct HomeWorld {
     let newest = try stored.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
     var before = newest ?? predecessor
     if newest == nil { before?.voters = WorldVoter(stored.voter).map { [$0] } ?? [] }
-    try recordFiles(isFirst: before == nil, network)
-    let publication = try Publication(of: root, after: before, in: network, console)
+    let saved = AnalysisFolder(path: try console.releaseStore(of: network).folder)
+    let memo: FileMemo = saved.loadMemo()
+    let records: TreeRecords = try recordFiles(isFirst: before == nil, network, memo)
+    let publication = try Publication(of: root, records: records, after: before, in: network, memo: memo, console)
     if let newest, shards == nil, publication.isDeployed, try fits(newest) { return }
+    saved.save(memo)
     console.say("building the world ...")
     let usual = ThisMachine().shardCount(hasExtension: try ExtensionBuild.isBuilt(in: root))
     let count = predecessor?.shards.count ?? usual
@@ -76,14 +79,15 @@ struct HomeWorld {
   }
 
   /// Later worlds keep the files of the first, and `deploy` observes the map-server again.
-  private func recordFiles(isFirst: Bool, _ network: Network) throws(Fault) {
-    var records = try TreeRecords(of: root, isRestored: predecessor != nil, console)
+  private func recordFiles(isFirst: Bool, _ network: Network, _ memo: FileMemo) throws(Fault) -> TreeRecords {
+    var records = try TreeRecords(of: root, isRestored: predecessor != nil, memo: memo, console)
     try records.dumpTables()
-    guard isFirst, let observer = try records.observer() else { return }
+    guard isFirst, let observer = try records.observer() else { return records }
     console.say("starting a map-server to see which files it opens ...")
     let trial = try Trial(at: console.trialSite(root, in: network), observer: observer)
     if let failure = trial.load() { records.warnUnobserved(failure) }
     _ = try records.add(opened: trial.end())
+    return records
   }
 
   private func fits(_ world: World) throws(Fault) -> Bool {

@@ -24,8 +24,7 @@ package struct FileDiscovery {
     let given: FileManifest = if let typed { typed.manifest } else { try FileManifest(of: root) }
     (self.typed, manifest) = (typed, given)
     rules = try RuleSet(
-      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: given,
-      memo: memo)
+      of: root, interConfiguration: interConfiguration, keepsContent: true, manifest: given, memo: memo)
     notes = typed?.corrections ?? []
     let (program, sources) = (try programMentions(), try sourceMentions())
     // The sources have the lists of all build options, and may be newer than the program.
@@ -38,6 +37,13 @@ package struct FileDiscovery {
     // The compiler builds some short strings from numbers, so the program may not show them.
     let named = sources.filter { compiled.contains($0) || !isOwnScriptList($0) }
     try add(files: named.union(program ?? []).union(ruleMentions()))
+  }
+
+  /// The rules as they are on disk now. The tree is read again only if it has changed, for example by a new manifest.
+  package func export() throws(Fault) -> RuleExport {
+    let written: FileManifest = try FileManifest(of: root)
+    if rules.manifest == written, rules.isCurrent { return try RuleExport(rules) }
+    return try RuleExport(of: root, interConfiguration: interConfiguration, memo: memo)
   }
 
   /// Files that neither hosts get nor anything is known to open, relative to the tree.
@@ -104,8 +110,7 @@ package struct FileDiscovery {
 
   private mutating func readRules() throws(Fault) {
     rules = try RuleSet(
-      of: root, interConfiguration: interConfiguration, referencesOnly: true, keepsContent: true, manifest: manifest,
-      memo: memo)
+      of: root, interConfiguration: interConfiguration, keepsContent: true, manifest: manifest, memo: memo)
   }
 
   private func isNew(_ path: String) -> Bool { !manifest.names(path) && !rules.accounts(for: path) }
@@ -132,7 +137,7 @@ package struct FileDiscovery {
     var texts = (rules.map.gameLines + rules.inter.gameLines).filter { !$0.key.hasSuffix("npc") }.map(\.bytes)
     var loaded: Set<String> = []
     for path in rules.scripts { loaded.formUnion(rules.summaries[path]?.loadedScripts ?? []) }
-    for (path, content) in rules.contents {
+    for (path, content) in rules.unfilteredContents {
       if path.hasPrefix("conf/") { texts.append(content) }
       if rules.scripts.contains(path) { loaded.formUnion(FileSummary.findLoadedScripts(in: content)) }
     }

@@ -1,4 +1,4 @@
-import Control
+package import Control
 import Glibc
 import KeyStore
 import Synchronization
@@ -7,17 +7,15 @@ import Synchronization
 package final class FileMemo: Sendable {
   /// Remembers nothing, so every file is read.
   package static let unused: FileMemo = FileMemo(entries: [:], now: nil)
-  /// A file that changed more recently could change again without getting a later time.
-  private static let settlingSeconds: Int = 2
 
   private let earlier: [String: [String]]
-  private let now: Int?
+  private let now: UInt64?
   private let used: Mutex<[String: [String]]> = Mutex([:])
 
   /// - Parameters:
   ///   - entries: those of an earlier memo of the same program.
-  ///   - now: Unix seconds, before any file is read.
-  package init(entries: [String: [String]], now: Int?) {
+  ///   - now: `TreeStamp.now`, before any file is read.
+  package init(entries: [String: [String]], now: UInt64?) {
     earlier = entries
     self.now = now
   }
@@ -28,13 +26,13 @@ package final class FileMemo: Sendable {
   /// A text that changes with each change of the file. `nil` if the file cannot be read, or has just changed.
   ///
   /// Call this before reading the file, so that a change during the reading outdates the result.
-  package static func identity(of path: String, now: Int) -> String? {
+  private static func identity(of path: String, now: UInt64) -> String? {
     // Unlike `stat`, opening makes NFS ask its server for the times.
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { return nil }
     defer { close(descriptor) }
     var status = stat()
-    guard fstat(descriptor, &status) == 0, status.st_ctim.tv_sec <= now - settlingSeconds else { return nil }
+    guard fstat(descriptor, &status) == 0, TreeStamp.hasSettled(status.st_ctim, at: now) else { return nil }
     let (changed, modified) = (status.st_ctim, status.st_mtim)
     let times: String = "\(changed.tv_sec) \(changed.tv_nsec) \(modified.tv_sec) \(modified.tv_nsec)"
     return "\(status.st_dev) \(status.st_ino) \(status.st_size) \(times)"
@@ -43,7 +41,9 @@ package final class FileMemo: Sendable {
   /// - Parameters:
   ///   - kind: a name for `derive`.
   ///   - derive: reads the file, and depends on nothing else.
-  func facts(_ kind: String, of path: String, derive: () throws(Fault) -> [String]?) throws(Fault) -> [String]? {
+  package func facts(_ kind: String, of path: String, derive: () throws(Fault) -> [String]?) throws(Fault)
+    -> [String]?
+  {
     let key: String? = makeKey(kind, path)
     if let known = recall(key) { return known }
     guard let derived = try derive() else { return nil }

@@ -26,12 +26,13 @@ package struct FileSummary: Equatable, Sendable {
     loadedScripts = Array(paths.dropFirst(count))
   }
 
-  /// - Parameter referencesOnly: finds `loadedScripts` instead of the address and the checks.
-  static func facts(of path: String, _ content: [UInt8], referencesOnly: Bool) -> [String] {
+  /// - Parameter referencesOnly: leaves out the address and the checks.
+  static func facts(of path: String, _ content: [UInt8], referencesOnly: Bool, findsLoadedScripts: Bool) -> [String] {
     let included: [String] = findIncludes(of: path, content)
     var list: [String] = [String(content.count), "", "0", "0", String(included.count)]
     list += included
-    if referencesOnly { return list + findLoadedScripts(in: content) }
+    if findsLoadedScripts { list += findLoadedScripts(in: content) }
+    if referencesOnly { return list }
     let digest: Digest = content.withUnsafeBytes { Digest(of: $0) }
     let converted: UInt64? = RuleText.withUnixLineEnds(content)?.withUnsafeBytes { TreeListing.check($0) }
     list[1] = digest.hex

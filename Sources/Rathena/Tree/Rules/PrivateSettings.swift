@@ -23,8 +23,10 @@ package enum PrivateSettings {
   /// The key of a line that holds a password or an address, even if the line is commented out.
   static func key(of line: ArraySlice<UInt8>) -> String? {
     guard let separator = line.firstIndex(where: { $0 == 0x3a || $0 == 0x3d }) else { return nil }
+    // Most lines of a tree's settings are numbered messages, which need no decoding.
+    guard line[..<separator].contains(where: { $0 >= UInt8(ascii: "A") }) else { return nil }
     let words = line[..<separator].split { $0 <= 0x23 || $0 == 0x2f || $0 >= 0x80 }
-    // Prose has several words before the colon, and messages have a number.
+    // Prose has several words before the colon.
     guard words.count == 1 else { return nil }
     let key = String(decoding: words[0], as: UTF8.self).lowercased()
     let value = String(decoding: line[(separator + 1)...].drop(while: ConfigurationDialect.isSpace), as: UTF8.self)

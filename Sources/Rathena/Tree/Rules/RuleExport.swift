@@ -11,10 +11,15 @@ package struct RuleExport {
   package let summaries: [String: FileSummary]
   /// The scripts of a tree with a `FileManifest`, which may be anywhere and have any suffix.
   package let ownScripts: Set<String>
+  private let source: RuleSet
 
   package init(of root: String, interConfiguration: String, memo: FileMemo = .unused) throws(Fault) {
-    try TreeFiles.requireTree(root)
-    let set = try RuleSet(of: root, interConfiguration: interConfiguration, keepsContent: true, memo: memo)
+    try self.init(RuleSet(of: root, interConfiguration: interConfiguration, keepsContent: true, memo: memo))
+  }
+
+  init(_ set: RuleSet) throws(Fault) {
+    try TreeFiles.requireTree(set.root)
+    source = set
     rules = try set.listing()
     ownScripts = set.manifest.content.isEmpty ? [] : set.scripts
     var files = set.contents
@@ -24,5 +29,11 @@ package struct RuleExport {
     }
     contents = files
     summaries = set.summaries
+  }
+
+  /// What `TreeFiles.read` would find. `nil` if the tree may have changed since the export.
+  package func currentReading() throws(Fault) -> TreeFiles.Reading? {
+    guard source.isCurrent else { return nil }
+    return try TreeFiles.reading(of: source)
   }
 }

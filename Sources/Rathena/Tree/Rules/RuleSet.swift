@@ -48,6 +48,9 @@ struct RuleSet {
   private(set) var summaries: [String: FileSummary] = [:]
   /// With `keepsContent`: each other file as it may leave this host.
   private(set) var contents: [String: [UInt8]] = [:]
+  /// With `keepsContent`: the same files with their passwords and addresses.
+  private(set) var unfilteredContents: [String: [UInt8]] = [:]
+  private var stamp: TreeStamp?
   private let memo: FileMemo
   private let keepsContent: Bool
   private let referencesOnly: Bool
@@ -71,16 +74,19 @@ struct RuleSet {
     return paths.map { TreePath.resolved($0, in: root) }
   }
 
+  /// With `keepsContent`: whether all inputs are as they were read.
+  var isCurrent: Bool { stamp?.isCurrent ?? false }
+
   private var dataFolder: String { TreePath.normalized(map.configuration?["db_path"]?.value ?? "db") }
 
   /// - Parameters:
-  ///   - referencesOnly: skips hashing, and scripts unless their content is kept. The checks are not valid then, and
-  ///     `contents` is not filtered.
+  ///   - referencesOnly: skips hashing and scripts. The checks are not valid then, and no content is kept.
   ///   - manifest: instead of the tree's.
   init(
     of root: String, interConfiguration: String, referencesOnly: Bool = false, keepsContent: Bool = false,
     manifest: FileManifest? = nil, memo: FileMemo = .unused
   ) throws(Fault) {
+    let start: UInt64 = TreeStamp.now
     self.manifest = if let manifest { manifest } else { try FileManifest(of: root) }
     self.keepsContent = keepsContent
     self.referencesOnly = referencesOnly
@@ -103,6 +109,7 @@ struct RuleSet {
     try readPending(includingData: false)
     try walk()
     try readPending(includingData: true)
+    if keepsContent { stamp = TreeStamp(of: inputs + [interConfiguration], readSince: start) }
   }
 
   func listing() throws(Fault) -> TreeListing {
@@ -125,9 +132,7 @@ struct RuleSet {
       || (TreeListing.counts(path) || path.hasPrefix(dataFolder + "/")) && countsUnreferenced(path)
   }
 
-  private var memoKind: String { referencesOnly ? "references" : "checks" }
-
-  private var skipsScripts: Bool { referencesOnly && !keepsContent }
+  private var memoKind: String { referencesOnly ? "references" : keepsContent ? "export" : "checks" }
 
   private static func check(_ content: [UInt8]) -> UInt64 { content.withUnsafeBytes { TreeListing.check($0) } }
 
@@ -150,16 +155,16 @@ struct RuleSet {
   private mutating func walk() throws(Fault) {
     var opened: [String] = []
     defer { walked = opened }
-    let wants: (String) -> Bool = { [skipsScripts] path in
-      guard !(skipsScripts && RuleSet.isScript(path)), TreeFiles.isListed(path) else { return false }
+    let wants: (String) -> Bool = { [referencesOnly] path in
+      guard !(referencesOnly && RuleSet.isScript(path)), TreeFiles.isListed(path) else { return false }
       opened.append(path)
       return true
     }
     var unread: [String: String] = [:]
     defer { skipped.merge(unread) { $1 } }
     let skip: (String, String) -> Void = { unread[$0] = $1 }
-    let derive: (String, [UInt8]) -> [String] = { [referencesOnly] path, content in
-      FileSummary.facts(of: path, content, referencesOnly: referencesOnly)
+    let derive: (String, [UInt8]) -> [String] = { [referencesOnly, keepsContent] path, content in
+      FileSummary.facts(of: path, content, referencesOnly: referencesOnly, findsLoadedScripts: keepsContent)
     }
     let listed = try memo.walk(memoKind, TreeListing.roots, of: root, wants: wants, skipped: skip, derive: derive)
     for (path, facts) in listed {
@@ -202,7 +207,7 @@ struct RuleSet {
         throw Fault(.worldInput, ["reason": "\(root) refers to more than \(TreeListing.fileLimit) files"], at: root)
       }
       if case .data? = roles[path],
-        !includingData || (skipsScripts && (RuleSet.isScript(path) || scripts.contains(path)))
+        !includingData || (referencesOnly && (RuleSet.isScript(path) || scripts.contains(path)))
       {
         postponed.append(path)
       } else if case .data? = roles[path], files[path] == nil, isDenied(path) {
@@ -248,7 +253,7 @@ struct RuleSet {
   private func summarize(_ path: String) throws(Fault) -> FileSummary? {
     let facts = try memo.facts(memoKind, of: TreePath.resolved(path, in: root)) { () throws(Fault) -> [String]? in
       guard let content = try TreePath.content(path, in: root) else { return nil }
-      return FileSummary.facts(of: path, content, referencesOnly: referencesOnly)
+      return FileSummary.facts(of: path, content, referencesOnly: referencesOnly, findsLoadedScripts: keepsContent)
     }
     return facts.map { FileSummary($0) }
   }
@@ -257,7 +262,6 @@ struct RuleSet {
     try followReferences(of: path, content, role)
     guard !referencesOnly else {
       files[path] = File(check: nil, isFiltered: false)
-      if keepsContent { contents[path] = content }
       return
     }
     var changed = RuleText.withUnixLineEnds(content)
@@ -266,7 +270,10 @@ struct RuleSet {
       isFiltered = true
       changed = PrivateSettings.removed(from: changed ?? content)
     }
-    if keepsContent { contents[path] = isFiltered ? changed : content }
+    if keepsContent {
+      contents[path] = isFiltered ? changed : content
+      unfilteredContents[path] = content
+    }
     let check = RuleSet.check(changed ?? content)
     files[path] = File(check: (changed ?? content).isEmpty ? nil : check, isFiltered: isFiltered)
   }

@@ -1,4 +1,3 @@
-import EventLoop
 import Glibc
 
 /// Tells whether files have been written, replaced or removed since they were read. That costs far less than reading them.
@@ -13,25 +12,31 @@ package struct TreeStamp: Sendable {
   private let digest: Int?
 
   /// The time that a file would get now. On a busy machine, it can be many ticks behind the system clock.
-  package static var now: UInt64 {
-    var time = timespec()
-    clock_gettime(CLOCK_REALTIME_COARSE, &time)
-    return nanoseconds(time)
-  }
+  package static var now: UInt64 { read(CLOCK_REALTIME_COARSE) }
 
   /// Call this after the reading. `start` is the value of `now` before the reading.
   package init(of paths: [String], readSince start: UInt64) {
     let statuses = paths.map(TreeStamp.status)
-    let end = SystemClock.wall
+    // A time after the end comes from a clock that was set back, not from an edit.
+    let end: UInt64 = TreeStamp.read(CLOCK_REALTIME)
     let hasChanged = statuses.contains { status in
-      let time = TreeStamp.nanoseconds(status.st_ctim)
-      let lag = status.st_ctim.tv_nsec == 0 ? TreeStamp.coarseLag : TreeStamp.clockLag
-      return time + lag >= start && time <= end
+      !TreeStamp.hasSettled(status.st_ctim, at: start) && TreeStamp.nanoseconds(status.st_ctim) <= end
     }
     (self.paths, digest) = (paths, hasChanged ? nil : TreeStamp.digest(of: statuses))
   }
 
   package var isCurrent: Bool { digest == TreeStamp.digest(of: paths.map(TreeStamp.status)) }
+
+  /// Whether any edit after `start` gives a file a later change time than this one.
+  static func hasSettled(_ changed: timespec, at start: UInt64) -> Bool {
+    nanoseconds(changed) + (changed.tv_nsec == 0 ? coarseLag : clockLag) < start
+  }
+
+  private static func read(_ clock: clockid_t) -> UInt64 {
+    var time = timespec()
+    clock_gettime(clock, &time)
+    return nanoseconds(time)
+  }
 
   private static func nanoseconds(_ time: timespec) -> UInt64 {
     UInt64(clamping: time.tv_sec &* 1_000_000_000 &+ time.tv_nsec)
