@@ -48,6 +48,9 @@ package enum Startup {
 
   private static func run(_ settings: Settings, _ options: RunOptions, _ log: Logger, begin: UInt64) throws(Fault) -> Outcome {
     try Hardened.process(log)
+    for child in InheritedChildren.list() where !InheritedChildren.reap(child) {
+      log.warning("cannot wait for the earlier process \(child)", metadata: ["event": "node.unreaped"])
+    }
     let lock = try DataLock(folder: settings.node.dataDirectory)
     defer { lock.release() }
     try HomeChange(HomeFolder(dataFolder: settings.node.dataDirectory)).recoverBeforeStart(
