@@ -108,7 +108,8 @@ struct HomeMoveCommand: ParsableCommand {
           && reply.home?.hosts.contains { $0.role == .replica } == true
       }
       if !hasArrived(),
-        try order.confirm("Plan: make \(host.printable(limit: 40)) home.", command: "home move", console)
+        try order.confirm(
+          "Plan: move home to the host \"\(host.printable(limit: 40))\".", command: "home move", console)
       {
         console.showIfSlow("moving home")
         reply = try console.connect().ask(.service(HomeMoveRequest(to: host)))

@@ -58,7 +58,7 @@ struct HomeEnabling: SetupPlan {
     let names = others.map(\.name).joined(separator: " and ")
     var steps = isFirst ? ["Back the game up to \(command.backup ?? node.directory + "/backups")"] : []
     if voters != nil { steps.append("Make \(own.name), \(names) the voters") }
-    steps += replaced.map { "Take the roles bridge and home from \($0.name)" }
+    steps += replaced.map { "Take the roles bridge and home from the host \($0.name)" }
     if try home.folder.charter()?.stamp != charter.stamp {
       steps +=
         conversion?.steps(others: names)
