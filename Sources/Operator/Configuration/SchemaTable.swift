@@ -74,7 +74,7 @@ extension Schema {
     ),
     Setting(
       "map_settings.min_replication", \.maps.minimumReplication, .number(.count, 1...7), .world, meshWide: true,
-      "Minimum number of hosts that must store a critical write before it is acknowledged. With fewer replicas, critical writes wait. Capped at the number of admitted hosts, so a single host works. See also `replication_factor`."
+      "Minimum number of hosts that must store a critical write before it is acknowledged. With fewer replicas, critical writes are refused. Capped at the number of admitted hosts, so a single host works. See also `replication_factor`."
     ),
     Setting(
       "map_settings.check_interval", \.maps.checkInterval, seconds(10...86400), .live,
@@ -255,7 +255,7 @@ extension Schema {
     ),
     Setting(
       "supervisor.warm_standby", \.supervisor.warmStandbys, .number(.count, 0...64), .live,
-      "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves rAthena's startup time at failover and uses about 120 to 300 MB. None is started if that would leave less than a quarter of memory free."
+      "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves rAthena's startup time at failover and needs as much memory as a map-server without players (docs/manual/sizing.md). None is started if that would leave less than a quarter of memory free."
     ),
     Setting(
       "supervisor.sandbox", \.supervisor.sandbox, words(SandboxPolicy.self), .restart,

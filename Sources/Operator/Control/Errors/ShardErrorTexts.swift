@@ -51,7 +51,7 @@ extension ErrorCode {
 
   package static let belowMinimum = ErrorCode(
     "M103", "too few replicas",
-    "shard `{shard}` has {copies} of at least {minimum} replicas; critical writes wait for another",
+    "shard `{shard}` has {copies} of at least {minimum} replicas; critical writes are refused",
     help: "mesh-ctl maps", exit: .refused,
     """
     min_replication of the world says how many hosts must hold a critical write before it is acknowledged. Writes \
