@@ -16,6 +16,18 @@ extension NodeTests {
       }
     }
 
+    @Test("two labs with one range get different ports before any node runs")
+    func twoLabs() async throws {
+      try await onOwnThread {
+        var options = Lab.Options(binaries: try binaries())
+        options.ports = 7_000...7_999
+        let labs: [Lab] = [try Lab(options), try Lab(options)]
+        defer { for lab in labs { lab.stop() } }
+        let ports: [UInt16] = labs.map { $0.members[0].port }
+        #expect(ports[0] != ports[1])
+      }
+    }
+
     @Test("a second process with the same data ends with 5 and does not disturb the first")
     func secondProcess() async throws {
       try await onOwnThread {

@@ -92,6 +92,8 @@ package final class Lab {
     if let kept = options.keep?.ports {
       for port in kept {
         try add(port: port)
+        // A kept host cannot change its ports, so its node reports any that are in use.
+        for own in port..<port + portsOfHost { _ = ports.claim(own) }
         ports.pass(port + portsOfHost - 1)
       }
       if options.plays { play = try LabPlay(self) }

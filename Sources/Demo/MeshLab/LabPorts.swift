@@ -10,10 +10,13 @@ struct LabPorts {
   private static let looks = Mutex<UInt32>(0)
 
   private var left: ClosedRange<UInt16>
+  /// Only for a given range, in which all labs begin at the same port.
+  private let claims: LabPortClaims?
 
   /// - Parameter range: `nil`: where processes seldom meet, and labs of one process neither.
   init(_ range: ClosedRange<UInt16>?) {
     left = range ?? LabPorts.quiet
+    claims = range == nil ? nil : LabPortClaims()
     guard range == nil else { return }
     let earlier = LabPorts.looks.withLock { count in
       defer { count += 1 }
@@ -27,12 +30,15 @@ struct LabPorts {
   mutating func take(_ count: UInt16 = 1) throws(LabError) -> UInt16 {
     while left.count > count {
       let wanted = left.lowerBound..<left.lowerBound + count
-      let busy = wanted.last { !LabPorts.isFree($0, SOCK_DGRAM) || !LabPorts.isFree($0, SOCK_STREAM) }
+      let busy = wanted.last { !claim($0) || !LabPorts.isFree($0, SOCK_DGRAM) || !LabPorts.isFree($0, SOCK_STREAM) }
       left = (busy.map { $0 + 1 } ?? wanted.upperBound)...left.upperBound
       if busy == nil { return wanted.lowerBound }
     }
     throw LabError("no \(count) neighbouring ports up to \(left.upperBound) are free on 127.0.0.1")
   }
+
+  /// Returns false if another lab has the port.
+  func claim(_ port: UInt16) -> Bool { claims?.claim(port) ?? true }
 
   /// Neither this port nor any below it is given out.
   mutating func pass(_ port: UInt16) { left = min(max(port + 1, left.lowerBound), left.upperBound)...left.upperBound }
