@@ -1,7 +1,7 @@
 import Control
 import MeshLab
 
-/// Upgrades a mesh of version 0.1.0 as the changelog says: the nodes one at a time, then the extension.
+/// Upgrades a mesh of version 0.1.0 as the manual says: home, the other nodes one at a time, then the extension.
 struct UpgradeTests {
   /// Only the map state keeps these variables.
   private static let content: SceneContent = SceneContent(verbs: [
@@ -36,7 +36,7 @@ struct UpgradeTests {
 
     game.test("nodes", expecting: [.bridgeLost]) {
       try countOn()
-      for host in mesh.hosts.reversed() {
+      for host in mesh.hosts {
         try host.upgrade(to: game.options.release)
         try countOn()
       }
