@@ -97,6 +97,19 @@ import Wire
     #expect(rig.upstream == [removal, load])
   }
 
+  @Test(arguments: [true, false]) func aReEntryOnTheSameHostNeedsTheStoredAcknowledgement(isStored: Bool) throws {
+    var rig = stage()
+    rig.commits = false
+    #expect(rig.send(removal) == .withheld)
+    rig.enter(player, at: 2)
+    let ticket = try #require(rig.lastTicket)
+    if isStored { rig.handle(.committed(ticket: ticket)) }
+    rig.forget()
+    rig.send(load)
+    let expected: [[UInt8]] = isStored ? [removal, load] : [load]
+    #expect(rig.upstream == expected)
+  }
+
   @Test func aLoadBehindAnUnconfirmedSaveEndsTheRequest() {
     var rig = stage()
     rig.send(removal)

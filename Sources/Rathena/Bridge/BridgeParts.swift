@@ -80,6 +80,7 @@ struct BridgeParts {
       if sessions.noteHolder(of: character, reign, &step), let owner = owner(of: reign.shard) {
         step.effects.awaitingCommit.append(owner.host)
       }
+      boundItems.note(save: frame, of: character, in: reign, sequence: step.sequence)
       backend.cache.learn(save: frame, layout: step.dialect.character)
     }
     if frame.command == Command.authRequest, let account = try? frame.subject().account {

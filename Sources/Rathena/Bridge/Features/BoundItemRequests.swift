@@ -4,7 +4,7 @@ import Wire
 
 /// Holds the requests to take a former member's guild-bound items (3056) while a save could bring the items back.
 ///
-/// No other frame waits for these requests. If one is dropped, the member keeps the items. See "Rows that the
+/// If a request is dropped, the member keeps the items. See "Rows that the
 /// char-server changes" in `docs/internals/across-shards.md`.
 struct BoundItemRequests {
   private struct Request {
@@ -14,11 +14,25 @@ struct BoundItemRequests {
     var ticket: UInt64?
   }
 
+  private struct InventorySave {
+    let reign: Reign
+    let sequence: UInt64
+    /// Of its stored acknowledgement.
+    var ticket: UInt64?
+  }
+
   /// More than ten full guilds. A request normally waits for one commit.
   private static let limit: Int = 1_024
 
   /// By character, because every map-server that knows the guild asks.
   private var requests: [UInt32: Request] = [:]
+  /// Each character's latest.
+  private var inventories: NewestEntries<UInt32, InventorySave> = NewestEntries(atLeast: Presence.limit)
+
+  mutating func note(save: Frame, of character: UInt32, in reign: Reign, sequence: UInt64) {
+    guard save.command == Command.saveStorage, (try? save.u8(at: 4)) == SaveUrgency.inventoryTable else { return }
+    inventories.set(InventorySave(reign: reign, sequence: sequence, ticket: nil), for: character)
+  }
 
   mutating func add(_ frame: Frame, askedIn reign: Reign, _ step: inout Step) throws(WireError) {
     let player = PlayerKey(account: try frame.u32(at: 6), character: try frame.u32(at: 2))
@@ -34,16 +48,17 @@ struct BoundItemRequests {
       return
     }
     for (character, request) in requests.sorted(by: { $0.key < $1.key }) {
-      if sessions.presence.row(character: character) != nil || !Self.isWritten(request.player, sessions, backend) {
+      if !SaveSettlement.isWritten(request.player, sessions, backend) {
         requests[character]?.ticket = nil
+      } else if let row = sessions.presence.row(character: character) {
+        requests[character]?.ticket = nil
+        settleInventory(of: row, sessions, &backend, &step)
       } else if let ticket = request.ticket {
         guard backend.tickets.isCommitted(ticket) else { continue }
         requests[character] = nil
         Self.send(request, sessions, &backend, &step)
-      } else if Self.storeAcknowledgement(for: character, sessions, backend, &step) {
-        // The ticket needs a write, and this one changes nothing.
-        step.effects.presence.append(.holder(character: character, sessions.custody.keptHolder(of: character)))
-        let ticket = backend.tickets.take(&step)
+      } else if let ticket = SaveSettlement.store(for: character, sessions, &backend, &step) {
+        noteTicket(ticket, of: character)
         requests[character]?.ticket = ticket
       }
     }
@@ -60,34 +75,40 @@ struct BoundItemRequests {
     backend.upstream.endRounds(holding: request.player.account, &step)
     // After an entry from the cache, the previous holder's saves still count.
     let holder = backend.shards.reignToday(sessions.custody.holder(of: character) ?? reign)
-    guard holder == reign, Self.isWritten(request.player, sessions, backend) else {
+    guard holder == reign, SaveSettlement.isWritten(request.player, sessions, backend),
+      !mayRepeatInventory(of: character, in: reign, backend.tickets)
+    else {
       return step.counters.count(.notHere)
     }
     Self.send(request, sessions, &backend, &step)
   }
 
-  private static func isWritten(_ player: PlayerKey, _ sessions: Sessions, _ backend: Backend) -> Bool {
-    let items = SaveTarget(Command.saveStorage, of: player.character)
-    return backend.upstream.isReady && !sessions.awaitsSaves(of: player.account, backend)
-      && !backend.upstream.hasUnprovenSaves(of: player) && backend.upstream.checks.unwritten.count(of: items) == 0
+  /// The member may load the inventory again where it was saved.
+  private mutating func settleInventory(
+    of row: PresenceRow, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step
+  ) {
+    let character = row.player.character
+    guard let save = inventories[character], save.ticket == nil,
+      let ticket = SaveSettlement.store(
+        for: character, in: save.reign, atLeast: save.sequence, sessions, &backend, &step)
+    else { return }
+    noteTicket(ticket, of: character)
+    // The load follows other answers, so it then comes after the commit.
+    step.effects.awaitingCommit.append(row.reign.host)
   }
 
-  /// A bridge writes an offline character's orphaned save unless the state has its acknowledgement. False while that
-  /// acknowledgement cannot be given.
-  private static func storeAcknowledgement(
-    for character: UInt32, _ sessions: Sessions, _ backend: Backend, _ step: inout Step
-  ) -> Bool {
-    guard let holder = sessions.custody.holder(of: character) else { return !backend.shards.isCatchingUp }
-    guard !backend.shards.mayHoldSaves(of: holder) else { return false }
-    // Only the operator can have the saves of a forgotten epoch written.
-    guard backend.shards.handled(of: holder) != .forgotten else { return true }
-    guard let taken = backend.upstream.acknowledgement(of: holder, backend.shards),
-      backend.upstream.checks.unwritten.rejectedTargets(of: holder).isEmpty,
-      sessions.unjudged.targets(of: holder).isEmpty
-    else { return false }
-    step.effects.taken.append(taken)
-    step.effects.storedTaken.append(taken)
-    return true
+  private mutating func noteTicket(_ ticket: UInt64, of character: UInt32) {
+    guard var save = inventories[character], save.ticket == nil else { return }
+    save.ticket = ticket
+    inventories.set(save, for: character)
+  }
+
+  /// A stored entry does not tell two stays on the same shard and host apart.
+  private func mayRepeatInventory(of character: UInt32, in reign: Reign, _ tickets: CommitTickets) -> Bool {
+    guard let save = inventories[character], save.reign.shard == reign.shard, save.reign.host == reign.host else {
+      return false
+    }
+    return save.ticket.map { tickets.isCommitted($0) } != true
   }
 
   /// The request never joins the backlog, where the load of the inventory could overtake it.

@@ -1,0 +1,48 @@
+import RathenaProtocol
+import Wire
+
+/// Makes sure that no bridge writes a character's saves again, so that the char-server can edit the character's rows.
+/// See "Rows that the char-server changes" in `docs/internals/across-shards.md`.
+enum SaveSettlement {
+  static func isWritten(_ player: PlayerKey, _ sessions: Sessions, _ backend: Backend) -> Bool {
+    let items = SaveTarget(Command.saveStorage, of: player.character)
+    return backend.upstream.isReady && !sessions.awaitsSaves(of: player.account, backend)
+      && !backend.upstream.hasUnprovenSaves(of: player) && backend.upstream.checks.unwritten.count(of: items) == 0
+  }
+
+  /// Stores the acknowledgement of an offline character's written saves. Returns its ticket, or nil while it cannot be given.
+  static func store(for character: UInt32, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step)
+    -> UInt64?
+  {
+    if let holder = sessions.custody.holder(of: character) {
+      return store(for: character, in: holder, atLeast: 0, sessions, &backend, &step)
+    }
+    return backend.shards.isCatchingUp ? nil : takeTicket(for: character, sessions, &backend, &step)
+  }
+
+  /// The same for one reign, whose acknowledgement must reach `sequence`.
+  static func store(
+    for character: UInt32, in reign: Reign, atLeast sequence: UInt64, _ sessions: Sessions, _ backend: inout Backend,
+    _ step: inout Step
+  ) -> UInt64? {
+    guard !backend.shards.mayHoldSaves(of: reign) else { return nil }
+    // Only the operator can have the saves of a forgotten epoch written.
+    if backend.shards.handled(of: reign) != .forgotten {
+      guard let taken = backend.upstream.acknowledgement(of: reign, backend.shards), taken.sequence >= sequence,
+        backend.upstream.checks.unwritten.rejectedTargets(of: reign).isEmpty,
+        sessions.unjudged.targets(of: reign).isEmpty
+      else { return nil }
+      step.effects.taken.append(taken)
+      step.effects.storedTaken.append(taken)
+    }
+    return takeTicket(for: character, sessions, &backend, &step)
+  }
+
+  private static func takeTicket(
+    for character: UInt32, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step
+  ) -> UInt64 {
+    // The ticket needs a write, and this one changes nothing.
+    step.effects.presence.append(.holder(character: character, sessions.custody.keptHolder(of: character)))
+    return backend.tickets.take(&step)
+  }
+}
