@@ -34,6 +34,8 @@ struct GuardRig {
   var welcome = MapDoorRig.accountID + MapDoorRig.accepted
   var charServerConnections = 0
   var isTakingOver: Bool = false
+  var toCharServer: [UInt8] = []
+  private var charServer: PlainConnectionID?
   private var effects = RathenaEffects()
   private var deadlines: [Deadline] = []
   private var nextTick: UInt64
@@ -115,6 +117,13 @@ struct GuardRig {
     settle()
   }
 
+  /// The char-server accepts the door's latest connection.
+  mutating func acceptAtCharServer() {
+    guard let charServer else { return }
+    _ = door.handle(.opened, on: charServer, in: mesh, into: &effects)
+    settle()
+  }
+
   mutating func serve(_ bytes: [UInt8], to index: Int = 0) {
     guard let stream = clients[index].stream else { return }
     bytes.withUnsafeBytes { handle(.stream(.toClient(stream, $0), from: GuardRig.owner)) }
@@ -152,8 +161,11 @@ struct GuardRig {
       switch action {
       case .write(let id, let message):
         if let index = index(id) { clients[index].toClient += effects.bytes(of: message) }
+        if id == charServer { toCharServer += effects.bytes(of: message) }
       case .close(let id), .reset(let id): if let index = index(id) { closed.append(index) }
-      case .open: charServerConnections += 1
+      case .open(let id, _):
+        charServerConnections += 1
+        charServer = id
       case .read(let id, let isWanted):
         guard let index = index(id) else { break }
         clients[index].isPaused = !isWanted

@@ -288,6 +288,7 @@ package struct RathenaRoles {
     if !door.handle(input, on: id, in: mesh, into: &effects), !mapHost.handle(input, on: id, in: mesh, into: &effects) {
       ownBridge?.handle(input, on: id, in: mesh, into: &effects)
     }
+    for account in door.takeEditQuestions() { tellBridge(.editWanted(account: account), mesh, &effects) }
     while let (client, question, side) = door.takeQuestion() {
       let address = ownBridge?.chooseDoor(
         for: question.player, on: question.map, from: side, servingBridge: bridge, in: mesh, into: &effects)
@@ -389,6 +390,15 @@ package struct RathenaRoles {
     if door.awaitsCharServer, ownBridge?.acceptsLogins == true {
       door.handle(.charServerReady, in: mesh, into: &effects)
     }
+    for account in door.accountsWithHeldEdits where mayEdit(account, mesh) {
+      door.handle(.editAllowed(account: account), in: mesh, into: &effects)
+    }
+  }
+
+  private func mayEdit(_ account: UInt32, _ mesh: any MeshView) -> Bool {
+    // Only the serving bridge knows the saves, and a standby's char door must stay usable.
+    if !isActive, let bridge, mesh.otherBridges.contains(bridge) { return true }
+    return multiplexer?.mayEdit(account: account) ?? true
   }
 
   mutating func countLostEntry() {

@@ -126,6 +126,7 @@ package struct Bridge {
         TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
     case .firewall(let input): run(.firewall(input), mesh, &effects)
     case .keptSaves(let order): run(.keptSaves(order), mesh, &effects)
+    case .editWanted(let account): run(.editWanted(account: account), mesh, &effects)
     case .probeServers: run(.probeServers, mesh, &effects)
     case .storedMail(let stamps): run(.storedMail(stamps), mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }

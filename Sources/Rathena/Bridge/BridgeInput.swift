@@ -30,6 +30,8 @@ package enum BridgeInput {
   case firewall(FirewallInput)
   case block(BlockOrder)
   case keptSaves(KeptSaveOrder)
+  /// A client at the char door waits for `Multiplexer.mayEdit`.
+  case editWanted(account: UInt32)
   /// Asks for a check although no answer waits for one, in order to notice the start or the end of an outage.
   case checkDatabase
   /// Answers `BridgeEvent.databaseCheck`.

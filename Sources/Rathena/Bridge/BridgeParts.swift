@@ -12,6 +12,7 @@ struct BridgeParts {
   var chat: Chat = Chat()
   var guildStorages: GuildStorages = GuildStorages()
   var boundItems: BoundItemRequests = BoundItemRequests()
+  var edits: EditPermissions = EditPermissions()
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   var creations: Creations = Creations()
@@ -153,6 +154,8 @@ struct BridgeParts {
   }
 
   mutating func advanceBoundItems(_ step: inout Step) { boundItems.advance(sessions, gate, &backend, &step) }
+
+  mutating func advanceEdits(_ step: inout Step) { edits.advance(sessions, policy, gate, &backend, &step) }
 
   mutating func flush(_ step: inout Step) {
     backend.upstream.flush(presence: presence, servers: backend.servers, shards: &backend.shards, &step)

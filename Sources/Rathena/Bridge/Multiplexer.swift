@@ -29,6 +29,8 @@ package struct Multiplexer {
     hosts.repeatedRefusals.lasting(at: time, parts.backend.servers)
   }
 
+  package func mayEdit(account: UInt32) -> Bool { parts.edits.isGranted(to: account) }
+
   package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
 
   /// Whether a mail or an attachment has left the database or a character's save, and has not reached the other.
@@ -54,6 +56,7 @@ package struct Multiplexer {
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
       parts.sessions.finishLogouts(&parts.backend, &step)
       parts.advanceBoundItems(&step)
+      parts.advanceEdits(&step)
     }
     if step.hasProvenSaves { hosts.retryCustomEntries(&parts, &step) }
     parts.guildStorages.advance(parts.sessions.unjudged, &parts.backend, &step)
@@ -77,7 +80,7 @@ package struct Multiplexer {
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
-    case .vacate, .nextDoor, .probeServers, .onlyBridge, .committed: break
+    case .vacate, .nextDoor, .probeServers, .onlyBridge, .committed, .editWanted: break
     case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable, .restoreAnswer: break
     default: step.wakesMapServers = true
     }
@@ -134,6 +137,10 @@ package struct Multiplexer {
       charServer.probeServers(&step)
       SaveKeeping.tick(&parts, &step)
       hosts.retryCustomEntries(&parts, &step)
+      parts.advanceEdits(&step)
+    case .editWanted(let account):
+      parts.edits.ask(for: account, &step)
+      parts.advanceEdits(&step)
     case .keptSaves(let order): SaveDecisions.obey(order, &hosts, &parts, &step)
     case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
     case .storedMail(let stamps):
@@ -156,6 +163,7 @@ package struct Multiplexer {
     case .committed(let ticket):
       parts.backend.tickets.noteCommit(through: ticket)
       parts.advanceBoundItems(&step)
+      parts.advanceEdits(&step)
       parts.claims.advance(&parts.answers, &parts.backend, &step)
     case .restoreAnswer(let answer):
       parts.claims.restore(answer)
@@ -214,6 +222,7 @@ package struct Multiplexer {
     parts.boundItems = BoundItemRequests()
     parts.attachments = UnsavedAttachments()
     parts.answers = KeptAnswers()
+    parts.edits.stopServing()
     parts.creations.stopServing()
     parts.claims.stopServing()
     parts.postponedLoads = PostponedLoads()

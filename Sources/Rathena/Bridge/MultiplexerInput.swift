@@ -130,6 +130,8 @@ package enum MultiplexerInput {
   case sync
 
   case keptSaves(KeptSaveOrder)
+  /// A client at the char door waits for `Multiplexer.mayEdit`.
+  case editWanted(account: UInt32)
   case firewall(FirewallInput)
   case deadline(Timer)
 }

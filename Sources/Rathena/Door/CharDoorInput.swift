@@ -54,6 +54,8 @@ package enum CharDoorEnd: Hashable, Sendable {
   case noDoor
   /// The client has waited in vain for the end of a takeover.
   case noCharServer
+  /// An edit of a character has waited in vain for the account's saves.
+  case unsettledSaves
 }
 
 package struct CharDoorCounters: Hashable, Sendable {

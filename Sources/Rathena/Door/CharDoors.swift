@@ -9,6 +9,16 @@ struct CharDoors {
     let side: PlayerSide
     var isIdentified: Bool = false
     var server: PlainConnectionID?
+    /// Nil from the first edit on. The account cannot play during this connection, so later edits need not wait.
+    var scanner: EditScanner? = EditScanner()
+  }
+
+  /// A packet that a late save could undo, and all that the client has sent since.
+  private struct HeldEdit {
+    let account: UInt32
+    let server: PlainConnectionID
+    let since: UInt64
+    var bytes: [UInt8]
   }
 
   /// Clients leave the char door within seconds.
@@ -16,7 +26,8 @@ struct CharDoors {
   /// The login-server forgets a login after 30 s.
   private static let waitLimit: UInt64 = Nanoseconds.seconds(20)
 
-  /// The caller empties both lists.
+  /// The caller empties these lists.
+  var editQuestions: [UInt32] = []
   var rejections: [CharDoorEnd] = []
   var questions: [(client: PlainConnectionID, question: CharDoorQuestion, side: PlayerSide)] = []
 
@@ -26,8 +37,10 @@ struct CharDoors {
   private var lastConnection: UInt64 = RathenaRole.door.connectionBase
   /// The clients that may not reach the char-server yet, and since when.
   private var waiting: [PlainConnectionID: UInt64] = [:]
+  private var edits: [PlainConnectionID: HeldEdit] = [:]
 
   var hasWaiting: Bool { !waiting.isEmpty }
+  var accountsWithHeldEdits: [UInt32] { edits.isEmpty ? [] : edits.values.map(\.account).sorted() }
 
   func contains(_ connection: PlainConnectionID) -> Bool { clients[connection] != nil }
 
@@ -47,11 +60,43 @@ struct CharDoors {
     waiting = [:]
   }
 
+  mutating func releaseEdits(of account: UInt32, _ effects: inout RathenaEffects) {
+    for client in edits.filter({ $0.value.account == account }).keys.sorted() {
+      guard let edit = edits.removeValue(forKey: client) else { continue }
+      edit.bytes.withUnsafeBytes { effects.write($0, to: edit.server) }
+    }
+  }
+
   mutating func closeOverdue(now: Now, _ effects: inout RathenaEffects) {
     for client in waiting.filter({ now.monotonic &- $0.value >= CharDoors.waitLimit }).keys.sorted() {
-      (sessions[client], waiting[client]) = (nil, nil)
-      effects.actions.append(.close(client))
-      rejections.append(.noCharServer)
+      close(client, for: .noCharServer, &effects)
+    }
+    for client in edits.filter({ now.monotonic &- $0.value.since >= CharDoors.waitLimit }).keys.sorted() {
+      close(client, for: .unsettledSaves, &effects)
+    }
+  }
+
+  private mutating func close(_ client: PlainConnectionID, for reason: CharDoorEnd, _ effects: inout RathenaEffects) {
+    let server = sessions.removeValue(forKey: client)?.server
+    (waiting[client], edits[client]) = (nil, nil)
+    for case let connection? in [client, server] { effects.actions.append(.close(connection)) }
+    if reason != .clientClosed, reason != .serverClosed { rejections.append(reason) }
+  }
+
+  private mutating func forward(
+    _ message: MessageRange, of client: PlainConnectionID, now: Now, _ effects: inout RathenaEffects
+  ) {
+    guard let server = sessions[client]?.server, let account = sessions[client]?.door.account else { return }
+    let bytes = [UInt8](effects.bytes(of: message))
+    if edits[client] != nil {
+      edits[client]?.bytes.append(contentsOf: bytes)
+    } else if let start = sessions[client]?.scanner?.findEdit(in: bytes) {
+      if start > 0 { effects.actions.append(.write(server, MessageRange(offset: message.offset, count: start))) }
+      sessions[client]?.scanner = nil
+      edits[client] = HeldEdit(account: account, server: server, since: now.monotonic, bytes: Array(bytes[start...]))
+      editQuestions.append(account)
+    } else {
+      effects.actions.append(.write(server, message))
     }
   }
 
@@ -92,14 +137,13 @@ struct CharDoors {
       effects.actions.append(.greeted(client))
       if waiting[client] == nil { connect(client, &effects) }
     }
-    let server = sessions[client]?.server
-    if let server { for message in output.toServer { effects.actions.append(.write(server, message)) } }
+    for message in output.toServer { forward(message, of: client, now: now, &effects) }
     for message in output.toClient { effects.actions.append(.write(client, message)) }
     if let reason = output.closes {
       checks.note(reason, of: client, at: now.monotonic)
-      (sessions[client], waiting[client]) = (nil, nil)
-      for case let connection? in [client, server] { effects.actions.append(.close(connection)) }
-      if reason != .clientClosed, reason != .serverClosed { rejections.append(reason) }
+      close(client, for: reason, &effects)
+    } else if let edit = edits[client], edit.bytes.count > CharDoor.earlyLimit {
+      close(client, for: .tooMuch, &effects)
     } else if let question = output.asksForDoor, let side = sessions[client]?.side {
       questions.append((client, question, side))
     }

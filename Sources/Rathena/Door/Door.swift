@@ -60,6 +60,7 @@ package struct Door {
 
   package var isFull: Bool { sessions.count >= settings.playerLimit }
   package var awaitsCharServer: Bool { charDoors.hasWaiting }
+  package var accountsWithHeldEdits: [UInt32] { charDoors.accountsWithHeldEdits }
 
   /// Sorted by account.
   package var guests: [DoorGuest] {
@@ -84,6 +85,12 @@ package struct Door {
     charDoors.questions.popLast()
   }
 
+  /// The accounts whose clients have just asked to change a character.
+  package mutating func takeEditQuestions() -> [UInt32] {
+    defer { charDoors.editQuestions = [] }
+    return charDoors.editQuestions
+  }
+
   /// Applies the connection limits. A refused connection is reset.
   package mutating func admits(
     _ id: PlainConnectionID, to port: ClientPort, from peer: Endpoint?, isRelay: Bool, in mesh: any MeshView,
@@ -99,6 +106,7 @@ package struct Door {
         client, from: alias, side: side, mapServers: settings.announcedAddress,
         waitingSince: waits ? mesh.now.monotonic : nil, &effects)
     case .charServerReady: charDoors.admitWaiting(&effects)
+    case .editAllowed(let account): charDoors.releaseEdits(of: account, &effects)
     case .player(let client, let alias, let address, let side):
       guard !isFull else { return effects.actions.append(.close(client)) }
       let number = openSession(client, ClientOrigin(alias: alias, address: address, side: side), mesh, &effects)

@@ -7,6 +7,8 @@ package enum DoorInput {
   case charClient(PlainConnectionID, from: AddressAlias?, side: PlayerSide = .unknown, waits: Bool = false)
   /// The clients that wait at the char door may go on.
   case charServerReady
+  /// Answers one of `takeEditQuestions`.
+  case editAllowed(account: UInt32)
   /// `address` is the IPv4 address behind the alias.
   case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil, side: PlayerSide = .unknown)
   /// Answers one of `questions`. Nil: there is no map door.

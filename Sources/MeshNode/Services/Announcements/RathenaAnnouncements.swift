@@ -264,6 +264,7 @@ extension CharDoorEnd {
     case .tooMuch: "it sent more than a client does"
     case .noDoor: "no host has an open map door"
     case .noCharServer: "it has waited too long for the char-server"
+    case .unsettledSaves: "its rename, slot move or deletion has waited too long for earlier saves"
     }
   }
 }

@@ -1,0 +1,33 @@
+/// Finds the first packet with which a client at the char door changes an existing character.
+struct EditScanner {
+  /// Deletions, their dates, renames and slot moves.
+  private static let edits: Set<UInt16> = [0x0068, 0x01fb, 0x0827, 0x0829, 0x082b, 0x028f, 0x08fc, 0x08d4]
+  /// The other packets that a stock char-server takes from clients. No client version changes their sizes.
+  private static let sizes: [UInt16: Int] = [
+    0x0065: 17, 0x0066: 3, 0x0067: 37, 0x0187: 6, 0x028d: 34, 0x07e5: 8, 0x07e7: 32, 0x0841: 4, 0x08b8: 10, 0x08ba: 10,
+    0x08be: 14, 0x08c5: 6, 0x0970: 31, 0x09a1: 2, 0x0a39: 36,
+  ]
+
+  /// Bytes of the current packet.
+  private var remaining: Int = 0
+  private var lowByte: UInt8?
+
+  /// Returns where the edit begins, or 0 if its first byte ended the previous read.
+  mutating func findEdit(in bytes: [UInt8]) -> Int? {
+    for (index, byte) in bytes.enumerated() {
+      if remaining > 0 {
+        remaining -= 1
+      } else if let low = lowByte {
+        lowByte = nil
+        let command: UInt16 = UInt16(low) | UInt16(byte) << 8
+        if EditScanner.edits.contains(command) { return max(index - 1, 0) }
+        // A fork's packet is taken to end with this read. A stock char-server closes the connection.
+        guard let size = EditScanner.sizes[command] else { return nil }
+        remaining = size - 2
+      } else {
+        lowByte = byte
+      }
+    }
+    return nil
+  }
+}

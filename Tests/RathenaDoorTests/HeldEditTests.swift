@@ -1,0 +1,52 @@
+import RathenaDoor
+import RathenaProtocol
+import Testing
+
+@Suite struct HeldEditTests {
+  private let account: UInt32 = 2_000_000
+  /// Its content looks like an edit.
+  private let ping: [UInt8] = [0x87, 0x01, 0xd4, 0x08, 0, 0]
+  private let move: [UInt8] = [0xd4, 0x08, 0, 0, 1, 0, 1, 0]
+
+  private func stage() -> GuardRig {
+    var rig = GuardRig()
+    rig.logIn(account, to: .char)
+    rig.acceptAtCharServer()
+    rig.toCharServer = []
+    return rig
+  }
+
+  @Test(arguments: 1...19) func anEditAndLaterPacketsWaitWhereverAReadEnds(cut: Int) {
+    var rig = stage()
+    let all: [UInt8] = ping + move + ping
+    rig.send(Array(all[..<cut]))
+    rig.send(Array(all[cut...]))
+    let questions: [UInt32] = rig.door.takeEditQuestions()
+    #expect(questions == [account])
+    rig.handle(.editAllowed(account: account + 1))
+    let passed: [UInt8] = Array(all.prefix(cut == 7 ? 7 : 6))
+    #expect(rig.toCharServer == passed)
+    rig.handle(.editAllowed(account: account))
+    #expect(rig.toCharServer == all)
+    rig.send(move)
+    #expect(rig.toCharServer == all + move)
+    #expect(rig.door.accountsWithHeldEdits.isEmpty)
+  }
+
+  @Test func aSelectionAndAForksPacketDoNotWait() {
+    var rig = stage()
+    let packets: [UInt8] = [0x66, 0, 0, 0x55, 0x55, 1]
+    rig.send(packets)
+    rig.send(move)
+    #expect(rig.toCharServer == packets)
+  }
+
+  @Test(arguments: [true, false]) func aWaitHasLimits(isTooLong: Bool) {
+    var rig = stage()
+    rig.send(move)
+    if isTooLong { rig.pass(milliseconds: 20_000) } else { rig.send(ping, times: 200) }
+    #expect(!rig.clients[0].isOpen)
+    #expect(rig.door.accountsWithHeldEdits.isEmpty)
+    #expect(rig.toCharServer.isEmpty)
+  }
+}
