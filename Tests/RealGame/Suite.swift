@@ -51,6 +51,7 @@ struct Suite {
       } play: { game in
         RaceTests(game: game).play()
         LateAnswerTests(game: game).play()
+        EditRaces(game: game).play()
         PaidRequestRaces(game: game).play()
       },
       Suite("bad-days", .quick) { _ in

@@ -94,7 +94,14 @@ final class GameClient {
     try loop.wait(for: "the refusal of \(name)") { isOnMapServer && !isConnected }
   }
 
-  private func authenticate() throws {
+  /// Goes to the character list, and asks to schedule the deletion. The answer is 0828.
+  func requestDeletionDate() throws {
+    let list = try listCharacters()
+    send(GamePacket(0x0827, .u32(list.u32(at: 4))))
+  }
+
+  /// Logs in at the login-server only.
+  func authenticate() throws {
     (inbox, source) = ([], sourceAddress?() ?? server.sourceAddress ?? GameNetwork.nextPlayerAddress())
     try connect(to: LinkAddress(ipv4: server.doors?.any ?? server.login.ipv4, port: server.login.port))
     send(GamePacket(0x0064, .u32(0), .name(user), .name(password), .u8(0)))
