@@ -76,6 +76,7 @@ package enum FuzzSeeds {
     case .frameFields: return FrameFieldsFuzz.seeds
     case .authorisation: return AuthorisationFuzz.seeds
     case .mapDoor: return [0, 1, 2].map { [$0] + FuzzPlayers.connection }
+    case .charDoor: return CharDoorFuzz.seeds
     case .keyFiles: return [world.own.withFile { [UInt8]($0) }, world.network.withFile { [UInt8]($0) }]
     }
   }

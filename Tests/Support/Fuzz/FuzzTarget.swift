@@ -57,6 +57,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case authorisation
   case frameFields = "frame-fields"
   case mapDoor = "map-door"
+  case charDoor = "char-door"
   case routeTable = "route-table"
   case mapState = "map-state"
   case relay
@@ -121,6 +122,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .frameFields: fuzzFrameFields(bytes)
     case .authorisation: fuzzAuthorisation(bytes)
     case .mapDoor: fuzzMapDoor(bytes)
+    case .charDoor: CharDoorFuzz.run(bytes)
     case .routeTable: fuzzRouteTable(bytes)
     }
   }
