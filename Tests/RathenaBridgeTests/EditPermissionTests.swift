@@ -53,6 +53,16 @@ import Wire
     #expect(mayEdit(rig))
   }
 
+  @Test(arguments: [(2, false), (77, true)])
+  func anUnknownEpochDelaysAnEditOnlyInAShardOfTheWorld(shard: Int, isAllowed: Bool) {
+    var rig = stage()
+    rig.send(Made.save(player, final: true))
+    rig.prove()
+    rig.handle(.restoreHolder(character: player.character, Made.reign(.init(shard), host: 9, epoch: 5)))
+    rig.handle(.editWanted(account: player.account))
+    #expect(mayEdit(rig) == isAllowed)
+  }
+
   @Test func aPermissionDoesNotCoverTheNextStay() {
     var rig = Rig.stage(serving: 2)
     rig.handle(.editWanted(account: player.account))

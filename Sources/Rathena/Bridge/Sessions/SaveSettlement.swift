@@ -26,8 +26,7 @@ enum SaveSettlement {
     _ step: inout Step
   ) -> UInt64? {
     guard !backend.shards.mayHoldSaves(of: reign) else { return nil }
-    // Only the operator can have the saves of a forgotten epoch written.
-    if backend.shards.handled(of: reign) != .forgotten {
+    if mayRepeatSaves(of: reign, backend.shards) {
       guard let taken = backend.upstream.acknowledgement(of: reign, backend.shards), taken.sequence >= sequence,
         backend.upstream.checks.unwritten.rejectedTargets(of: reign).isEmpty,
         sessions.unjudged.targets(of: reign).isEmpty
@@ -36,6 +35,16 @@ enum SaveSettlement {
       step.effects.storedTaken.append(taken)
     }
     return takeTicket(for: character, sessions, &backend, &step)
+  }
+
+  private static func mayRepeatSaves(of reign: Reign, _ shards: ShardTable) -> Bool {
+    switch shards.handled(of: reign) {
+    case .through: true
+    // Only the operator can have these saves written.
+    case .forgotten: false
+    // A shard that has left the world gets no owner who could hand them in.
+    case .unheardOf: shards.mapCount == 0 || !shards[reign.shard].maps.isEmpty
+    }
   }
 
   private static func takeTicket(
