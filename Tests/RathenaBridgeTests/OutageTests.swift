@@ -200,6 +200,20 @@ struct OutageTests {
     #expect(rig.commandsUp.contains(Command.changeServer))
   }
 
+  @Test(arguments: [("map2", true), ("nowhere", false)])
+  func anUnansweredCrossingGoesOnInsideTheMesh(map: String, isGranted: Bool) throws {
+    var rig = stage()
+    let request = Made.changeServer(player, map: map, address: Made.door(2))
+    rig.up(one, Rig.reign(1), request)
+    rig.forget()
+    rig.handle(.upstreamClosed)
+    let answer = try #require(rig.takeDownstream(one).first)
+    #expect(answer[..<10] == Made.changeAnswer(request, refused: !isGranted)[..<10])
+    guard isGranted else { return }
+    rig.handle(.door(door, ReEntryTests.reenter(.crossing, map: map)))
+    #expect(rig.doors.map(\.verdict) == [ReEntryTests.route(Rig.reign(2), map)])
+  }
+
   @Test("of whom too little is known waits for the char-server")
   func unknown() {
     var rig = stage(200)

@@ -284,7 +284,7 @@ struct UpstreamTests {
     }
   }
 
-  @Test("who was being let in or away when the link broke is refused, so that nobody waits in vain")
+  @Test("who was being let in or away when the link broke gets an answer, so that nobody waits in vain")
   func unanswered() {
     var rig = Rig.stage(serving: 2)
     rig.enter(player, at: 1)
@@ -294,8 +294,9 @@ struct UpstreamTests {
     rig.forget()
     rig.handle(.upstreamClosed)
     #expect(rig.commandsDown(one) == [Command.changeServerAnswer] && rig.commandsDown(two) == [Command.authRefused])
-    let refusal = rig.takeDownstream(one).first ?? []
-    #expect(refusal.count == 44 && refusal[2..<10] == Made.changeAnswer(question, refused: true)[2..<10])
+    var granted = Made.changeAnswer(question)
+    granted.replaceSubrange(10..<14, with: [0, 0, 0, 0])
+    #expect(rig.takeDownstream(one) == [granted])
   }
 
   @Test("much that waits goes out in slices, and later frames stay behind it")

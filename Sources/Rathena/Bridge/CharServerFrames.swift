@@ -137,6 +137,20 @@ struct CharServerFrames {
     step.report(.upstreamLost)
   }
 
+  /// Treats an unanswered crossing like one that comes during the outage, because a script may have taken a fee for it.
+  private func grantCrossing(
+    _ entry: ExpectedAnswers.Entry, from stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step
+  ) -> Bool {
+    guard var request = entry.crossing, parts.backend.shards.isCurrent(stream.reign),
+      parts.presence.row(account: entry.player.account)?.reign == stream.reign
+    else { return false }
+    // The bridge has put in the second login number, which a volunteer must not learn.
+    request.overwrite(at: 10) { $0.u32(0) }
+    return request.asFrame(step.dialect.toCharServer) { frame -> Bool in
+      (try? parts.answerFromCache(frame, from: stream, &step)) == true
+    } ?? false
+  }
+
   /// A map-server would wait a minute for a lost answer. It sends the player away instead, and the door brings the player back.
   private func giveUp(_ entry: ExpectedAnswers.Entry, _ parts: inout BridgeParts, _ step: inout Step) {
     if entry.kind == .guildStorage { parts.guildStorages.end(entry, by: nil, &parts.backend, &step) }
@@ -145,6 +159,7 @@ struct CharServerFrames {
       step.answer(stream.id, upTo: 19) { $0.authRefusedFrame(request) }
     } else if entry.kind == .changeServer, let address = entry.address {
       step.counters.answeredHere &+= 1
+      guard !grantCrossing(entry, from: stream, &parts, &step) else { return }
       parts.refuseCrossing(of: entry.player, address, stream.id, &step)
     } else if entry.kind == .clans, stream.phase == .listed, !step.effects.closedStreams.contains(stream.id) {
       // A map-server asks for clans once per link.

@@ -16,6 +16,8 @@ struct ExpectedAnswers {
     var player: PlayerKey = PlayerKey(account: 0, character: 0)
     /// What stood in a 2b05 before the bridge put another address there.
     var address: LinkAddress?
+    /// That 2b05.
+    var crossing: [UInt8]?
     var request: AuthRequestFrame?
     /// Of a keepalive: the fork's own frame that it follows. Empty if that is too long to keep.
     var customRequest: [UInt8]?
