@@ -76,7 +76,8 @@ final class DuplicationRun {
   private func play(_ disturbance: Disturbance, isEarning: Bool) throws -> DuplicationOutcome {
     try stage.loop.run(for: max(0, lastStrike + Mesh.failoverPause - 1 - LabClock.now))
     try tidy()
-    try mesh.settle()
+    // A move away from home counts towards the door's limit too.
+    if try mesh.settle() { try stage.loop.run(for: max(0, lastStrike + 2 * Mesh.failoverPause - 1 - LabClock.now)) }
     try stage.awaitAnswers()
     var ledger = DuplicationLedger(start: try count())
     let everyone = stage.players
