@@ -121,6 +121,16 @@ import WorldData
     #expect(sent == [[0x43, 0xff, 0xff, 0xff, 0xff, 0]])
   }
 
+  @Test func aHostWhoseCertificateHasNotArrivedCausesNoWarning() {
+    let stranger = HostID(rawValue: 5)
+    own.channelSays(.linkUp(stranger))
+    own.events = []
+    let message = [UInt8](repeating: 1, count: 4).withUnsafeBytes { CharLinkMessage.FromHost.home($0).encoded() }
+    own.channelSays(.linkFrame(stranger, .charLink, message))
+    #expect(own.node.rathena.sight.roleRefusals == 0)
+    #expect(!own.events.contains { if case .rathena(.fromHome) = $0 { true } else { false } })
+  }
+
   @Test func refusalsForAMissingRoleAreCounted() {
     own.channelSays(.linkUp(bridge.host))
     own.events = []

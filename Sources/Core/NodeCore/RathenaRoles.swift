@@ -451,6 +451,8 @@ package struct RathenaRoles {
       switch try CharLinkMessage.FromHost(bytes) {
       case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
       case .home(let body):
+        // After a restart, a link can come before the host's certificate. That is no reason for a warning.
+        guard mesh.isAdmitted(host) else { return }
         // Hosts replicate before they get the roles. The receiver checks the roles, or the charter.
         guard mesh.host(host).trustClass == 0, mesh.host(mesh.ownHost).trustClass == 0 else {
           return countRefusal(host, .home)

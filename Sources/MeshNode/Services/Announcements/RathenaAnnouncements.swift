@@ -75,7 +75,8 @@ struct RathenaAnnouncer {
       Announcement(
         name: .roleRefused, level: .warning, subject: host,
         text: "refused a message from \(names(host)): its certificate does not let it "
-          + (role == .door ? "act as a door" : role == .bridge ? "act as a bridge" : "run map-servers")
+          + (role == .door
+            ? "act as a door" : role == .bridge ? "act as a bridge" : role == .home ? "be home" : "run map-servers")
           + " (refusals since the node started: \(count))")
     case .mapHost(.outboxFull):
       Announcement(
