@@ -25,6 +25,7 @@ struct CustomScriptCoverage {
 
   /// The NPCs to visit, by the path of their script.
   private var chosen: [String: [CrawlTarget]] = [:]
+  private let rejected: Set<String>
 
   init(_ game: Game, among all: [CrawlTarget]) throws {
     let scripts = CustomScripts(of: game.single.rathena.tree)
@@ -32,6 +33,11 @@ struct CustomScriptCoverage {
     let templates = Set(try game.mesh.world().instanceTemplates.map { "\($0)" })
     let reachable = all.filter { $0.approach != nil && !templates.contains($0.map) }
     let byPlace = Dictionary(grouping: reachable, by: \.place)
+    // An operator's script may not compile on plain rAthena either.
+    let errors = Files.text(game.single.rathena.log(of: .map)).split(separator: "\n")
+      .filter { $0.hasPrefix("script error on ") }
+    rejected = Set(scripts.paths.filter { path in errors.contains { $0.hasPrefix("script error on \(path) ") } })
+    for path in rejected.sorted() { Report.note("the single map-server cannot compile \(path)") }
     for path in scripts.paths {
       let npcs = scripts.npcs(in: path).compactMap { npc in byPlace[npc.place]?.first { $0.name == npc.name } }
       chosen[path] = try npcs.prefix(CustomScriptCoverage.visitedNPCs).map { npc in
@@ -52,7 +58,7 @@ struct CustomScriptCoverage {
 
   /// - Parameter verdict: what became of a visit, or `nil` if the NPC answered as on the single map-server.
   func problems(verdict: (CrawlTarget) -> String?) -> [String] {
-    chosen.sorted { $0.key < $1.key }.compactMap { path, targets in
+    chosen.filter { !rejected.contains($0.key) }.sorted { $0.key < $1.key }.compactMap { path, targets in
       let verdicts = targets.compactMap { target in verdict(target).map { "\(target): \($0)" } }
       let known = CustomScriptCoverage.scenes[String(path.dropFirst(CustomScripts.folder.count + 1))]
       let hasScene = known.map { scene, row in scene.init().rows.contains { $0.name == row } } ?? false
