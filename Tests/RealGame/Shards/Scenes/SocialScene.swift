@@ -40,8 +40,8 @@ final class SocialScene: ShardScene {
         """
       ]
     ],
-    // By default, a party's new leader must be on the same map.
-    files: ["conf/import/battle_conf.txt": "\nchange_party_leader_samemap: no\n"])
+    // By default, a party's new leader must be on the same map, and pre-renewal blocks guild skills after a login.
+    files: ["conf/import/battle_conf.txt": "\nchange_party_leader_samemap: no\nguild_skill_relog_delay: 0\n"])
 
   var rows: [ShardRow] { chatRows + groupRows + friendRows + recallRows + [shopSearch] + battlegroundRows }
 
@@ -118,7 +118,11 @@ final class SocialScene: ShardScene {
         try cast.join(bob, thenGoTo: .geffen, by: ann.inviteToGuild)
         try cast.stage.warp(ann, to: .init("guild_vs1", 50, 50))
         try cast.arrive(bob, on: "guild_vs1", upTo: 15) { ann.use(skill: SocialScene.emergencyCall) }
-        return try cast.ask(bob, "place")
+        // Pre-renewal does not save the cooldown, which must survive the crossings all the same.
+        try cast.stage.warp(ann, to: .geffen)
+        try cast.stage.warp(ann, to: .init("guild_vs1", 50, 50))
+        ann.use(skill: SocialScene.emergencyCall)
+        return try cast.ask(bob, "place") + ", a second call fails with \(ann.receive(0x0110).u8(at: 13))"
       },
     ]
   }
