@@ -82,6 +82,12 @@ extension KnownLine {
   static let inventoryNotSaved: Self = Self(
     #"\[Error\]: Failed to save inventory/cart/storage data \(AID: \d+, type: 1\)\."#,
     because: "the char-server tells any map-server that the database has rejected an inventory")
+
+  /// The lines that this tree's servers cannot print. An older char-server calls each save of items a success.
+  static func absent(from tree: String) -> [Self] {
+    let isOlder = Files.text(tree + "/src/char/int_storage.cpp").contains("mapif_storage_saved(fd, aid, cid, true,")
+    return isOlder ? [inventoryNotSaved, unloadedItems] : []
+  }
 }
 
 // MARK: Scripts

@@ -10,13 +10,17 @@ final class Complaints {
 
   private var meshes: [Mesh]
   private let single: Rathena
+  /// These are neither expected nor tolerated.
+  private let absent: [KnownLine]
   private var consoles: Consoles = Consoles()
   /// The patterns of the single map-server's errors.
   private var ordinary: Set<String> = []
   /// The mesh's lines since the last test, by pattern.
   private var recent: [String: Consoles.Line] = [:]
 
-  init(of mesh: Mesh, beside single: Rathena) { (meshes, self.single) = ([mesh], single) }
+  init(of mesh: Mesh, beside single: Rathena, absent: [KnownLine]) {
+    (meshes, self.single, self.absent) = ([mesh], single, absent)
+  }
 
   func watch(_ mesh: Mesh) { meshes.append(mesh) }
 
@@ -28,21 +32,22 @@ final class Complaints {
   func contain(_ lines: [KnownLine]) -> Bool {
     guard !lines.isEmpty else { return true }
     read()
-    return lines.allSatisfy(wasPrinted)
+    return lines.allSatisfy { absent.contains($0) || wasPrinted($0) }
   }
 
   /// Ends a test.
   func take(expecting expected: [KnownLine], tolerating tolerated: [KnownLine]) -> Findings {
     read()
     defer { recent = [:] }
-    let allowed = expected + tolerated + KnownLine.lateAnswers
+    let allowed = (expected + tolerated + KnownLine.lateAnswers).filter { !absent.contains($0) }
     let (printed, errors) = (allowed.filter(wasPrinted), errors(besides: allowed))
     for line in printed { Report.note("known line `\(line.pattern)`: \(line.reason)") }
     let shown = errors.prefix(Complaints.mostShown).map {
       "\($0.file.split(separator: "/").suffix(7).joined(separator: "/")): \($0.text)"
     }
     let more = errors.count > shown.count ? ["\(errors.count - shown.count) more errors"] : []
-    let missing = expected.filter { !printed.contains($0) }.map { "no server has printed the expected `\($0.pattern)`" }
+    let missing = expected.filter { allowed.contains($0) && !printed.contains($0) }
+      .map { "no server has printed the expected `\($0.pattern)`" }
     return Findings(allowed: allowed, printed: printed, problems: shown + more + missing)
   }
 
