@@ -69,7 +69,7 @@ final class RequestScene: ShardScene {
         try cast.guildMaster("Ann", at: .payon), try cast.player("Bob", at: .payon, items: [emperium: 1])
       )
       try bob.createGuild("Allies\(cast.number)")
-      try bob.receive(0x016c)
+      _ = try bob.receive(anyOf: [0x016c, 0x02f7])
       try cast.ask(ann, "peace")
       try ann.request(GamePacket(0x0170, .u32(bob.account), .u64(0)), answer: 0x0171, at: bob)
       try cast.stage.warp(ann, to: .geffen)
