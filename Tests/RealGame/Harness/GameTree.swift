@@ -13,24 +13,27 @@ struct GameTree {
 
   static let scriptPath: String = "npc/added.txt"
 
-  /// Scenes use these beside other things, and trees before 2024 lack them.
-  private static let newerCommands: [String] = [
-    "setdialogalign", "permission_add", "permission_remove", "permission_check",
+  /// Scenes use these beside other things, and trees before 2025 may lack them. Each comes with a substitute's code.
+  private static let newerCommands: KeyValuePairs<String, String> = [
+    "setdialogalign": "return 0;", "permission_add": "return 0;", "permission_remove": "return 0;",
+    "permission_check": "return 0;",
+    "mapname2id": #"monster getarg(0), 0, 0, "Probe", 1002, 1; .@probe = $@mobid[0]; getunitdata .@probe, .@data; "#
+      + "unitkill .@probe; return .@data[UMOB_MAPID];",
   ]
 
   let root: String
-  /// An empty script function for each of `newerCommands` that the tree lacks.
+  /// A script function for each of `newerCommands` that the tree lacks.
   private let standIns: String
 
   init(copying tree: String, sources: Sources, to root: String) throws {
     self.root = root
     try Files.makeFolder(root + "/log")
     let listed = try Command.run(
-      ["grep", "-aow"] + GameTree.newerCommands.flatMap { ["-e", $0] } + [tree + "/src/map/script.cpp"],
+      ["grep", "-aow"] + GameTree.newerCommands.flatMap { ["-e", $0.key] } + [tree + "/src/map/script.cpp"],
       folder: root + "/log"
     ).output
-    standIns = GameTree.newerCommands.filter { !listed.contains($0) }.map { "function\tscript\t\($0)\t{ return 0; }\n" }
-      .joined()
+    standIns = GameTree.newerCommands.filter { !listed.contains($0.key) }
+      .map { "function\tscript\t\($0.key)\t{ \($0.value) }\n" }.joined()
     let parts = Files.names(in: tree).filter {
       !$0.hasPrefix(".") && !(BuildCache.sources + ["log", "doc"]).contains($0)
     }
