@@ -121,6 +121,14 @@ import Wire
     }
   }
 
+  @Test(arguments: [GameSoak.Kind.game, .moves], [false, true])
+  func aBridgePausesWhileItsShardMoves(kind: GameSoak.Kind, isCancelled: Bool) {
+    for seed in 1...tier(quick: 1, full: 6) as ClosedRange<UInt64> {
+      let result = GameSoak.run(seed: seed, kind: kind, faults: [.moveBridge(isCancelled: isCancelled)])
+      #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+    }
+  }
+
   /// The last host stops, so only its own log has its last entries.
   @Test(arguments: [(.moves, 5_000), (.breaks, 5_001)] as [(GameSoak.Kind, UInt64)])
   func aCleanStopWritesTheWholeLog(kind: GameSoak.Kind, seed: UInt64) {

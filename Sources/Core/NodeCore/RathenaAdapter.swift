@@ -381,6 +381,7 @@ extension Node {
   /// Carries out what the roles have asked for. Returns whether there was anything.
   mutating func followRathena(now: Now, into effects: inout NodeEffects) -> Bool {
     var happened = false
+    followBridgeMove(now, &effects)
     while effects.rathena.hasMessages {
       happened = true
       // A door's report of an intent goes ahead of the packet that it describes.
@@ -411,6 +412,21 @@ extension Node {
     if effects.rathena.actions.isEmpty, !effects.rathena.hasMessages { effects.rathena.buffer.removeAll() }
     rathena.takeEvents(into: &effects.events)
     return happened || effects.rathena.hasMessages
+  }
+
+  /// A moving shard forwards new writes to its next owner, who has read the state by then. The bridge would then act on
+  /// entries that its successor neither knows nor erases, so it pauses from the start of the move.
+  private mutating func followBridgeMove(_ now: Now, _ effects: inout NodeEffects) {
+    if rathena.isActive {
+      isBridgeMoving = shards.queues(of: .bridge)?.movingSince != nil && withRoles(now) { !$1.otherBridges.isEmpty }
+      guard isBridgeMoving else { return }
+      run(now, &effects) { $0.serve(false, $1, &$2) }
+      waitingWrites.forget(.bridge)
+    } else if isBridgeMoving, shards.view(of: .bridge)?.planned == nil, shards.queues(of: .bridge)?.unanswered ?? 0 == 0 {
+      isBridgeMoving = false
+      // The move is cancelled, and the state has all earlier writes.
+      if shards.acts(for: .bridge, at: now) { run(now, &effects) { $0.serve(true, $1, &$2) } }
+    }
   }
 
   private mutating func carry(
