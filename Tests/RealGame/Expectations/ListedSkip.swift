@@ -32,5 +32,6 @@ struct ListedSkip {
     ListedSkip(tests: "guild-storage.", tree: .preRenewal, reason: noGuildStorage),
     ListedSkip(tests: "play.guild-storage", tree: .preRenewal, reason: noGuildStorage),
     ListedSkip(tests: "requests.banner", tree: .preRenewal, reason: noChargeShout),
+    ListedSkip(tests: "notices.grade", tree: .preRenewal, reason: "a pre-renewal build has no grades"),
   ]
 }

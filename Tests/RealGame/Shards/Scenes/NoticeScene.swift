@@ -41,7 +41,7 @@ final class NoticeScene: ShardScene {
       ],
       "db/import/enchantgrade.yml": [
         """
-        {Type: Weapon, Levels: [{Level: 2, Grades: [{Grade: None, Chances: [{Refine: 1, Chance: 10000}], \
+        {Type: Weapon, Levels: [{Level: 2, Grades: [{Grade: None, Chances: [{Refine: 0, Chance: 10000}], \
         Catalyst: {Item: Jellopy, AmountPerStep: 1, MaximumSteps: 1, ChanceIncrease: 1}, \
         Options: [{Option: 0, Item: Jellopy}]}]}]}
         """
@@ -51,7 +51,7 @@ final class NoticeScene: ShardScene {
       ],
     ])
 
-  var rows: [ShardRow] { [couple, party, guild, clan, booking, items, channel, failover] }
+  var rows: [ShardRow] { [couple, party, guild, clan, booking, items, grade, channel, failover] }
 
   private var party: ShardRow {
     ShardRow("party", "a member joins, advances, logs in again, dies, respawns and leaves") { cast in
@@ -135,15 +135,24 @@ final class NoticeScene: ShardScene {
   }
 
   private var items: ShardRow {
-    ShardRow("items", "the announcements of refining, grading and a box's prize") { cast in
+    ShardRow("items", "the announcements of refining and a box's prize") { cast in
       let ann = try cast.player("Ann", at: .payon)
-      let bob = try cast.player("Bob", at: .geffen, items: [Self.blade: 1, Self.box: 1, Self.ore: 2])
+      let bob = try cast.player("Bob", at: .geffen, items: [Self.blade: 1, Self.box: 1, Self.ore: 1])
       let (log, blade) = (NoticeLog(of: ann, in: cast), GamePacket.Field.u16(try bob.slot(of: Self.blade)))
       try log.expect(0x07fd, from: 4) { try bob.open(item: Self.box, window: 0x07fd) }
       try cast.ask(bob, "noticerefine")
       try log.expect(0x0ada, from: 2) {
         bob.send([GamePacket(0x0aa3, blade, .u32(Self.ore), .u8(0)), GamePacket(0x0aa4)])
       }
+      return log.text
+    }
+  }
+
+  private var grade: ShardRow {
+    ShardRow("grade", "the announcement of grading") { cast in
+      let ann = try cast.player("Ann", at: .payon)
+      let bob = try cast.player("Bob", at: .geffen, items: [Self.blade: 1, Self.ore: 1])
+      let (log, blade) = (NoticeLog(of: ann, in: cast), GamePacket.Field.u16(try bob.slot(of: Self.blade)))
       try cast.ask(bob, "noticegrade")
       try log.expect(0x0b5e, from: 2) { bob.send(GamePacket(0x0b5b, blade, .text("", size: 10))) }
       return log.text
