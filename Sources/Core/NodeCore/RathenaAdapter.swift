@@ -422,7 +422,8 @@ extension Node {
       guard isBridgeMoving else { return }
       run(now, &effects) { $0.serve(false, $1, &$2) }
       waitingWrites.forget(.bridge)
-    } else if isBridgeMoving, shards.view(of: .bridge)?.planned == nil, shards.queues(of: .bridge)?.unanswered ?? 0 == 0 {
+    } else if isBridgeMoving, shards.view(of: .bridge)?.planned == nil, shards.queues(of: .bridge)?.unanswered ?? 0 == 0
+    {
       isBridgeMoving = false
       // The move is cancelled, and the state has all earlier writes.
       if shards.acts(for: .bridge, at: now) { run(now, &effects) { $0.serve(true, $1, &$2) } }

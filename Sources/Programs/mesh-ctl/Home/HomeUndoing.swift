@@ -34,7 +34,9 @@ struct HomeUndoing: SetupPlan {
     }
     let others = try peers.holders()
     self.others = others
-    let leaving = others.map { "Take the roles bridge and home from the host \($0.certificate.name), and restart its node" }
+    let leaving = others.map {
+      "Take the roles bridge and home from the host \($0.certificate.name), and restart its node"
+    }
     guard node.settings.home.isEnabled, let charter = try home.folder.charter() else {
       (server, steps) = (nil, leaving)
       return
