@@ -24,6 +24,7 @@ struct ListedSkip {
 
   private static let noGuildStorage: String = "a pre-renewal build lacks the guild skill that opens the storage"
   private static let noChargeShout: String = "a pre-renewal build lacks the guild skills of Charge Shout"
+  private static let noGrades: String = "a pre-renewal build has no grades"
   private static let noSanitizer: String = "the servers are built without AddressSanitizer"
 
   static let all: [ListedSkip] = [
@@ -32,6 +33,7 @@ struct ListedSkip {
     ListedSkip(tests: "guild-storage.", tree: .preRenewal, reason: noGuildStorage),
     ListedSkip(tests: "play.guild-storage", tree: .preRenewal, reason: noGuildStorage),
     ListedSkip(tests: "requests.banner", tree: .preRenewal, reason: noChargeShout),
-    ListedSkip(tests: "notices.grade", tree: .preRenewal, reason: "a pre-renewal build has no grades"),
+    ListedSkip(tests: "notices.grade", tree: .preRenewal, reason: noGrades),
+    ListedSkip(tests: "play.grading", tree: .preRenewal, reason: noGrades),
   ]
 }
