@@ -34,9 +34,7 @@ struct CustomScriptCoverage {
     let reachable = all.filter { $0.approach != nil && !templates.contains($0.map) }
     let byPlace = Dictionary(grouping: reachable, by: \.place)
     // An operator's script may not compile on plain rAthena either.
-    let errors = Files.text(game.single.rathena.log(of: .map)).split(separator: "\n")
-      .filter { $0.hasPrefix("script error on ") }
-    rejected = Set(scripts.paths.filter { path in errors.contains { $0.hasPrefix("script error on \(path) ") } })
+    rejected = game.single.rathena.rejectedScripts()
     for path in rejected.sorted() { Report.note("the single map-server cannot compile \(path)") }
     for path in scripts.paths {
       let npcs = scripts.npcs(in: path).compactMap { npc in byPlace[npc.place]?.first { $0.name == npc.name } }

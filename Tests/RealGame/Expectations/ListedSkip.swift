@@ -27,6 +27,9 @@ struct ListedSkip {
   private static let noGrades: String = "a pre-renewal build has no grades"
   private static let noSanitizer: String = "the servers are built without AddressSanitizer"
 
+  /// By test: a script of the tree that its operator may have broken.
+  static let neededScripts: [String: String] = ["custom.warper": "npc/custom/warper.txt"]
+
   static let all: [ListedSkip] = [
     ListedSkip(tests: "sanitizer", tree: .renewal, reason: noSanitizer),
     ListedSkip(tests: "sanitizer", tree: .preRenewal, reason: noSanitizer),

@@ -128,7 +128,8 @@ final class Game {
   /// For a test that this tree cannot play on a single map-server either. The mesh must have done no harm meanwhile.
   func skip(_ name: String, because cause: String) {
     let problems = sideEffects(expecting: [], tolerating: [])
-    if problems.isEmpty { report.skip(name, because: cause) } else { report.record(name, problems: [cause] + problems) }
+    guard problems.isEmpty else { return report.record(name, problems: [cause] + problems) }
+    report.skip(name, because: cause, rejectedScripts: single.rathena.rejectedScripts())
   }
 
   func awaitLine(_ line: KnownLine) throws { try awaitLines([line]) }

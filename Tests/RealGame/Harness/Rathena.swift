@@ -87,6 +87,13 @@ final class Rathena {
   /// Where `setup` also sends a server's output.
   func log(of server: Server) -> String { "\(tree.root)/log/\(server.rawValue).log" }
 
+  /// The paths of the scripts in which the map-server has found a syntax error.
+  func rejectedScripts() -> Set<String> {
+    let start = "script error on "
+    let errors = Files.text(log(of: .map)).split(separator: "\n").filter { $0.hasPrefix(start) }
+    return Set(errors.map { String($0.dropFirst(start.count).prefix { $0 != " " }) })
+  }
+
   func process(of server: Server) -> pid_t? { process(named: server.rawValue) }
 
   /// A map-server of the mesh does not count, nor does a server of another tree.

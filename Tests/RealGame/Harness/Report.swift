@@ -39,7 +39,10 @@ final class Report {
   }
 
   /// The test could not be played.
-  func skip(_ name: String, because cause: String) {
+  func skip(_ name: String, because cause: String, rejectedScripts: Set<String>) {
+    if let script = ListedSkip.neededScripts[name], rejectedScripts.contains(script) {
+      return write("skipped", name, "the single map-server cannot compile this tree's \(script)")
+    }
     guard let listed = listedSkip(of: name) else {
       return fail(name, "\(cause); ListedSkip.all does not name the test for this kind of tree")
     }
