@@ -118,14 +118,14 @@ final class SocialScene: ShardScene {
         try cast.join(bob, thenGoTo: .geffen, by: ann.inviteToGuild)
         try cast.stage.warp(ann, to: .init("guild_vs1", 50, 50))
         try cast.arrive(bob, on: "guild_vs1", upTo: 15) { ann.use(skill: SocialScene.emergencyCall) }
-        let castBegins = 0x0b1a
-        try ann.receive(castBegins)
+        let castBegins = [0x07fb, 0x0b1a]
+        _ = try ann.receive(anyOf: castBegins)
         // Pre-renewal does not save the cooldown, which must survive the crossings all the same.
         try cast.stage.warp(ann, to: .geffen)
         try cast.stage.warp(ann, to: .init("guild_vs1", 50, 50))
         ann.use(skill: SocialScene.emergencyCall)
         try cast.ask(ann, "place")
-        guard !ann.hasReceived(castBegins) else { throw LabError("the cooldown has ended") }
+        guard !castBegins.contains(where: { ann.hasReceived($0) }) else { throw LabError("the cooldown has ended") }
         return try cast.ask(bob, "place")
       },
     ]
