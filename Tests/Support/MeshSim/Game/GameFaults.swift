@@ -3,7 +3,7 @@ import NodeCore
 import RathenaMapHost
 import RathenaProtocol
 import StandIn
-import Wire
+package import Wire
 
 /// What can go wrong in a game. Each ends by itself.
 package enum GameFault: Hashable, Sendable {
@@ -43,6 +43,8 @@ package enum GameFault: Hashable, Sendable {
   case pauseBridgeShard(for: UInt64)
   /// As `home move` does. A slow disk at the other bridge makes the move fail.
   case moveBridge(isCancelled: Bool)
+  /// The host must serve again, in the reign that it had before the move.
+  case expectCancelledMove(host: Int, epoch: Epoch)
   /// All disks take up to this long for a write, and then all hosts lose their power together.
   case blackout(after: UInt64)
   /// The database rejects the saves of every third player, from this one on.
@@ -82,6 +84,7 @@ extension GameFault: CustomStringConvertible {
     case .move(let shard, let span): "move shard \(shard) for \(seconds(span)) s"
     case .endBridge(let span, let isKilled): "\(isKilled ? "kill" : "stop") the bridge for \(seconds(span)) s"
     case .moveBridge(let isCancelled): "move @bridge" + (isCancelled ? " to a slow host" : "")
+    case .expectCancelledMove(let host, _): "expect that @bridge has stayed on host \(host)"
     case .pauseBridgeShard(let span): "pause @bridge for \(seconds(span)) s"
     case .rejectSaves(let player, let span): "reject the saves of player \(player) and others for \(seconds(span)) s"
     case .blackout(let span): "slow disks for \(seconds(span)) s, and then no power"
@@ -172,20 +175,26 @@ extension Simulation {
       apply(isKilled ? .killHost(host, for: span, losesPower: false) : .stopHost(host, for: span), game)
     case .moveBridge(let isCancelled):
       guard let host = servingBridge, let process = machines[host].process,
-        let members = process.node.shards.newestRecord(of: .bridge)?.members,
-        let target = members.first(where: { directory.index(of: $0.host) == 1 - host })
+        let record = process.node.shards.newestRecord(of: .bridge),
+        let target = record.members.first(where: { directory.index(of: $0.host) == 1 - host })
       else { return fail(.standbysReady, "no second bridge has a replica of @bridge") }
       let span = Nanoseconds.seconds(8)
       game.ledger.unrest(until: time + span)
       if isCancelled {
         apply(.slowStore(1 - host, span))
         schedule(.mendStore(1 - host), at: time + span)
+        let check: GameFault = .expectCancelledMove(host: host, epoch: record.epoch)
+        queue.insert(.whole(.game(.fault(check))), at: time + span)
       }
       // The move waits for this entry to reach the disks.
       let write = WriteRequest(entryClass: .normal, change: .delete, key: [0], value: [])
       command(.shards(.write(.bridge, write, request: 0)), on: host)
       command(.shards(.move(.bridge, to: target.host, reason: .order, plan: 0, request: 0)), on: host)
       if process.node.rathena.isActive { fail(.standbysReady, "a bridge serves while its shard moves") }
+    case .expectCancelledMove(let host, let epoch):
+      let newest: Epoch? = machines[host].process?.node.shards.newestRecord(of: .bridge)?.epoch
+      guard newest == epoch else { return fail(.standbysReady, "the slow move of @bridge was not cancelled") }
+      if servingBridge != host { fail(.standbysReady, "the bridge does not serve after its cancelled move") }
     case .pauseBridgeShard(let span):
       guard let host = servingBridge, let whole,
         let members = machines[host].process?.node.shards.newestRecord(of: .bridge)?.members,
