@@ -1,5 +1,6 @@
 import DequeModule
 import RathenaProtocol
+import Wire
 
 /// Requests on the char-link whose answer does not say, or not surely, to whom it belongs: first in, first out.
 ///
@@ -14,9 +15,7 @@ struct ExpectedAnswers {
     let reign: Reign?
     /// What the answer repeats; zeros where it repeats nothing. A guild stands in place of the character.
     var player: PlayerKey = PlayerKey(account: 0, character: 0)
-    /// What stood in a 2b05 before the bridge put another address there.
-    var address: LinkAddress?
-    /// That 2b05.
+    /// The 2b05 that has asked.
     var crossing: [UInt8]?
     var request: AuthRequestFrame?
     /// Of a keepalive: the fork's own frame that it follows. Empty if that is too long to keep.
@@ -25,6 +24,15 @@ struct ExpectedAnswers {
     let door: DoorID?
     /// The map-server said 2b17 before the answer came.
     var isWithdrawn = false
+
+    /// What stood in a 2b05 before the bridge put another address there.
+    var address: LinkAddress? {
+      guard let crossing else { return nil }
+      return crossing.dropFirst(ChangeServerFrame.addressOffset).withUnsafeBytes { bytes -> LinkAddress? in
+        var reader = Reader(bytes)
+        return try? reader.linkAddress()
+      }
+    }
 
     init(_ kind: AnswerKind, stream: StreamID? = nil, reign: Reign? = nil, door: DoorID? = nil) {
       self.kind = kind

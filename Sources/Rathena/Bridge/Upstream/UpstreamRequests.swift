@@ -54,8 +54,7 @@ struct UpstreamRequests {
       (entry.kind, entry.player) = (.finalSave, save.player)
     case Command.changeServer:
       guard let change = try? ChangeServerFrame(frame) else { return }
-      (entry.kind, entry.player, entry.address) = (.changeServer, change.player, change.address)
-      entry.crossing = [UInt8](frame.bytes)
+      (entry.kind, entry.player, entry.crossing) = (.changeServer, change.player, [UInt8](frame.bytes))
     case Command.sendMail: entry.kind = .mail
     case Command.askGuildStorage:
       (entry.kind, entry.player) = (.guildStorage, PlayerKey(account: 0, character: (try? frame.u32(at: 6)) ?? 0))
