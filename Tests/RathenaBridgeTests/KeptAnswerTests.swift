@@ -125,6 +125,60 @@ import Wire
     #expect(rig.upstream.contains(mark))
   }
 
+  private var endOfEscrow: [UInt8] { VariableMark.mail.frame(for: player.key, index: 5, value: 5) }
+
+  private func stageUncommittedAttachment() -> Rig {
+    var rig = stage(isReplicated: true)
+    rig.commits = false
+    announce(Command.attachment, &rig)
+    rig.down(attachment)
+    return rig
+  }
+
+  private func commit(_ rig: inout Rig) throws {
+    let ticket: UInt64 = try #require(rig.lastTicket)
+    rig.handle(.committed(ticket: ticket))
+  }
+
+  @Test(arguments: [true, false]) func anAttachmentStaysInEscrowUntilItsCommit(changesShard: Bool) throws {
+    var rig = stageUncommittedAttachment()
+    if changesShard {
+      rig.logout(player)
+      rig.login(player, at: 1)
+    }
+    #expect(rig.answers.count == 1 && !rig.upstream.contains(endOfEscrow))
+    #expect(delivered(to: 1, rig).isEmpty && delivered(to: 2, rig).isEmpty)
+    try commit(&rig)
+    #expect(rig.upstream.contains(endOfEscrow))
+    #expect(delivered(to: changesShard ? 1 : 2, rig) == [attachment])
+  }
+
+  @Test(arguments: [true, false]) func aPauseReturnsAnUncommittedAttachment(isCommitted: Bool) throws {
+    var rig = stageUncommittedAttachment()
+    if isCommitted { try commit(&rig) }
+    rig.handle(.active(false))
+    #expect(rig.upstreamCloses == (isCommitted ? 0 : 1))
+    #expect(rig.upstream.contains(endOfEscrow) == isCommitted)
+    #expect(delivered(to: 2, rig).count == (isCommitted ? 1 : 0))
+  }
+
+  @Test(arguments: [true, false]) func aNewLinkEmptiesTheMailOfAHeldAttachment(isCommitted: Bool) throws {
+    var rig = stageUncommittedAttachment()
+    rig.handle(.upstreamClosed)
+    if isCommitted { try commit(&rig) }
+    #expect(!rig.upstream.contains(endOfEscrow) && delivered(to: 2, rig).isEmpty)
+    rig.connect()
+    #expect(rig.upstream.contains(endOfEscrow))
+    #expect(delivered(to: 2, rig).count == (isCommitted ? 1 : 0))
+  }
+
+  @Test func theNextBridgeEmptiesTheMailOfAStoredAttachment() {
+    var rig = stage(isReplicated: true)
+    rig.handle(.restoreAnswer(KeptAnswer(number: 7, player: player.key, frame: attachment)))
+    rig.handle(.restore([]))
+    #expect(rig.upstream.contains(endOfEscrow))
+  }
+
   @Test(arguments: ["p1", "a replica's guess"]) func theNextBridgeDeliversOnlyWhatABridgeHasStored(secret: String) {
     let answer = KeptAnswer(number: 7, player: player.key, frame: attachment)
     var rig = BridgeRig { $0.stored = [(Array("@answer/".utf8) + Made.number(7), answer.stored(secret: secret))] }

@@ -166,6 +166,7 @@ struct BridgeParts {
     backend.upstream.link.announce(presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
     announceUserCount(&step)
     AnswerDelivery.endEscrow(of: answers.all, self, &step)
+    AnswerDelivery.releaseAttachments(&self, &step)
     creations.ask(answers.all.filter { PaidRequest($0.command)?.isForCompanion == true }, &backend.upstream, &step)
     claims.advance(&answers, &backend, &step)
   }

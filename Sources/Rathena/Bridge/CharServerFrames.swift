@@ -97,7 +97,7 @@ struct CharServerFrames {
     if cut == nil || lastKeepalives <= 0 || !parts.backend.upstream.isDraining { reset(&parts, &step) }
   }
 
-  private mutating func reset(_ parts: inout BridgeParts, _ step: inout Step) {
+  mutating func reset(_ parts: inout BridgeParts, _ step: inout Step) {
     step.effects.closesUpstream = true
     closeUpstream(&parts, &step)
   }

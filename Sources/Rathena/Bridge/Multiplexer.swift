@@ -162,6 +162,7 @@ package struct Multiplexer {
     case .onlyBridge(let isOnly): parts.claims.isExclusive = isOnly && !settings.isDatabaseReplicated
     case .committed(let ticket):
       parts.backend.tickets.noteCommit(through: ticket)
+      AnswerDelivery.releaseAttachments(&parts, &step)
       parts.advanceBoundItems(&step)
       parts.advanceEdits(&step)
       parts.claims.advance(&parts.answers, &parts.backend, &step)
@@ -221,6 +222,7 @@ package struct Multiplexer {
     parts.guildStorages.stopServing(&step)
     parts.boundItems = BoundItemRequests()
     parts.attachments = UnsavedAttachments()
+    let dropsAttachment: Bool = parts.answers.hasHeld
     parts.answers = KeptAnswers()
     parts.edits.stopServing()
     parts.creations.stopServing()
@@ -232,6 +234,8 @@ package struct Multiplexer {
     parts.backend.cache.forgetAll()
     parts.backend.shards.forgetHandled()
     parts.backend.upstream.stopServing(&step)
+    // Its write may be lost, and only a new link puts it back into its mail.
+    if dropsAttachment, isLinked { charServer.reset(&parts, &step) }
   }
 
   private mutating func setOwner(of shard: ShardID, to reign: Reign?, _ step: inout Step) {

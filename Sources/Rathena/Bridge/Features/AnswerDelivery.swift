@@ -18,9 +18,23 @@ enum AnswerDelivery {
     if let reign, !refundsMail(answer, outside: reign.shard, parts) {
       PaidRequests.delayAcknowledgement(of: reign, parts, &step)
     }
-    endEscrow(of: [answer], parts, &step)
-    send(answer, &parts, &step)
+    if parts.settings.isDatabaseReplicated, answer.command == Command.attachment {
+      let ticket: UInt64 = parts.backend.tickets.take(&step)
+      parts.answers.hold(answer, until: ticket)
+    } else {
+      send(answer, &parts, &step)
+    }
     return true
+  }
+
+  /// Before its commit, only the escrow is sure to have an attachment. A crash would then lose it if the escrow had
+  /// ended, and could double it if a map-server had it.
+  static func releaseAttachments(_ parts: inout BridgeParts, _ step: inout Step) {
+    guard parts.isLinked else { return }
+    let tickets: CommitTickets = parts.backend.tickets
+    let released: [KeptAnswer] = parts.answers.release(committedIn: tickets)
+    endEscrow(of: released, parts, &step)
+    for answer in released { send(answer, &parts, &step) }
   }
 
   /// True if the frame answers a request that the bridge has kept, and must not be forwarded.
@@ -55,7 +69,8 @@ enum AnswerDelivery {
     }
   }
 
-  /// Also on each new link, before which the database has put unmarked attachments back.
+  /// Also on each new link, before which the database has put unmarked attachments back. That includes held
+  /// answers, or their players could ask a second time.
   static func endEscrow(of answers: [KeptAnswer], _ parts: BridgeParts, _ step: inout Step) {
     guard parts.settings.isDatabaseReplicated else { return }
     for answer in answers {
@@ -117,7 +132,7 @@ enum AnswerDelivery {
 
   private static func send(_ answer: KeptAnswer, to stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
   {
-    guard stream.hasRelay, !answer.isRequest else { return }
+    guard stream.hasRelay, !answer.isRequest, !parts.answers.isHeld(answer) else { return }
     step.relay(answer.message, to: [stream.id])
     guard answer.host != stream.reign.host else { return }
     parts.gate.book(answer, to: stream.reign.host, &step)

@@ -23,11 +23,14 @@ struct KeptAnswers {
   /// The characters of stored answers that only their writer can give. A receipt must erase those too. The size of the
   /// bridge's state limits them.
   private var unverified: [UInt64: UInt32] = [:]
+  /// By number: the kept answers that no map-server may get yet.
+  private var held: [UInt64: (answer: KeptAnswer, ticket: UInt64)] = [:]
   private var cost: Int = 0
   private var lastNumber: UInt64 = 0
 
   var all: [KeptAnswer] { answers.values.joined().sorted { $0.number < $1.number } }
   var characters: [UInt32] { Set(answers.keys).union(unverified.values).sorted() }
+  var hasHeld: Bool { !held.isEmpty }
 
   func waiting(for character: UInt32) -> [KeptAnswer] { answers[character] ?? [] }
 
@@ -90,6 +93,16 @@ struct KeptAnswers {
     return true
   }
 
+  mutating func hold(_ answer: KeptAnswer, until ticket: UInt64) { held[answer.number] = (answer, ticket) }
+
+  func isHeld(_ answer: KeptAnswer) -> Bool { held[answer.number] != nil }
+
+  mutating func release(committedIn tickets: CommitTickets) -> [KeptAnswer] {
+    let released: [KeptAnswer] = held.values.filter { tickets.isCommitted($0.ticket) }.map { $0.answer }
+    for answer in released { held[answer.number] = nil }
+    return released.sorted { $0.number < $1.number }
+  }
+
   /// Puts the answer in its request's place. Nil if an earlier answer has been kept or given.
   mutating func complete(_ request: KeptAnswer, with frame: [UInt8], _ step: inout Step) -> KeptAnswer? {
     guard contains(request), remove(request.number, of: request.player.character) else { return nil }
@@ -140,6 +153,7 @@ struct KeptAnswers {
     guard let index = rest.firstIndex(where: { $0.number == number }) else { return false }
     cost -= max(rest.remove(at: index).frame.count, KeptAnswers.leastCost)
     answers[character] = rest.isEmpty ? nil : rest
+    held[number] = nil
     return true
   }
 }
