@@ -129,6 +129,13 @@ import Wire
     }
   }
 
+  @Test func aPausedBridgeWaitsForItsEarlierWrites() {
+    for seed in 1...tier(quick: 2, full: 6) as ClosedRange<UInt64> {
+      let result = GameSoak.run(seed: seed, faults: [.holdBridgeDuringWrite])
+      #expect(result.violation == nil, "seed \(seed): \(result.violation.map { "\($0)" } ?? "")")
+    }
+  }
+
   /// The last host stops, so only its own log has its last entries.
   @Test(arguments: [(.moves, 5_000), (.breaks, 5_001)] as [(GameSoak.Kind, UInt64)])
   func aCleanStopWritesTheWholeLog(kind: GameSoak.Kind, seed: UInt64) {

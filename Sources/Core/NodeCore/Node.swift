@@ -22,7 +22,7 @@ package struct Node<Channel: PeerChannel> {
   var linkQueues: LinkQueues = LinkQueues()
   var health: HealthExchange = HealthExchange()
   var waitingWrites: WaitingWrites = WaitingWrites()
-  var isBridgeMoving: Bool = false
+  var isBridgeWaiting: Bool = false
   var linkNeeds = LinkNeeds()
   var transfers = TransferLedger()
   var persists = PersistLedger()

@@ -224,12 +224,14 @@ extension Node {
 
   mutating func followForRathena(_ event: ShardEvent, now: Now, into effects: inout NodeEffects) {
     if case .lost(let shard, _, _) = event { waitingWrites.forget(shard) }
+    if case .lost(.bridge, _, _) = event { isBridgeWaiting = false }
+    if case .acting(.bridge, _) = event { isBridgeWaiting = true }
     let wasServing = rathena.isActive
     // A bridge that serves again starts from its shard's state, so no older write may follow.
     defer { if wasServing, !rathena.isActive { waitingWrites.forget(.bridge) } }
     run(now, &effects) { roles, mesh, effects in
       switch event {
-      case .acting(.bridge, _): roles.serve(true, mesh, &effects)
+      case .acting(.bridge, _): break
       // After a release, player moves would go unrecorded, and the next bridge would refuse their saves.
       case .held(.bridge, _, .released), .lost(.bridge, _, _): roles.serve(false, mesh, &effects)
       // The only bridge keeps serving while copies of its state are replaced, because no other can take over.
@@ -381,6 +383,7 @@ extension Node {
   /// Carries out what the roles have asked for. Returns whether there was anything.
   mutating func followRathena(now: Now, into effects: inout NodeEffects) -> Bool {
     var happened = false
+    resumeBridge(now, &effects)
     followBridgeMove(now, &effects)
     while effects.rathena.hasMessages {
       happened = true
@@ -417,17 +420,25 @@ extension Node {
   /// A moving shard forwards new writes to its next owner, who has read the state by then. The bridge would then act on
   /// entries that its successor neither knows nor erases, so it pauses from the start of the move.
   private mutating func followBridgeMove(_ now: Now, _ effects: inout NodeEffects) {
-    if rathena.isActive {
-      isBridgeMoving = shards.queues(of: .bridge)?.movingSince != nil && withRoles(now) { !$1.otherBridges.isEmpty }
-      guard isBridgeMoving else { return }
-      run(now, &effects) { $0.serve(false, $1, &$2) }
-      waitingWrites.forget(.bridge)
-    } else if isBridgeMoving, shards.view(of: .bridge)?.planned == nil, shards.queues(of: .bridge)?.unanswered ?? 0 == 0
-    {
-      isBridgeMoving = false
-      // The move is cancelled, and the state has all earlier writes.
-      if shards.acts(for: .bridge, at: now) { run(now, &effects) { $0.serve(true, $1, &$2) } }
-    }
+    guard rathena.isActive, shards.queues(of: .bridge)?.movingSince != nil,
+      withRoles(now, { !$1.otherBridges.isEmpty })
+    else { return }
+    run(now, &effects) { $0.serve(false, $1, &$2) }
+    waitingWrites.forget(.bridge)
+    isBridgeWaiting = true
+  }
+
+  /// A bridge reads its state only once, so all earlier writes must be in it. It would otherwise leave an attachment in
+  /// its mail although a later bridge finds the kept answer.
+  ///
+  /// The wait ends: a paused bridge adds no writes, a move has a time limit, the owner drops replicas that lag, and it
+  /// releases the shard if its own store fails.
+  private mutating func resumeBridge(_ now: Now, _ effects: inout NodeEffects) {
+    guard isBridgeWaiting, shards.acts(for: .bridge, at: now), let queues = shards.queues(of: .bridge) else { return }
+    guard rathena.isActive || queues.unanswered == 0 && queues.queued == 0 && shards.view(of: .bridge)?.planned == nil
+    else { return }
+    isBridgeWaiting = false
+    run(now, &effects) { $0.serve(true, $1, &$2) }
   }
 
   private mutating func carry(
@@ -468,6 +479,7 @@ extension Node {
       case .logged(.bridge, let barrier): run(now, &effects) { $0.commitBridgeState(through: barrier, $1, &$2) }
       // The bridge repeats its recent writes when the shard acts again.
       case .dropped(.bridge):
+        isBridgeWaiting = true
         waitingWrites.forget(.bridge)
         run(now, &effects) { $0.serve(false, $1, &$2) }
       // As with a shard's saves, play goes on without the log, and the node warns.

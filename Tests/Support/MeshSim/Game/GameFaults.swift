@@ -45,6 +45,9 @@ package enum GameFault: Hashable, Sendable {
   case moveBridge(isCancelled: Bool)
   /// The host must serve again, in the reign that it had before the move.
   case expectCancelledMove(host: Int, epoch: Epoch)
+  /// `@bridge` is held briefly while one of its entries waits for the disks.
+  case holdBridgeDuringWrite
+  case expectBridge(serves: Bool)
   /// All disks take up to this long for a write, and then all hosts lose their power together.
   case blackout(after: UInt64)
   /// The database rejects the saves of every third player, from this one on.
@@ -85,6 +88,8 @@ extension GameFault: CustomStringConvertible {
     case .endBridge(let span, let isKilled): "\(isKilled ? "kill" : "stop") the bridge for \(seconds(span)) s"
     case .moveBridge(let isCancelled): "move @bridge" + (isCancelled ? " to a slow host" : "")
     case .expectCancelledMove(let host, _): "expect that @bridge has stayed on host \(host)"
+    case .holdBridgeDuringWrite: "hold @bridge during a slow write"
+    case .expectBridge(let serves): "expect that \(serves ? "a" : "no") bridge serves"
     case .pauseBridgeShard(let span): "pause @bridge for \(seconds(span)) s"
     case .rejectSaves(let player, let span): "reject the saves of player \(player) and others for \(seconds(span)) s"
     case .blackout(let span): "slow disks for \(seconds(span)) s, and then no power"
@@ -195,6 +200,26 @@ extension Simulation {
       let newest: Epoch? = machines[host].process?.node.shards.newestRecord(of: .bridge)?.epoch
       guard newest == epoch else { return fail(.standbysReady, "the slow move of @bridge was not cancelled") }
       if servingBridge != host { fail(.standbysReady, "the bridge does not serve after its cancelled move") }
+    case .holdBridgeDuringWrite:
+      guard let host = servingBridge, let whole,
+        let members = machines[host].process?.node.shards.newestRecord(of: .bridge)?.members,
+        let replica = members.compactMap({ directory.index(of: $0.host) }).last(where: { $0 != host })
+      else { return fail(.standbysReady, "@bridge has no replica") }
+      // For this long, neither the entry nor a new record reaches a disk.
+      let span: UInt64 = Nanoseconds.seconds(3)
+      game.ledger.unrest(until: time + 3 * span)
+      for voter in 0..<whole.settings.voters {
+        apply(.slowStore(voter, 2 * span))
+        schedule(.mendStore(voter), at: time + span)
+      }
+      let write = WriteRequest(entryClass: .critical, change: .delete, key: [0], value: [])
+      command(.shards(.write(.bridge, write, request: 0)), on: host)
+      apply(.freezeNode(replica, for: span / 2), game)
+      queue.insert(.whole(.game(.fault(.expectBridge(serves: false)))), at: time + span - span / 10)
+      queue.insert(.whole(.game(.fault(.expectBridge(serves: true)))), at: time + 3 * span)
+    case .expectBridge(let serves):
+      guard serves != (servingBridge != nil) else { return }
+      fail(.standbysReady, serves ? "no bridge serves after the hold" : "a bridge serves ahead of its earlier writes")
     case .pauseBridgeShard(let span):
       guard let host = servingBridge, let whole,
         let members = machines[host].process?.node.shards.newestRecord(of: .bridge)?.members,
