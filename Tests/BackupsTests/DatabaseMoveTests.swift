@@ -224,7 +224,7 @@ struct DatabaseMoveTests {
     }
   }
 
-  @Test func aFailoverWithoutAFenceIsUndoneAndOnlyTheCopyGetsTheEscrow() async throws {
+  @Test func aFailoverWithoutAFenceIsUndoneOnceNoAttachmentIsInFlight() async throws {
     try await onOwnThread {
       let lab = try LivedInDatabase()
       try lab.own.rows("GRANT ALL ON game.* TO ro@'%'; /*M!110300 REVOKE SHOW CREATE ROUTINE ON game.* FROM ro@'%' */")
@@ -256,6 +256,13 @@ struct DatabaseMoveTests {
           INSERT INTO char_reg_num VALUES (2, 'mesh_mail', 1, 3); UPDATE mail SET zeny = 0; DELETE FROM mail_attachments
           """)
         #expect(try move.surveyReturn(from: replica).obstacles == [])
+      }
+      let refusal: Fault? = #expect(throws: Fault.self) { try move.copyBack(from: replica) { _ in } }
+      #expect(refusal?.sentence.contains("attachment") == true)
+      try lab.running(replica) { new in
+        _ = try GameTables(HomeGame(root: lab.bench.tree, ports: replica.ports), on: new.connection).reconcileMail()
+        // The char-server refuses this request, so the mail keeps its attachment.
+        try new.run("INSERT INTO char_reg_num VALUES (2, 'mesh_mail', 1, 3)")
         content = try new.content()
       }
       for _ in 0..<2 {

@@ -20,11 +20,12 @@ struct BridgeRig {
 
   init(
     serves: Bool = true, rules: WorldRules = WorldRules(), prefersNearDoors: Bool = true, ticketKey: [UInt8]? = nil,
-    freshStart: SavedGame? = nil, checksSaves: Bool = false, _ admit: (inout FakeMesh) -> Void = { _ in }
+    freshStart: SavedGame? = nil, checksSaves: Bool = false, isReplicated: Bool = false,
+    _ admit: (inout FakeMesh) -> Void = { _ in }
   ) {
     var settings = MultiplexerSettings(user: "s1", password: "p1")
     (settings.prefersNearDoors, settings.ticketKey) = (prefersNearDoors, ticketKey)
-    settings.checksSaves = checksSaves
+    (settings.checksSaves, settings.isDatabaseReplicated) = (checksSaves, isReplicated)
     settings.hostSecret = "host 1"
     bridge = Bridge(settings: settings, freshStart: freshStart)
     mesh.admit(1, .bridge, class: 0)

@@ -87,6 +87,21 @@ import Wire
     #expect(ready?.hasMail == (seconds == 0))
   }
 
+  @Test mutating func aCutWaitsForTheCommitOfAnAttachment() {
+    rig = BridgeRig(isReplicated: true)
+    start()
+    var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.attachment) })
+    announcement.actor = player.character
+    rig.receive(.relay(stream: 1, announcement))
+    rig.commits = false
+    rig.down(Made.frame(Command.attachment, size: 16, [4: player.character, 8: 5, 12: 900]))
+    rig.handle(.beginCut(7))
+    confirm()
+    #expect(events.isEmpty)
+    rig.commit()
+    #expect(events.count == 1 && outcome == nil)
+  }
+
   @Test mutating func anAttachmentThatIsBeingClaimedIsInFlight() {
     var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.attachment) })
     announcement.actor = player.character

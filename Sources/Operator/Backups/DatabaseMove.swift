@@ -92,12 +92,15 @@ package struct DatabaseMove {
   package func copyBack(from server: ReplicaServer, progress: (String) -> Void) throws(Fault) {
     try server.runAlone(options: ["--read-only"]) { () throws(Fault) in
       let source = try MoveSession(server)
-      let servers = try OwnServer.all(for: remember(held(by: source)), clientOptions: clientOptions)
-      // This transaction is never committed, so only the copy gets the attachments.
-      try source.use { connection throws(DatabaseFailure) in
-        try connection.begin()
-        try GameTables(game, on: connection).returnAttachments()
+      // Only a bridge with failover can tell whether such an attachment belongs to its mail or to its player.
+      let isInFlight: Bool = try source.use { connection throws(DatabaseFailure) in
+        try GameTables(game, on: connection).hasAttachmentInFlight()
       }
+      if isInFlight {
+        throw Fault.blocked(
+          "a player was collecting a mail's attachment when the game stopped", "The next start settles that mail.")
+      }
+      let servers = try OwnServer.all(for: remember(held(by: source)), clientOptions: clientOptions)
       let copies = try ReturnCopy.all(from: source, to: servers)
       for copy in copies { try copy.copyTables(naming: server.clientPort, progress: progress) }
       for copy in copies { try copy.copyPrograms() }

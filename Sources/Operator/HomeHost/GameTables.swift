@@ -39,8 +39,19 @@ package struct GameTables {
     return try connection.newestMail(in: game.mail).map { HomeNote.Mail(sender: $0, receiver: $1, time: $2) }
   }
 
+  /// Whether an attachment has left its mail without a receipt. The escrow also has those of refused requests.
+  package func hasAttachmentInFlight() throws(DatabaseFailure) -> Bool {
+    guard try hasEscrow() else { return false }
+    let rows = try connection.rows(
+      """
+      SELECT 1 FROM \(GameTables.escrow) e JOIN \(game.mail) m ON m.id = e.mail_id
+      WHERE IF(e.part = 1, m.zeny = 0, NOT EXISTS (SELECT 1 FROM \(game.attachments) a WHERE a.id = m.id)) LIMIT 1
+      """)
+    return !rows.isEmpty
+  }
+
   /// Empties the escrow within the caller's transaction.
-  package func returnAttachments() throws(DatabaseFailure) {
+  private func returnAttachments() throws(DatabaseFailure) {
     let (escrow, items) = (GameTables.escrow, GameTables.items)
     if try hasEscrow() {
       let kept = try columns(of: items)

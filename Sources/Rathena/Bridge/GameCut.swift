@@ -85,7 +85,8 @@ struct GameCut {
     let (now, isSynced) = (mesh.now.monotonic, multiplexer.parts.backend.upstream.isSynced)
     if let failure = failure(multiplexer, at: now) { return .report(.ended(.failure(failure))) }
     switch phase {
-    case .flushing where isSynced:
+    // The second sync then covers the marks of all attachments so far, on which `home undo` relies.
+    case .flushing where isSynced && !multiplexer.parts.answers.hasHeld:
       phase = .pausingSQL(until: wake(after: GameCut.sqlLead, mesh, &effects))
       deadline = wake(after: CutLimits.bridge, mesh, &effects)
       return .report(.began)

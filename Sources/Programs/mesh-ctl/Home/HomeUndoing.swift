@@ -108,11 +108,27 @@ struct HomeUndoing: SetupPlan {
     }
   }
 
+  /// A new link puts kept attachments back into their mails until the bridge has marked them, and marks do nothing
+  /// without failover. A cut proves that the char-server has handled them.
+  private func awaitMailMarks() throws(Fault) {
+    let isConfirmed: Bool = Polling.wait(upTo: .seconds(60), every: .seconds(1)) {
+      guard let client = try? console.connect(timeout: .seconds(60)),
+        let reply = try? client.ask(.service(BeginCutRequest()), for: CutReply.self)
+      else { return false }
+      return (try? client.ask(.service(EndCutRequest(cut: reply.cut, collects: false)), for: CutStateReply.self)) != nil
+    }
+    guard isConfirmed else {
+      throw HomePeers.blocked(
+        "the char-server has not confirmed the last saves", notes: ["See `mesh-ctl bridge status`."])
+    }
+  }
+
   private func switchBack(from server: ReplicaServer) throws(Fault) {
     try peers.awaitReplication(before: node.keyring.files.certificate())
     try HomeUndoing.requirePrimary(node, console)
     try home.change.beginSwitch(servers: home.servers.installed)
     try closeGame()
+    try awaitMailMarks()
     try home.stopGame()
     try home.move.copyBack(from: server) { console.say($0) }
     try DatabaseMove.restoreTree(home.root)
