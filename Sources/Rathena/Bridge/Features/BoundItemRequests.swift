@@ -48,18 +48,17 @@ struct BoundItemRequests {
       return
     }
     for (character, request) in requests.sorted(by: { $0.key < $1.key }) {
-      if !SaveSettlement.isWritten(request.player, sessions, backend) {
-        requests[character]?.ticket = nil
-      } else if let row = sessions.presence.row(character: character) {
-        requests[character]?.ticket = nil
-        settleInventory(of: row, sessions, &backend, &step)
-      } else if let ticket = request.ticket {
-        guard backend.tickets.isCommitted(ticket) else { continue }
+      let row: PresenceRow? = sessions.presence.row(character: character)
+      var ticket: UInt64? = request.ticket
+      if SaveSettlement.advance(&ticket, for: request.player, hasLeft: row == nil, sessions, &backend, &step) {
         requests[character] = nil
         Self.send(request, sessions, &backend, &step)
-      } else if let ticket = SaveSettlement.store(for: character, sessions, &backend, &step) {
-        noteTicket(ticket, of: character)
-        requests[character]?.ticket = ticket
+        continue
+      }
+      requests[character]?.ticket = ticket
+      if request.ticket == nil, let ticket { noteTicket(ticket, of: character) }
+      if let row, SaveSettlement.isWritten(request.player, sessions, backend) {
+        settleInventory(of: row, sessions, &backend, &step)
       }
     }
   }

@@ -43,13 +43,11 @@ struct EditPermissions {
         row?.player ?? policy.accounts[account]?.player ?? PlayerKey(account: account, character: 0)
       // An inherited row stays `leaving` if the previous bridge has acknowledged the final save.
       let hasLeft: Bool = row.map { $0.state == .leaving } ?? true
-      if !hasLeft || !SaveSettlement.isWritten(player, sessions, backend) {
-        requests[account]?.ticket = nil
-      } else if let ticket = request.ticket {
-        guard backend.tickets.isCommitted(ticket) else { continue }
+      var ticket: UInt64? = request.ticket
+      if SaveSettlement.advance(&ticket, for: player, hasLeft: hasLeft, sessions, &backend, &step) {
         requests[account] = nil
         answers.set(true, for: account)
-      } else if let ticket = SaveSettlement.store(for: player.character, sessions, &backend, &step) {
+      } else {
         requests[account]?.ticket = ticket
       }
     }

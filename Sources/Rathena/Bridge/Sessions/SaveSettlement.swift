@@ -10,8 +10,22 @@ enum SaveSettlement {
       && !backend.upstream.hasUnprovenSaves(of: player) && backend.upstream.checks.unwritten.count(of: items) == 0
   }
 
+  /// True once the player's saves are settled. The caller keeps `ticket`, which begins as nil, for the next call.
+  static func advance(
+    _ ticket: inout UInt64?, for player: PlayerKey, hasLeft: Bool, _ sessions: Sessions, _ backend: inout Backend,
+    _ step: inout Step
+  ) -> Bool {
+    guard hasLeft, isWritten(player, sessions, backend) else {
+      ticket = nil
+      return false
+    }
+    if let taken = ticket { return backend.tickets.isCommitted(taken) }
+    ticket = store(for: player.character, sessions, &backend, &step)
+    return false
+  }
+
   /// Stores the acknowledgement of an offline character's written saves. Returns its ticket, or nil while it cannot be given.
-  static func store(for character: UInt32, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step)
+  private static func store(for character: UInt32, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step)
     -> UInt64?
   {
     if let holder = sessions.custody.holder(of: character) {
