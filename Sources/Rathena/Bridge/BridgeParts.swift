@@ -13,6 +13,7 @@ struct BridgeParts {
   var guildStorages: GuildStorages = GuildStorages()
   var boundItems: BoundItemRequests = BoundItemRequests()
   var edits: EditPermissions = EditPermissions()
+  var relations: EndedRelations = EndedRelations()
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   var creations: Creations = Creations()
@@ -84,6 +85,7 @@ struct BridgeParts {
       boundItems.note(save: frame, of: character, in: reign, sequence: step.sequence)
       backend.cache.learn(save: frame, layout: step.dialect.character)
     }
+    relations.note(submitted: frame, sessions.presence, &step)
     if frame.command == Command.authRequest, let account = try? frame.subject().account {
       backend.upstream.endRounds(holding: account, &step)
     }
@@ -157,6 +159,12 @@ struct BridgeParts {
 
   mutating func advanceEdits(_ step: inout Step) { edits.advance(sessions, policy, gate, &backend, &step) }
 
+  mutating func advanceSettlements(_ step: inout Step) {
+    advanceBoundItems(&step)
+    relations.advance(sessions, gate, &backend, &step)
+    advanceEdits(&step)
+  }
+
   mutating func flush(_ step: inout Step) {
     backend.upstream.flush(presence: presence, servers: backend.servers, shards: &backend.shards, &step)
   }
@@ -220,7 +228,10 @@ struct BridgeParts {
   mutating func deliver(entry: Frame, as custom: CustomEntry? = nil, to stream: Downstream, _ step: inout Step) {
     step.effects.awaitingCommit.append(stream.reign.host)
     let accepted = try? AuthAcceptedFrame(entry, step.dialect.character.entry)
-    if let accepted { relay.playerEnters(accepted, at: stream, &step) }
+    if let accepted {
+      relay.playerEnters(accepted, at: stream, &step)
+      relations.noteEntry(of: accepted.player.character)
+    }
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
       policy.deliver(entry: $0, as: custom, to: stream, in: scene, &step)
     }

@@ -55,8 +55,7 @@ package struct Multiplexer {
     if parts.backend.upstream.needsFlush { parts.flush(&step) }
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
       parts.sessions.finishLogouts(&parts.backend, &step)
-      parts.advanceBoundItems(&step)
-      parts.advanceEdits(&step)
+      parts.advanceSettlements(&step)
     }
     if step.hasProvenSaves { hosts.retryCustomEntries(&parts, &step) }
     parts.guildStorages.advance(parts.sessions.unjudged, &parts.backend, &step)
@@ -163,8 +162,7 @@ package struct Multiplexer {
     case .committed(let ticket):
       parts.backend.tickets.noteCommit(through: ticket)
       AnswerDelivery.releaseAttachments(&parts, &step)
-      parts.advanceBoundItems(&step)
-      parts.advanceEdits(&step)
+      parts.advanceSettlements(&step)
       parts.claims.advance(&parts.answers, &parts.backend, &step)
     case .restoreAnswer(let answer):
       parts.claims.restore(answer)
@@ -221,6 +219,7 @@ package struct Multiplexer {
     parts.doorRequests = DoorRequests(settings: parts.settings)
     parts.guildStorages.stopServing(&step)
     parts.boundItems = BoundItemRequests()
+    parts.relations = EndedRelations()
     parts.attachments = UnsavedAttachments()
     let dropsAttachment: Bool = parts.answers.hasHeld
     parts.answers = KeptAnswers()

@@ -14,10 +14,13 @@ package enum Command {
   package static let changeServer: UInt16 = 0x2b05
   package static let changeServerAnswer: UInt16 = 0x2b06
   package static let othersMaps: UInt16 = 0x2b04
+  package static let removeFriend: UInt16 = 0x2b07
   package static let askName: UInt16 = 0x2b08
   package static let nameAnswer: UInt16 = 0x2b09
   package static let askCooldowns: UInt16 = 0x2b0a
   package static let sexChanged: UInt16 = 0x2b0d
+  package static let divorce: UInt16 = 0x2b11
+  package static let divorced: UInt16 = 0x2b12
   package static let ownAddress: UInt16 = 0x2b13
   package static let banned: UInt16 = 0x2b14
   package static let saveCooldowns: UInt16 = 0x2b15
@@ -34,6 +37,7 @@ package enum Command {
   package static let famePoints: UInt16 = 0x2b22
   package static let keepalive: UInt16 = 0x2b23
   package static let keepaliveAnswer: UInt16 = 0x2b24
+  package static let adoptionEnded: UInt16 = 0x2b25
   package static let authRequest: UInt16 = 0x2b26
   package static let authRefused: UInt16 = 0x2b27
   package static let vipStatus: UInt16 = 0x2b2b

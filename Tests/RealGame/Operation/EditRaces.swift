@@ -1,7 +1,7 @@
 import Control
 import MeshLab
 
-/// A player schedules a character's deletion. The char-server writes the date, and any later save would erase it.
+/// The char-server writes a deletion date or ends a relation, and any later save would undo that.
 /// Needs the verbs of `RaceTests`.
 struct EditRaces {
   let game: Game
@@ -24,6 +24,7 @@ struct EditRaces {
       try mesh.move(try shard())
       try logInAndEdit(player)
     }
+    game.test("edit.relations", expecting: [SaveObstacle.trigger.line]) { try separateBeforeTheRepeatedSave() }
   }
 
   /// Gives `body` a player who has never logged in. The date must be stored once the mesh has settled again.
@@ -67,6 +68,38 @@ struct EditRaces {
     try outcome.get()
     try awaitAnswer(to: player)
     try awaitEarnings(of: player)
+  }
+
+  /// The rejected final save has the partner and the friend.
+  private func separateBeforeTheRepeatedSave() throws {
+    defer { game.meshed.dismissAll() }
+    try mesh.settle()
+    let obstacle = SaveObstacle.trigger
+    let asker = try game.meshed.newPlayer(.init(place: .prontera))
+    let leaver = try game.meshed.newPlayer(.init(place: .prontera))
+    try leaver.befriend(asker)
+    try asker.ask("race_marry \(leaver.account)")
+    guard try leaver.ask("race_partner") == "\(asker.character)" else { throw LabError("the wedding has failed") }
+    try mesh.rathena.query(obstacle.damage.replacing("$character", with: "\(leaver.character)"))
+    let outcome = Result {
+      try leaveWithUnsavedChanges(leaver)
+      leaver.disconnect()
+      try game.awaitLine(obstacle.line)
+      try game.loop.wait(for: "the final save", every: 0.2) {
+        try !mesh.players().contains { $0.account == leaver.account && $0.state == .playing }
+      }
+      asker.send(GamePacket(0x0203, .u32(leaver.account), .u32(leaver.character)))
+      try asker.receive(0x020a)
+      try asker.ask("race_divorce")
+      try game.loop.wait(for: "the divorce", every: 0.2) { try asker.ask("race_partner") == "0" }
+    }
+    try mesh.rathena.query(obstacle.cure)
+    try outcome.get()
+    try awaitEarnings(of: leaver)
+    try awaitLogout(of: leaver)
+    try game.loop.wait(for: "the end of both relations", every: 0.2) {
+      try isStored("partner_id = 0 AND char_id NOT IN (SELECT char_id FROM friends)", for: leaver)
+    }
   }
 
   private func editWithoutTheLastOwner(_ player: GameClient) throws {

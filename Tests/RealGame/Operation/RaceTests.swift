@@ -16,6 +16,9 @@ struct RaceTests {
       for (.@end = gettimetick(0) + atoi(getarg(0)); gettimetick(0) < .@end;) .@rounds++;
       atcommand "@kick " + (getarg(1) == "" ? strcharinfo(0) : getarg(1));
       """,
+      "race_marry": "marriage rid2name(atoi(getarg(0)));",
+      "race_divorce": "divorce;",
+      "race_partner": "return getpartnerid();",
       "conquer": "setcastledata getarg(0), CD_GUILD_ID, getcharid(2);",
       "owner": "return getcastledata(getarg(0), CD_GUILD_ID);",
       // More records than a successor reads in two rounds of its loop.

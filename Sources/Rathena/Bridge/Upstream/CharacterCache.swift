@@ -4,8 +4,6 @@ import Wire
 /// The latest data of the characters in the game. After a crash, and while the char-server is away, the bridge answers an
 /// entering player's map-server from here.
 struct CharacterCache {
-  private static let divorced: UInt16 = 0x2b12
-
   private var kept: KeptCharacters = KeptCharacters()
   private var memberships: UnsavedMemberships = UnsavedMemberships()
   /// Of `mmo_charstatus` and `s_storage` in the char-server's build.
@@ -48,7 +46,7 @@ struct CharacterCache {
 
   /// At a divorce, the char-server deletes both rings.
   mutating func learn(announcement frame: Frame) {
-    guard frame.command == CharacterCache.divorced else { return }
+    guard frame.command == Command.divorced else { return }
     for case let partner? in [try? frame.u32(at: 2), try? frame.u32(at: 6)] { kept.forgetInventory(of: partner) }
   }
 

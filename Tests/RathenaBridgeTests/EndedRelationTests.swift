@@ -1,0 +1,109 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+@Suite struct EndedRelationTests {
+  private let player: PlayerKey = Made.player(1)
+  private let other: PlayerKey = Made.player(2)
+
+  private var divorced: [UInt8] { pair(Command.divorced, player.character, other.character) }
+  private var repeatedDivorce: [UInt8] { pair(Command.divorce, player.character, 0) }
+  private var removal: [UInt8] { pair(Command.removeFriend, player.character, other.character) }
+  private var lastQuestion: [UInt8] { pair(Command.askStatusChanges, player.account, player.character) }
+  private var crossing: [UInt8] { Made.changeServer(player, map: "map1", address: Made.door(1)) }
+
+  /// Both are in play on shard 2.
+  private func stage() -> Rig {
+    var rig = Rig.stage(serving: 2)
+    for key in [player, other] {
+      rig.enter(key, at: 2)
+      rig.send(pair(Command.askStatusChanges, key.account, key.character))
+    }
+    rig.forget()
+    return rig
+  }
+
+  @Test func endingsPassAtOnceAndAgainWhenTheLogoutIsSettled() throws {
+    var rig = stage()
+    rig.commits = false
+    rig.send(Made.save(player, final: true))
+    #expect(rig.send(removal) == .passed)
+    rig.down(divorced)
+    rig.forget()
+    rig.prove()
+    #expect(!rig.upstream.contains(repeatedDivorce))
+    let ticket = try #require(rig.lastTicket)
+    rig.forget()
+    for _ in 0..<2 { rig.handle(.committed(ticket: ticket)) }
+    #expect(rig.upstream == [removal, repeatedDivorce])
+  }
+
+  @Test func aDivorceFollowsTheSavesInAFailedHostsLog() {
+    var rig = stage()
+    rig.ownersCatchUp = false
+    let successor = Made.reign(2, host: 9, epoch: 2)
+    rig.handle(.owner(successor.shard, successor))
+    rig.down(divorced)
+    Made.save(player, final: true).withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 10)) }
+    rig.handle(.caughtUp(successor))
+    #expect(!rig.upstream.contains(repeatedDivorce))
+    rig.prove()
+    #expect(rig.upstream.contains(repeatedDivorce))
+  }
+
+  @Test(arguments: 0...2) func aDivorceDuringACrossingReachesTheNextMapServerOnce(moment: Int) {
+    var rig = stage()
+    rig.send(crossing)
+    if moment == 0 { rig.down(divorced) }
+    rig.down(Made.changeAnswer(crossing))
+    if moment == 1 { rig.down(divorced) }
+    rig.enter(player, at: 1)
+    if moment == 2 { rig.down(divorced) }
+    rig.forget()
+    let load: [UInt8] = Made.askStorage(player, table: 1)
+    rig.send(load, from: 1)
+    #expect(rig.upstream == [repeatedDivorce, load])
+    rig.down(pair(Command.divorced, player.character, 0))
+    rig.forget()
+    rig.send(lastQuestion, from: 1)
+    #expect(rig.downstream[StreamID(1)] == [divorced])
+    rig.send(Made.save(player, final: true), from: 1)
+    rig.prove()
+    #expect(!rig.upstream.contains(repeatedDivorce))
+  }
+
+  @Test func nothingIsRepeatedForACharacterInPlay() {
+    var rig = stage()
+    rig.send(removal)
+    rig.down(divorced)
+    rig.forget()
+    rig.send(Made.save(player, final: true))
+    rig.prove()
+    #expect(rig.row(player) == nil)
+    #expect(!rig.upstream.contains(removal))
+    #expect(!rig.upstream.contains(repeatedDivorce))
+  }
+
+  @Test func aParentsNextMapServerLearnsOfADeletedChild() {
+    var rig = stage()
+    let notice: [UInt8] = pair(Command.adoptionEnded, other.character, player.character) + [9, 0, 0, 0]
+    rig.down(notice)
+    rig.send(crossing)
+    rig.down(Made.changeAnswer(crossing))
+    rig.enter(player, at: 1)
+    rig.forget()
+    rig.send(lastQuestion, from: 1)
+    #expect(rig.downstream[StreamID(1)] == [notice])
+  }
+
+  private func pair(_ command: UInt16, _ first: UInt32, _ second: UInt32) -> [UInt8] {
+    written(10) {
+      $0.command(command)
+      $0.u32(first)
+      $0.u32(second)
+    }
+  }
+}
