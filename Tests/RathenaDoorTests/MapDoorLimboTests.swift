@@ -345,6 +345,24 @@ struct MapDoorLimboTests {
     #expect(rig.end == nil && rig.door.counters.reentries == 30)
   }
 
+  @Test("a loss does not count if the player had settled and the shard has moved")
+  func movesAreNoLosses() {
+    func end(moves: Bool, loads: Bool, stay milliseconds: UInt64) -> MapDoorEnd? {
+      var rig = MapDoorRig.playing()
+      for epoch: UInt64 in 2...30 {
+        rig.pass(Nanoseconds.milliseconds(milliseconds))
+        rig.handle(.serverClosed)
+        rig.reenter(at: moves ? Made.reign(1, host: epoch % 2 == 0 ? 2 : 1, epoch: epoch) : Rig.reign)
+        if loads { rig.client(Rig.loadEnd) }
+      }
+      return rig.end
+    }
+    #expect(end(moves: true, loads: true, stay: 1_000) == nil)
+    #expect(end(moves: true, loads: true, stay: 999) == .lostTooOften)
+    #expect(end(moves: true, loads: false, stay: 1_000) == .lostTooOften)
+    #expect(end(moves: false, loads: true, stay: 1_000) == .lostTooOften)
+  }
+
   @Test("a map-server that says too much, or nothing that can be read, before it lets him in: the end")
   func badEntry() {
     var rig = MapDoorRig.playing()

@@ -12,6 +12,8 @@ package struct MapDoor {
   package static let heldLimit: Int = 1_024
   /// Limits the intents that one client can make its door report.
   private static let intentRate: Rate = Rate(4, burst: 16)
+  /// A crash that a player's arrival causes comes within this time after the map has loaded.
+  private static let settlingTime: UInt64 = Nanoseconds.seconds(1)
 
   private enum Side { case toClient, toServer }
 
@@ -53,6 +55,9 @@ package struct MapDoor {
   /// Since when he is to leave his map-server.
   private var movesSince: UInt64?
   private var losses: (since: UInt64, count: Int) = (0, 0)
+  private var loadedAt: UInt64 = 0
+  /// The reign whose map-server was lost after the player had settled there, until the re-entry.
+  private var lostWhileSettled: Reign?
   private var intentBudget: Allowance = Allowance()
   /// Separate, so that chat cannot crowd out a request.
   private var typedBudget: Allowance = Allowance()
@@ -283,7 +288,7 @@ package struct MapDoor {
       return true
     }
     switch command {
-    case ClientPacket.loadEnd: isLoading = false
+    case ClientPacket.loadEnd: (isLoading, loadedAt) = (false, now.monotonic)
     case ClientPacket.askTick, ClientPacket.ping: break
     default:
       // Its ids are those of the world before.
@@ -464,6 +469,7 @@ package struct MapDoor {
     if now.monotonic &- losses.since >= settings.lossSpan { losses = (now.monotonic, 0) }
     losses.count += 1
     guard losses.count <= settings.lossLimit else { return entry.end(.lostTooOften, into: &effects) }
+    if !isLoading, now.monotonic &- loadedAt >= MapDoor.settlingTime { lostWhileSettled = reign }
     beginLimbo(.lost, now: now, into: &effects)
   }
 
@@ -514,6 +520,9 @@ package struct MapDoor {
       counters.reentries &+= 1
       effects.events.append(.reentered(cause, after: now.monotonic &- limbo.since))
     }
+    // With the extension, a planned move also closes the stream. Only the next reign shows that the whole shard has gone.
+    if let lost = lostWhileSettled, let reign, reign.shard == lost.shard, reign.epoch > lost.epoch { losses.count -= 1 }
+    lostWhileSettled = nil
     entry.complete()
     early = []
     if movesSince != nil { leaveServer(now: now, into: &effects) }

@@ -76,8 +76,7 @@ final class DuplicationRun {
   private func play(_ disturbance: Disturbance, isEarning: Bool) throws -> DuplicationOutcome {
     try stage.loop.run(for: max(0, lastStrike + Mesh.failoverPause - 1 - LabClock.now))
     try tidy()
-    // A move away from home counts towards the door's limit too.
-    if try mesh.settle() { try stage.loop.run(for: max(0, lastStrike + 2 * Mesh.failoverPause - 1 - LabClock.now)) }
+    try mesh.settle()
     try stage.awaitAnswers()
     var ledger = DuplicationLedger(start: try count())
     let everyone = stage.players

@@ -9,7 +9,7 @@ import WorldData
 final class Mesh {
   /// Seconds for map-servers to load on a busy machine.
   static let loadingLimit: Double = 600
-  /// Seconds between one player's failovers. A door disconnects a player who loses more than 8 map-servers a minute.
+  /// Seconds between one player's failovers. A door may disconnect one who loses more than 8 map-servers a minute.
   static let failoverPause: Double = 8.5
 
   /// Home's tree, database, login-server and char-server.
