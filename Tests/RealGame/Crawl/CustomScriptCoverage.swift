@@ -34,7 +34,7 @@ struct CustomScriptCoverage {
     let reachable = all.filter { $0.approach != nil && !templates.contains($0.map) }
     let byPlace = Dictionary(grouping: reachable, by: \.place)
     // An operator's script may not compile on plain rAthena either.
-    rejected = game.single.rathena.rejectedScripts()
+    rejected = game.single.rathena.rejectedScripts().intersection(ListedSkip.neededScripts.values)
     for path in rejected.sorted() { Report.note("the single map-server cannot compile \(path)") }
     for path in scripts.paths {
       let npcs = scripts.npcs(in: path).compactMap { npc in byPlace[npc.place]?.first { $0.name == npc.name } }
