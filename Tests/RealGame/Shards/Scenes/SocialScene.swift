@@ -4,6 +4,7 @@ import MeshLab
 final class SocialScene: ShardScene {
   private static let ware: Int = 909
   private static let emergencyCall: Int = 10_013
+  private static let castBegins: [Int] = [0x07fb, 0x0b1a]
   /// Seconds. The recall skills take 20.
   private static let recallLimit: Double = 35
 
@@ -40,10 +41,12 @@ final class SocialScene: ShardScene {
         """
       ]
     ],
-    // By default, a party's new leader must be on the same map, and pre-renewal blocks guild skills after a login.
-    files: ["conf/import/battle_conf.txt": "\nchange_party_leader_samemap: no\nguild_skill_relog_delay: 0\n"])
+    // By default, a party's new leader must be on the same map, and pre-renewal blocks guild skills for 5 minutes.
+    files: ["conf/import/battle_conf.txt": "\nchange_party_leader_samemap: no\nguild_skill_relog_delay: 10000\n"])
 
-  var rows: [ShardRow] { chatRows + groupRows + friendRows + recallRows + [shopSearch] + battlegroundRows }
+  var rows: [ShardRow] {
+    [chatRows, groupRows, guildBlockRows, friendRows, recallRows, [shopSearch], battlegroundRows].flatMap { $0 }
+  }
 
   private var chatRows: [ShardRow] {
     [
@@ -116,19 +119,49 @@ final class SocialScene: ShardScene {
         let ann = try cast.guildMaster("Ann", at: .payon, guildSkills: [SocialScene.emergencyCall])
         let bob = try cast.player("Bob", at: .payon)
         try cast.join(bob, thenGoTo: .geffen, by: ann.inviteToGuild)
+        // Once the login's block has ended, crossings must not start another.
+        if let end = ann.view.cooldowns[SocialScene.emergencyCall] {
+          try cast.pause(max(0, end - cast.stage.loop.gameTime) + ShardCast.echoTime)
+        }
+        try cast.stage.warp(ann, to: .geffen)
         try cast.stage.warp(ann, to: .init("guild_vs1", 50, 50))
         try cast.arrive(bob, on: "guild_vs1", upTo: 15) { ann.use(skill: SocialScene.emergencyCall) }
-        let castBegins = [0x07fb, 0x0b1a]
-        _ = try ann.receive(anyOf: castBegins)
+        _ = try ann.receive(anyOf: SocialScene.castBegins)
         // Pre-renewal does not save the cooldown, which must survive the crossings all the same.
         try cast.stage.warp(ann, to: .geffen)
         try cast.stage.warp(ann, to: .init("guild_vs1", 50, 50))
-        ann.use(skill: SocialScene.emergencyCall)
-        try cast.ask(ann, "place")
-        guard !castBegins.contains(where: { ann.hasReceived($0) }) else { throw LabError("the cooldown has ended") }
+        guard try !SocialScene.beginsCall(ann, in: cast) else { throw LabError("the cooldown has ended") }
         return try cast.ask(bob, "place")
       },
     ]
+  }
+
+  /// Only pre-renewal has the block.
+  private var guildBlockRows: [ShardRow] {
+    [
+      ShardRow("guild-block", "a guild skill just after a login and a crossing") { cast in
+        let ann = try cast.guildMaster("Ann", at: .geffen, guildSkills: [SocialScene.emergencyCall])
+        try cast.stage.warp(ann, to: .payon)
+        try cast.stage.warp(ann, to: .init("guild_vs1", 50, 50))
+        return try SocialScene.beginsCall(ann, in: cast) ? "cast" : "blocked"
+      },
+      ShardRow("guild-block-crash", "the block of guild skills after a crash") { cast in
+        let ann = try cast.guildMaster("Ann", at: .payon, guildSkills: [SocialScene.emergencyCall])
+        try cast.pause(3)
+        let before: Double = ann.view.cooldowns[SocialScene.emergencyCall] ?? 0
+        return try cast.afterFailover(of: ["payon"], awaiting: [ann]) {
+          let after: Double = ann.view.cooldowns[SocialScene.emergencyCall] ?? 0
+          let isExtended: Bool = after > before + 2
+          return "blocked \(before != 0), extended \(isExtended)"
+        }
+      },
+    ]
+  }
+
+  private static func beginsCall(_ master: GameClient, in cast: ShardCast) throws -> Bool {
+    master.use(skill: emergencyCall)
+    try cast.ask(master, "place")
+    return castBegins.contains { master.hasReceived($0) }
   }
 
   private var friendRows: [ShardRow] {

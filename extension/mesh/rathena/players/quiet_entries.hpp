@@ -23,10 +23,9 @@ class QuietEntries {
     });
   }
 
-  /// Before the frame with the player's guild, if this map-server does not know the guild yet.
-  void begin_guild(const map_session_data& sd, const mmo_guild& guild) {
-    if (strncmp(guild.master, sd.status.name, NAME_LENGTH) == 0) lift_guild_skill_delay();
-    withhold_guild_notice(sd);
+  /// Until `end_frame`, pre-renewal does not block a guild master's skills.
+  void lift_guild_skill_delay() {
+    if (!guild_skill_delay_) guild_skill_delay_ = std::exchange(battle_config.guild_skill_relog_delay, 0);
   }
 
   void end_frame() {
@@ -87,10 +86,6 @@ class QuietEntries {
     for (const auto& [account, character, is_online] : std::exchange(friend_notices_, {})) {
       unsend_friend_state(account, character, is_online);
     }
-  }
-
-  void lift_guild_skill_delay() {
-    if (!guild_skill_delay_) guild_skill_delay_ = std::exchange(battle_config.guild_skill_relog_delay, 0);
   }
 
   std::optional<PacketTap> tap_;

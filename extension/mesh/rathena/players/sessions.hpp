@@ -67,7 +67,7 @@ class Sessions : public Module {
     if (frame.command() == command::entry_accepted) {
       begin_entry(frame);
     } else if (frame.command() == command::variables) {
-      if (is_arriving(frame.u32(4))) quiet_.begin_activation();
+      begin_variables(frame.u32(4));
     } else if (frame.command() == command::statuses) {
       map_session_data* sd = is_arriving(frame.u32(4)) ? map_id2sd(frame.u32(4)) : nullptr;
       if (sd != nullptr && !sd->state.pc_loaded) present_.at(frame.u32(4)).arrival->state.apply_loaded(*sd);
@@ -75,8 +75,7 @@ class Sessions : public Module {
       const auto& guild = *reinterpret_cast<const mmo_guild*>(frame.data() + 4);
       if (guild_search(guild.guild_id) != nullptr) return;
       for (const guild_member& member : guild.member) {
-        const map_session_data* sd = is_arriving(member.account_id) ? map_charid2sd(member.char_id) : nullptr;
-        if (sd != nullptr) quiet_.begin_guild(*sd, guild);
+        if (const map_session_data* sd = map_charid2sd(member.char_id)) begin_guild(*sd, guild);
       }
     }
   }
@@ -85,6 +84,7 @@ class Sessions : public Module {
     quiet_.end_frame();
     login_effects_.after_frame(frame);
     if (frame.command() == command::entry_accepted) finish_entry(frame.u32(4));
+    if (const std::uint32_t account = std::exchange(early_login_, 0)) block_guild_skills(account);
   }
 
   void sent_frame(Frame& frame) override {
@@ -144,6 +144,8 @@ class Sessions : public Module {
   struct Session {
     Key key;
     int32 stated_group = 0;
+    /// The guild with which a continued login has arrived.
+    std::optional<int32> carried_guild;
     std::optional<Departure> departure;
     /// Until the player is on the map.
     std::optional<Arrival> arrival;
@@ -216,6 +218,7 @@ class Sessions : public Module {
     const bool is_changing_servers = frame.u8(24) != 0;
     session.arrival = arrivals_.claim(session.key, character.char_id, is_changing_servers);
     if (!session.arrival) return;
+    session.carried_guild = static_cast<int32>(character.guild_id);
     quiet_.begin_entry(*node->sd);
     if (Reader(session.arrival->message).flag(carry_field::checks_cell)) find_free_cell(*node->sd, character);
   }
@@ -240,6 +243,32 @@ class Sessions : public Module {
       report(std::string("Used the saved status changes of ") + sd->status.name + ": " + error.what());
     }
     login_effects_.withhold(*sd, players_.has_state_for(*sd));
+  }
+
+  /// The last frame of variables makes the player active.
+  void begin_variables(std::uint32_t account) {
+    if (is_arriving(account)) return quiet_.begin_activation();
+    const map_session_data* sd = find_player(account);
+    if (sd != nullptr && !sd->state.active && !sd->state.connect_new) early_login_ = account;
+  }
+
+  /// rAthena omits a login's block if it knows the guild and the client loads its map before the variables arrive. Here
+  /// the roster precedes the player, and the variables may have a long way.
+  static void block_guild_skills([[maybe_unused]] std::uint32_t account) {
+#ifndef RENEWAL
+    map_session_data* sd = map_id2sd(account);
+    const int32 delay = battle_config.guild_skill_relog_delay;
+    if (sd != nullptr && sd->state.gmaster_flag && delay != 0) guild_block_skill(either(*sd), delay);
+#endif
+  }
+
+  /// rAthena takes the first frame of a guild for its members' login. It may come after the map has loaded.
+  void begin_guild(const map_session_data& sd, const mmo_guild& guild) {
+    const auto entry = present_.find(sd.status.account_id);
+    if (entry == present_.end()) return;
+    const bool is_master = strncmp(guild.master, sd.status.name, NAME_LENGTH) == 0;
+    if (is_master && entry->second.carried_guild == static_cast<int32>(guild.guild_id)) quiet_.lift_guild_skill_delay();
+    if (entry->second.arrival) quiet_.withhold_guild_notice(sd);
   }
 
   /// The player's first map has loaded. Returns whether the login events run.
@@ -333,6 +362,8 @@ class Sessions : public Module {
   SessionArrivals arrivals_;
   /// By account.
   Present present_;
+  /// During a frame of variables: the account of a new login whose client has loaded its map already.
+  std::uint32_t early_login_ = 0;
   std::uint32_t turn_ = 0;
 };
 
