@@ -520,7 +520,7 @@ package struct MapDoor {
       counters.reentries &+= 1
       effects.events.append(.reentered(cause, after: now.monotonic &- limbo.since))
     }
-    // With the extension, a planned move also closes the stream. Only the next reign shows that the whole shard has gone.
+    // With the extension, a planned move also closes the stream. Only the next reign shows that the shard has moved.
     if let lost = lostWhileSettled, let reign, reign.shard == lost.shard, reign.epoch > lost.epoch { losses.count -= 1 }
     lostWhileSettled = nil
     entry.complete()
