@@ -42,7 +42,7 @@ final class SocialScene: ShardScene {
       ]
     ],
     // By default, a party's new leader must be on the same map, and pre-renewal blocks guild skills for 5 minutes.
-    files: ["conf/import/battle_conf.txt": "\nchange_party_leader_samemap: no\nguild_skill_relog_delay: 10000\n"])
+    files: ["conf/import/battle_conf.txt": "\nchange_party_leader_samemap: no\nguild_skill_relog_delay: 20000\n"])
 
   var rows: [ShardRow] {
     [chatRows, groupRows, guildBlockRows, friendRows, recallRows, [shopSearch], battlegroundRows].flatMap { $0 }
