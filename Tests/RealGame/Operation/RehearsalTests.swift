@@ -44,6 +44,15 @@ struct RehearsalTests {
       try expectRefusal(of: ["deploy"])
       try expectRows(starts: 2)
     }
+    // Each map-server loads for so long that it drops its first link.
+    game.test("slow-load") {
+      let tree = mesh.rathena.tree
+      try tree.append("\nstall_time: 3\n", to: "conf/import/packet_conf.txt")
+      try tree.append(
+        "-\tscript\tSlow\t-1,{\nOnInit:\nquery_sql \"SELECT SLEEP(8)\", .@x;\nend;\n}\n", to: "npc/slow.txt")
+      try tree.append("\nnpc: npc/slow.txt\n", to: "npc/scripts_custom.conf")
+      try expectRefusal(of: ["deploy"])
+    }
   }
 
   /// Runs the command with a map-server that lacks the extension.

@@ -24,7 +24,11 @@ struct TrialCharServer {
   var hasExtension: Bool { ExtensionState(login: login) == .active }
 
   mutating func serve() {
-    link = link ?? listener.accept()
+    // rAthena calls again after a silence of twice its `stall_time`, which includes its own loading time.
+    while let next = listener.accept() {
+      link = next
+      if onlineSince == nil { (login, cutter, isAdmitted) = ([], ExtensionCutter(), false) }
+    }
     guard let bytes = link?.receive(), onlineSince == nil else { return }
     let missing = ExtensionState.loginSize - login.count
     login += bytes.prefix(missing)
