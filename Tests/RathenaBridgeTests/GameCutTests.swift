@@ -77,14 +77,18 @@ import Wire
     #expect(rig.effects.takeToHosts().last == CharLinkMessage.FromBridge.endCut(7).encoded())
   }
 
-  @Test(arguments: [0, 31] as [UInt64]) mutating func onlyARecentKeptAttachmentIsInFlight(seconds: UInt64) {
+  @Test(arguments: [false, true]) mutating func aKeptAttachmentIsInTheCutUntilItsReceipt(isGiven: Bool) throws {
     var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.attachment) })
     announcement.actor = player.character
     rig.receive(.relay(stream: 1, announcement))
     rig.down(Made.frame(Command.attachment, size: 16, [4: player.character, 8: 5, 12: 900]))
-    rig.mesh.now.wall += Nanoseconds.seconds(seconds)
+    let number = rig.mesh.now.wall
     makeReady()
-    #expect(ready?.hasMail == (seconds == 0))
+    #expect(ready?.hasMail == false)
+    if isGiven { rig.up(VariableMark.answer.frame(for: player, value: number)) }
+    rig.handle(.endCut(7))
+    guard case .ended(.success(let content))? = events.last else { throw CutFailure.tooSlow }
+    #expect(content.answers.map(\.number) == (isGiven ? [] : [number]))
   }
 
   @Test mutating func aCutWaitsForTheCommitOfAnAttachment() {
@@ -102,13 +106,16 @@ import Wire
     #expect(events.count == 1 && outcome == nil)
   }
 
-  @Test mutating func anAttachmentThatIsBeingClaimedIsInFlight() {
+  @Test mutating func aCutWaitsThreeSecondsForAClaimAndThenReportsIt() {
     var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.attachment) })
     announcement.actor = player.character
     rig.receive(.relay(stream: 1, announcement))
     rig.up(Made.frame(Command.takeAttachment, [2: player.character, 6: 5], u8: [10: 1]))
     confirm()
     makeReady()
+    #expect(ready == nil)
+    wait(milliseconds: 3_000)
+    confirm()
     #expect(ready?.hasMail == true)
   }
 

@@ -94,7 +94,8 @@ struct GameCut {
       askForMarkers(multiplexer, streams, mesh, &effects)
       phase = .marking(until: wake(after: GameCut.markLimit, mesh, &effects))
       return advance(multiplexer, streams, mesh, &effects)
-    case .marking(let until) where marks.count == asked.count || now >= until:
+    // A claim changes the database by itself, and marked shards begin no further one.
+    case .marking(let until) where marks.count == asked.count && multiplexer.parts.claims.isIdle || now >= until:
       phase = .draining
       return .sync
     case .draining where isSynced:
@@ -103,8 +104,7 @@ struct GameCut {
       }
       phase = .ready(variables: variables, answers: multiplexer.parts.answers.all)
       let reigns = standing(multiplexer).map(\.reign)
-      let isInFlight = multiplexer.hasMailInFlight(in: reigns, at: mesh.now.wall)
-      return .report(.ready(shards: reigns.map(\.shard), hasMailInFlight: isInFlight))
+      return .report(.ready(shards: reigns.map(\.shard), hasMailInFlight: multiplexer.hasMailInFlight(in: reigns)))
     default: return nil
     }
   }
@@ -123,7 +123,9 @@ struct GameCut {
   func outcome(_ multiplexer: Multiplexer, _ mesh: any MeshView) -> Result<CutContent, CutFailure> {
     if let failure = failure(multiplexer, at: mesh.now.monotonic) { return .failure(failure) }
     guard case .ready(let variables, let answers) = phase else { return .failure(.tooSlow) }
-    return .success(CutContent(shards: standing(multiplexer), variables: variables, answers: answers))
+    // A shard that has not stood still may have saved an answer's value into the caller's view.
+    let owed: [KeptAnswer] = answers.filter { multiplexer.parts.answers.contains($0.number, of: $0.player.character) }
+    return .success(CutContent(shards: standing(multiplexer), variables: variables, answers: owed))
   }
 
   func releaseHosts(_ mesh: any MeshView, _ effects: inout RathenaEffects) {

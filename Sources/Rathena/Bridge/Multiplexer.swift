@@ -33,10 +33,9 @@ package struct Multiplexer {
 
   package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
 
-  /// Whether a mail or an attachment has left the database or a character's save, and has not reached the other.
-  func hasMailInFlight(in reigns: [Reign], at wall: UInt64) -> Bool {
-    hosts.hasParkedMail || parts.attachments.contains { reigns.contains($0.reign) }
-      || parts.answers.hasRecentAttachment(at: wall) || !parts.claims.isIdle
+  /// Whether a mail's content may be neither in the database nor among the kept answers.
+  func hasMailInFlight(in reigns: [Reign]) -> Bool {
+    hosts.hasParkedMail || parts.attachments.contains { reigns.contains($0.reign) } || !parts.claims.isIdle
   }
 
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {

@@ -3,8 +3,8 @@ import MeshLab
 import RathenaProtocol
 import Wire
 
-/// Backs the game up while a crowd plays, and counts what each backup holds. Then all machines are wiped, and the last
-/// backup is restored and played on.
+/// Backs the game up while a crowd plays, and counts what each backup holds. Then all machines are wiped, and the
+/// backup that owes most attachments is restored and played on.
 struct BackupRun {
   static let content: SceneContent = SceneContent(
     script: "prontera,150,150,0\tscript\tBackupMemory\t-1,{\nend;\n}",
@@ -28,7 +28,7 @@ struct BackupRun {
   /// Returns whether the game was restored.
   func play(chance: inout Chance) throws -> Bool {
     let folder = mesh.home.machine.folder + "/../backups"
-    var last: BackupReply?
+    var chosen: BackupReply?
     game.test("backup") {
       // Records then come from home and from another host.
       for (town, host) in zip(economy.towns, mesh.hosts.prefix(2)) { try mesh.move(town.shard, to: host) }
@@ -38,19 +38,20 @@ struct BackupRun {
       try crowd.awaitActions(3, on: game.loop)
       let replies: [BackupReply] = try (0..<(game.options.isFull ? BackupRun.backups.full : BackupRun.backups.quick))
         .map { _ in try mesh.home.control(json: ["backup", folder]) }
-      last = replies.last
+      chosen = try replies.max { try attachments(in: $0.path).count < attachments(in: $1.path).count }
       func span(_ values: [Double]) -> String { "\((values.min() ?? 0).shown) to \((values.max() ?? 0).shown) s" }
       Report.write(
         "figure: in \(replies.count) backups, saves waited \(span(replies.compactMap(\.holdSeconds))), and tables were "
           + "locked for \(span(replies.compactMap(\.lockSeconds)))")
       for reply in replies { try require(count(in: reply.path), "the backup \(reply.path)") }
     }
-    guard let last, game.wants("restore") else { return false }
+    guard let chosen, game.wants("restore") else { return false }
     game.test("restore") {
       let start = LabClock.now
-      try mesh.restore(last.path)
+      try mesh.restore(chosen.path)
       Report.write("figure: the game was restored in \(Int(LabClock.now - start)) s")
-      try require(economy.count(), "the restored game")
+      try collect(attachments(in: chosen.path))
+      try require(economy.count(expecting: expected), "the restored game")
       try withWitness { witness in
         let (variables, monster) = try (witness.ask("backup_recall"), witness.ask("find prontera \(BackupRun.monster)"))
         guard variables == "11 22 33", monster != "0" else {
@@ -63,6 +64,27 @@ struct BackupRun {
     return true
   }
 
+  private func savedGame(in backup: String) throws -> SavedGame {
+    try Files.bytes(backup + "/map-state").withUnsafeBytes { try SavedGame($0) }
+  }
+
+  /// Those that have left their mails, and that a restored game gives at their players' next login.
+  private func attachments(in backup: String) throws -> [KeptAnswer] {
+    try savedGame(in: backup).answers.filter { $0.command == RathenaProtocol.Command.attachment }
+  }
+
+  private func collect(_ attachments: [KeptAnswer]) throws {
+    Report.note("the restored game owes \(attachments.count) attachments")
+    for account in Set(attachments.map(\.player.account)).sorted() {
+      let user = try mesh.rathena.query("SELECT userid FROM login WHERE account_id = \(account)").joined()
+      let player = game.loop.addClient(user: String(user), server: game.meshed.server)
+      defer { game.loop.remove(player) }
+      try game.loop.wait(for: "the login of \(user)", upTo: 120, every: 1) { (try? player.logIn()) != nil }
+      try player.ask("zeny")
+      try game.loop.run(for: 2)
+    }
+  }
+
   private func withWitness(_ body: (GameClient) throws -> Void) throws {
     defer { game.meshed.dismissAll() }
     try body(game.meshed.newPlayer(.poor(at: .prontera)))
@@ -73,7 +95,7 @@ struct BackupRun {
     guard wrong.isEmpty else { throw LabError("\(subject) has \(wrong.prefix(5).joined(separator: "; "))") }
   }
 
-  /// Loads the dump into a spare database, and reads the ground items from the records.
+  /// Loads the dump into a spare database, and reads the ground items and the kept attachments from the map state.
   private func count(in backup: String) throws -> Economy.Count {
     let (rathena, dump) = (game.single.rathena, game.single.rathena.machine.folder + "/audit.sql")
     let script = #"gzip -dc "$1/database-1.sql.gz" | sed '/^USE /d; /^CREATE DATABASE /d' >"$2""#
@@ -81,8 +103,12 @@ struct BackupRun {
     try rathena.query("CREATE OR REPLACE DATABASE audit")
     try rathena.query("source \(dump)", in: "audit")
     var count = try Economy.Count { try rathena.query($0, in: "audit") }
-    let saved = try Files.bytes(backup + "/map-state").withUnsafeBytes { try SavedGame($0) }
-    for record in saved.shards.flatMap(\.records) where record.key.type == .groundItem {
+    // These players attach at most one stack.
+    for answer in try attachments(in: backup).map({ GamePacket(bytes: $0.frame) }) {
+      count.places["kept answers", default: [:]][Economy.zeny, default: 0] += answer.u32(at: 12)
+      count.places["kept answers", default: [:]][answer.u32(at: 20), default: 0] += answer.u16(at: 24)
+    }
+    for record in try savedGame(in: backup).shards.flatMap(\.records) where record.key.type == .groundItem {
       let item = try RecordFields(bytes: record.value ?? []).message(1).numbers
       let (kind, amount) = (Int(item[1] ?? 0), Int(item[2] ?? 0))
       if Economy.kinds.contains(kind) { count.places["the ground", default: [:]][kind, default: 0] += amount }

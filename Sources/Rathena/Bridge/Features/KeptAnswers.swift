@@ -10,8 +10,6 @@ struct KeptAnswers {
   private static let leastCost: Int = 1 << 10
   /// With a number for the mail or the auction, these return nothing.
   private static let confirmations: [UInt16] = [0x384d, 0x3851]
-  /// An older attachment waits for its player's return or for room, which can take days.
-  private static let deliveryTime: UInt64 = Nanoseconds.seconds(30)
 
   /// By account: the answers that an extension has announced.
   private var awaited: NewestEntries<UInt32, [(command: UInt16, player: PlayerKey)]> = NewestEntries(
@@ -39,11 +37,6 @@ struct KeptAnswers {
   }
 
   func contains(_ answer: KeptAnswer) -> Bool { waiting(for: answer.player.character).contains(answer) }
-
-  /// An attachment's number is the time of its claim or arrival.
-  func hasRecentAttachment(at wall: UInt64) -> Bool {
-    answers.values.joined().contains { $0.command == Command.attachment && wall < $0.number + KeptAnswers.deliveryTime }
-  }
 
   mutating func restore(_ answer: KeptAnswer) {
     let others = waiting(for: answer.player.character)
