@@ -17,7 +17,7 @@ enum ReleasedStateSuite {
   /// Only the first map-server is the old one, so each disturbance needs a game of its own.
   static func play(_ disturbance: Disturbance, in game: Game) throws {
     guard let release = game.options.previousRelease else { throw LabError("this suite needs --previous-release") }
-    let cache = try BuildCache(building: release, for: game.report.suite, game.options)
+    let cache = try BuildCache(building: release, game.options)
     let root = game.mesh.rathena.tree.root
     try Command.demand(["cp", cache.folder + "/map-server", "\(root)/\(program)"], folder: root)
     let bench = try Bench(game, standbys: 1, firstProgram: program)

@@ -25,11 +25,16 @@ struct BuildCache {
   }
 
   /// With the extension of an earlier release.
-  init(building release: String, for suite: String, _ options: RunOptions) throws {
+  init(building release: String, _ options: RunOptions) throws {
     var options = options
-    // Suites run side by side, and a build removes old builds from its cache.
-    (options.release, options.cache) = (release, "\(options.cache)/\(suite)")
+    // A build removes old builds from its cache.
+    options.cache += release == options.earlierRelease ? "/earlier" : "/previous"
+    options.release = release
     try self.init(options)
+    // Suites run side by side.
+    let lock: Int32 = open(options.cache, O_RDONLY | O_CLOEXEC)
+    defer { close(lock) }
+    guard flock(lock, LOCK_EX) == 0 else { throw LabError("\(options.cache) cannot be locked") }
     _ = try build()
   }
 

@@ -33,7 +33,7 @@ final class Game {
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
     func cache() throws -> BuildCache {
-      try plan.release.map { try BuildCache(building: $0, for: report.suite, options) } ?? BuildCache(options)
+      try plan.release.map { try BuildCache(building: $0, options) } ?? BuildCache(options)
     }
     let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try cache())
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
