@@ -220,11 +220,13 @@ final class HomeService: Service {
     try requireHome()
     guard host != identity.host else { return }
     let entry = status?.hosts.first { HostID($0.host.id) == host }
-    guard let entry, entry.role == .replica, entry.canServe, entry.lagSeconds ?? 0 < 5, otherMembers.contains(host)
-    else {
+    guard let entry, entry.role == .replica, entry.canServe, entry.lagSeconds ?? 0 < 5 else {
       throw Fault(
         .failoverBlocked,
         ["reason": "\(name(of: host)) has no current secondary database, or cannot run rAthena's servers"])
+    }
+    guard otherMembers.contains(host) else {
+      throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) has no replica of @bridge yet"])
     }
     guard !isMoving else { throw Fault(.failoverBlocked, ["reason": "home is already moving"]) }
     prepareMove { [unowned self] in move(to: host, .order) }

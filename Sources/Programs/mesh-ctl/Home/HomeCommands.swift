@@ -112,7 +112,7 @@ struct HomeMoveCommand: ParsableCommand {
           "Plan: move home to the host \"\(host.printable(limit: 40))\".", command: "home move", console)
       {
         console.showIfSlow("moving home")
-        reply = try console.connect().ask(.service(HomeMoveRequest(to: host)))
+        reply = try beginMove(console)
         let isMoved = Polling.wait(upTo: .seconds(60), every: .milliseconds(200)) {
           reply = (try? console.homeStatus()) ?? reply
           return hasArrived()
@@ -125,6 +125,23 @@ struct HomeMoveCommand: ParsableCommand {
       }
       console.show(home: reply)
       return .ok
+    }
+  }
+
+  /// A candidate that has just returned is fit before it has caught up, and home refuses the move until then.
+  private func beginMove(_ console: Console) throws(Fault) -> HomeReply {
+    let end: ContinuousClock.Instant = .now + .seconds(90)
+    while true {
+      do throws(Fault) {
+        return try console.connect().ask(.service(HomeMoveRequest(to: host)))
+      } catch {
+        let status: HomeReply = try console.homeStatus()
+        let target: HomeStatus.Host? = status.home?.hosts.first { $0.host.name == host || $0.host.id == host }
+        guard error.code == ErrorCode.failoverBlocked.rawValue, status.isServing, let target, target.role == .replica,
+          target.canServe, ContinuousClock.now < end
+        else { throw error }
+        sleep(1)
+      }
     }
   }
 }
