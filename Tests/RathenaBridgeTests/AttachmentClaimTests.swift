@@ -22,6 +22,8 @@ private struct PostOffice {
   var mail: Goods? = gift
   var date: UInt32 = 77
   var refusesRemoval: Bool = false
+  /// From the next crash on.
+  var hasFailover: Bool = false
   /// The table of items cannot be read.
   var isDamaged: Bool = false
   private(set) var gained: Goods = Goods()
@@ -89,7 +91,7 @@ private struct PostOffice {
     mesh.stored = stored.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     mesh.now.wall += 1_000
     if fault == .crash {
-      rig = BridgeRig(serves: false) { $0 = mesh }
+      rig = BridgeRig(serves: false, isReplicated: hasFailover) { $0 = mesh }
     } else {
       rig.handle(.serve(false))
       (rig.mesh, rig.effects.writes, rig.effects.barriers) = (mesh, [], [])
@@ -242,6 +244,17 @@ private struct PostOffice {
     office.suffer(.crash)
     office.settle()
     #expect(office.gained == gift && office.mail == nothing && office.recorded.isEmpty)
+  }
+
+  @Test(arguments: 0..<8) func aClaimSurvivesTheChangeToFailover(moves: Int) {
+    var office = PostOffice()
+    office.claim()
+    office.play(moves: moves)
+    office.hasFailover = true
+    office.rig.mesh.admit(3, .bridge, class: 0)
+    office.suffer(.crash)
+    office.settle()
+    #expect(office.gained == gift && office.mail == nothing && office.owesNothing && office.recorded.isEmpty)
   }
 
   @Test(arguments: [true, false]) func aRefusedAttachmentStaysInItsMail(crashes: Bool) {

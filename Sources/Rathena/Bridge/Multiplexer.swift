@@ -157,7 +157,9 @@ package struct Multiplexer {
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
     case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
     case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
-    case .onlyBridge(let isOnly): parts.claims.isExclusive = isOnly && !settings.isDatabaseReplicated
+    case .onlyBridge(let isOnly):
+      parts.claims.hasEscrow = settings.isDatabaseReplicated
+      parts.claims.isExclusive = isOnly || settings.isDatabaseReplicated
     case .committed(let ticket):
       parts.backend.tickets.noteCommit(through: ticket)
       AnswerDelivery.releaseAttachments(&parts, &step)

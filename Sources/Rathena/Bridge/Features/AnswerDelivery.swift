@@ -47,7 +47,10 @@ enum AnswerDelivery {
   /// True if `AttachmentClaims` has asked for the frame, which must not be forwarded.
   static func takes(claimed frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     let (isOwn, answer) = parts.claims.receive(frame, &parts.answers, &parts.backend, &step)
-    if let answer { send(answer, &parts, &step) }
+    guard let answer else { return isOwn }
+    // After `home enable`, a host may have repeated the request's mark. The claim is committed already.
+    endEscrow(of: [answer], parts, &step)
+    send(answer, &parts, &step)
     return isOwn
   }
 

@@ -44,8 +44,10 @@ struct AttachmentClaims {
   private static let changes: [UInt16] = [Command.takeAttachment, Command.deleteMail, Command.returnMail]
   private static let marker: SQLMarker = SQLMarker(.before, .char, ticket: 0)
 
-  /// No other bridge and no escrow can hand an attachment out.
+  /// No other bridge can hand an attachment out. With failover of home, only home's bridge has a database.
   var isExclusive: Bool = false
+  /// An escrow replaces new claims. Those from before `home enable` are still settled.
+  var hasEscrow: Bool = false
 
   private var lines: [UInt32: Line] = [:]
   /// On the present link, oldest first. The limit of `ExpectedAnswers` applies.
@@ -74,7 +76,7 @@ struct AttachmentClaims {
       return false
     }
     let mayClaim =
-      frame.command == Command.takeAttachment && isExclusive && backend.upstream.isReady
+      frame.command == Command.takeAttachment && isExclusive && !hasEscrow && backend.upstream.isReady
       && backend.servers[stream]?.hasRelay == true
     guard mayClaim || lines[character] != nil else { return false }
     guard lines[character].map({ $0.requests.count < Self.requestLimit }) ?? (lines.count < Self.lineLimit) else {
