@@ -72,12 +72,14 @@ extension NodeTests.MeshTests {
     let folder = try #require(run.folders.first(where: { $0.hasPrefix("mesh-lab-") }))
     for node in 1...nodes {
       let socket = "\(run.scratch)/temporary/\(folder)/n\(node)/data/control.sock"
-      var status: StatusReply?
+      var warnings: [String]?
       _ = LabClock.wait(upTo: 60, every: 0.5) {
-        status = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
-        return status?.warnings.isEmpty == true
+        let status: StatusReply? = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
+        // That warning measures the machine, which the other tests keep busy.
+        warnings = status?.warnings.map(\.sentence).filter { !$0.contains("is short of CPU time") }
+        return warnings?.isEmpty == true
       }
-      #expect(status?.warnings.map(\.sentence) == [], "n\(node)")
+      #expect(warnings == [], "n\(node)")
     }
     #expect(run.process.terminate(within: 10) != nil)
   }
