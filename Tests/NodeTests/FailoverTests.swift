@@ -41,7 +41,7 @@ extension NodeTests {
         #expect(load.wait(for: 10, within: 20) == [])
         voter.process?.kill()
         // About six seconds of writes, more than every promise lasts.
-        #expect(load.wait(for: 120, of: playing, within: 90) == [], "shards stand still without the voter")
+        #expect(load.wait(for: 120, of: playing, within: 25) == [], "shards stand still without the voter")
         try lab.start(voter)
         #expect(load.wait(for: 10, within: 30) == [], "shards stand still although the voter is back")
         expectClean(try load.stop(), lab)

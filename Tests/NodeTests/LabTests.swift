@@ -72,14 +72,12 @@ extension NodeTests.MeshTests {
     let folder = try #require(run.folders.first(where: { $0.hasPrefix("mesh-lab-") }))
     for node in 1...nodes {
       let socket = "\(run.scratch)/temporary/\(folder)/n\(node)/data/control.sock"
-      var warnings: [String]?
+      var status: StatusReply?
       _ = LabClock.wait(upTo: 60, every: 0.5) {
-        let status: StatusReply? = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
-        // That warning measures the machine, which the other tests keep busy.
-        warnings = status?.warnings.map(\.sentence).filter { !$0.contains("is short of CPU time") }
-        return warnings?.isEmpty == true
+        status = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
+        return status?.warnings.isEmpty == true
       }
-      #expect(warnings == [], "n\(node)")
+      #expect(status?.warnings.map(\.sentence) == [], "n\(node)")
     }
     #expect(run.process.terminate(within: 10) != nil)
   }
