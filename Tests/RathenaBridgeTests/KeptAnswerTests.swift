@@ -162,14 +162,31 @@ import Wire
     #expect(delivered(to: 2, rig).count == (isCommitted ? 1 : 0))
   }
 
-  @Test(arguments: [true, false]) func aNewLinkEmptiesTheMailOfAHeldAttachment(isCommitted: Bool) throws {
+  @Test(arguments: [0, 1, 2]) func aNewLinkWaitsForTheCommitOfAnAttachment(earlyLinks: Int) throws {
     var rig = stageUncommittedAttachment()
     rig.handle(.upstreamClosed)
-    if isCommitted { try commit(&rig) }
+    for _ in 0..<earlyLinks { rig.connect() }
+    #expect(rig.upstreamCloses == earlyLinks)
+    try commit(&rig)
     #expect(!rig.upstream.contains(endOfEscrow) && delivered(to: 2, rig).isEmpty)
     rig.connect()
-    #expect(rig.upstream.contains(endOfEscrow))
-    #expect(delivered(to: 2, rig).count == (isCommitted ? 1 : 0))
+    #expect(rig.upstream.contains(endOfEscrow) && delivered(to: 2, rig) == [attachment])
+  }
+
+  @Test(arguments: [true, false]) func aNewLinkAndAPauseLeaveAnUncommittedAttachmentInItsMail(isRestored: Bool) throws {
+    var rig = stageUncommittedAttachment()
+    let number: UInt64 = try #require(rig.answers.keys.first)
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    rig.handle(.active(false))
+    rig.connect()
+    if isRestored { rig.handle(.restoreAnswer(KeptAnswer(number: number, player: player.key, frame: attachment))) }
+    rig.handle(.active(true))
+    #expect(!rig.upstream.contains(endOfEscrow))
+    #expect(rig.upstreamCloses == (isRestored ? 2 : 1))
+    try commit(&rig)
+    rig.connect()
+    #expect(rig.upstream.contains(endOfEscrow) == isRestored)
   }
 
   @Test func theNextBridgeEmptiesTheMailOfAStoredAttachment() {

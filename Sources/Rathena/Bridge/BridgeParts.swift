@@ -36,6 +36,7 @@ struct BridgeParts {
   var presence: Presence { sessions.presence }
   var isActive: Bool { backend.shards.isActive }
   var isLinked: Bool { backend.upstream.isReady }
+  var hasUncommittedAttachment: Bool { answers.awaitsCommit(in: backend.tickets) }
 
   func owner(of shard: ShardID) -> Reign? { backend.shards[shard].owner }
 

@@ -12,6 +12,8 @@ package struct Multiplexer {
   private var dialect: LinkDialect = .stock
   private var hosts: HostFrames = HostFrames()
   private var charServer: CharServerFrames = CharServerFrames()
+  /// An attachment that is restored after that pause may exist only on this host.
+  private var hasPausedBeforeCommit: Bool = false
 
   package init(settings: MultiplexerSettings) { parts = BridgeParts(settings: settings) }
 
@@ -126,6 +128,8 @@ package struct Multiplexer {
     case .nextDoor(let door, let next):
       parts.doorRequests.decide(door, next: next, &parts.sessions, &parts.backend, &step)
     case .upstreamOpened:
+      // The attachment is back in its mail. A mark now could lose it, and without one its player could ask again.
+      guard !parts.hasUncommittedAttachment else { return charServer.reset(&parts, &step) }
       charServer.closeUpstream(&parts, &step)
       parts.backend.upstream.open(&step)
     case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &parts, &step)
@@ -213,6 +217,8 @@ package struct Multiplexer {
     parts.backend.shards.isActive = active
     guard !active else {
       parts.sessions.activate(at: step.time)
+      if hasPausedBeforeCommit { AnswerDelivery.holdRestoredAttachments(&parts, &step) }
+      if parts.hasUncommittedAttachment { charServer.reset(&parts, &step) }
       // The char-server counts the players as the other bridge's until this one names them.
       return parts.announceUsers(&step)
     }
@@ -223,6 +229,7 @@ package struct Multiplexer {
     parts.relations = EndedRelations()
     parts.attachments = UnsavedAttachments()
     let dropsAttachment: Bool = parts.answers.hasHeld
+    hasPausedBeforeCommit = parts.hasUncommittedAttachment
     parts.answers = KeptAnswers()
     parts.edits.stopServing()
     parts.creations.stopServing()

@@ -27,6 +27,14 @@ enum AnswerDelivery {
     return true
   }
 
+  static func holdRestoredAttachments(_ parts: inout BridgeParts, _ step: inout Step) {
+    for answer in parts.answers.all where answer.command == Command.attachment {
+      parts.answers.storeAgain(answer.number, of: answer.player.character, &step)
+      let ticket: UInt64 = parts.backend.tickets.take(&step)
+      parts.answers.hold(answer, until: ticket)
+    }
+  }
+
   /// Before its commit, only the escrow is sure to have an attachment. A crash would then lose it if the escrow had
   /// ended, and could double it if a map-server had it.
   static func releaseAttachments(_ parts: inout BridgeParts, _ step: inout Step) {
@@ -72,8 +80,8 @@ enum AnswerDelivery {
     }
   }
 
-  /// Also on each new link, before which the database has put unmarked attachments back. That includes held
-  /// answers, or their players could ask a second time.
+  /// Also on each new link, before which the database has put unmarked attachments back. No link begins until
+  /// all held answers are committed.
   static func endEscrow(of answers: [KeptAnswer], _ parts: BridgeParts, _ step: inout Step) {
     guard parts.settings.isDatabaseReplicated else { return }
     for answer in answers {

@@ -90,6 +90,8 @@ struct KeptAnswers {
 
   func isHeld(_ answer: KeptAnswer) -> Bool { held[answer.number] != nil }
 
+  func awaitsCommit(in tickets: CommitTickets) -> Bool { held.values.contains { !tickets.isCommitted($0.ticket) } }
+
   mutating func release(committedIn tickets: CommitTickets) -> [KeptAnswer] {
     let released: [KeptAnswer] = held.values.filter { tickets.isCommitted($0.ticket) }.map { $0.answer }
     for answer in released { held[answer.number] = nil }
