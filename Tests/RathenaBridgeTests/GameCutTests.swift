@@ -106,6 +106,21 @@ import Wire
     #expect(events.count == 1 && outcome == nil)
   }
 
+  @Test(arguments: [true, false]) mutating func noAttachmentLeavesItsMailAfterTheCutOfAClosedGame(isClosed: Bool) {
+    rig = BridgeRig(isReplicated: true)
+    start()
+    if isClosed { rig.handle(.close) }
+    makeReady()
+    rig.handle(.endCut(7))
+    #expect(outcome == .success([reign]))
+    _ = takeWritten()
+    let request: [UInt8] = Made.frame(Command.takeAttachment, [2: player.character, 6: 5], u8: [10: 1])
+    rig.up(request)
+    let sent: [UInt8] = takeWritten()
+    #expect(isClosed ? sent.isEmpty : sent.starts(with: request))
+    #expect(rig.bridge.multiplexer.counters.droppedAway == (isClosed ? 1 : 0))
+  }
+
   @Test mutating func aCutWaitsThreeSecondsForAClaimAndThenReportsIt() {
     var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.attachment) })
     announcement.actor = player.character

@@ -235,7 +235,7 @@ package struct Bridge {
   private mutating func close(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     (isClosed, moves) = (true, PlannedMoves())
     run(.stopMerging, mesh, &effects)
-    run(.refuseAllDoors, mesh, &effects)
+    run(.closeGame, mesh, &effects)
     for host in mesh.linkedHosts where mesh.host(host).revision >= .trust {
       effects.send(.reply(topic: GameClosure.topic, UnsafeRawBufferPointer(start: nil, count: 0)), to: host)
     }

@@ -121,7 +121,9 @@ package struct Multiplexer {
       parts.doorRequests.receive(report, of: door, &parts.sessions, &parts.backend, &step)
       if case .intent = report { hosts.retryParked(&parts, &step) }
     case .doorsGone(let host): parts.doorRequests.closeDoors(of: host, &parts.sessions, &parts.backend, &step)
-    case .refuseAllDoors: parts.doorRequests.refuseAllDoors(&parts.sessions, &step)
+    case .closeGame:
+      parts.backend.upstream.isGameClosed = true
+      parts.doorRequests.refuseAllDoors(&parts.sessions, &step)
     case .doorLost(let door): parts.doorRequests.giveUp(door, &parts.sessions, &parts.backend, &step)
     case .vacate(let door, let atOnce):
       parts.doorRequests.vacate(door, atOnce: atOnce, &parts.sessions, parts.backend, &step)
@@ -161,9 +163,7 @@ package struct Multiplexer {
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
     case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
     case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
-    case .onlyBridge(let isOnly):
-      parts.claims.hasEscrow = settings.isDatabaseReplicated
-      parts.claims.isExclusive = isOnly || settings.isDatabaseReplicated
+    case .onlyBridge(let isOnly): parts.claims.isExclusive = isOnly || settings.isDatabaseReplicated
     case .committed(let ticket):
       parts.backend.tickets.noteCommit(through: ticket)
       AnswerDelivery.releaseAttachments(&parts, &step)

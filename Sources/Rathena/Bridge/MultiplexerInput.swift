@@ -72,7 +72,7 @@ package enum MultiplexerInput {
   /// A host with doors is dead, and all its clients have lost their sockets.
   case doorsGone(HostID)
   /// Every door is to close its client. The map-servers then log the players out.
-  case refuseAllDoors
+  case closeGame
   /// A client has left this door for another, and its host is dead. The link to it may still be up.
   case doorLost(DoorID)
   /// The player is to leave the map-server, in order to re-enter through another door.

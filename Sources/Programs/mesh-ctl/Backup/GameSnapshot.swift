@@ -10,9 +10,7 @@ struct GameSnapshot {
   /// Seconds between attempts. A failover ends within all of them.
   private static let pause: UInt32 = 2
   /// Above the node's own limits.
-  private static let (cutTime, viewTime, collectionTime): (Duration, Duration, Duration) = (
-    .seconds(60), .seconds(10), .seconds(3_600)
-  )
+  private static let (viewTime, collectionTime): (Duration, Duration) = (.seconds(10), .seconds(3_600))
 
   let at: Timestamp
   let state: CutStateReply
@@ -41,9 +39,9 @@ struct GameSnapshot {
   }
 
   private init(_ dumps: [DatabaseDump], mayLackShards: Bool, _ console: Console) throws(Fault) {
-    let client = try console.connect(timeout: GameSnapshot.cutTime)
+    let client = try console.connect(timeout: OpenCut.timeout)
     client.onSlow = nil
-    let cut: CutReply = try client.ask(.service(BeginCutRequest()))
+    let cut: OpenCut = try OpenCut(on: client)
     let (start, incomplete) = (
       ContinuousClock.now, Fault(.backupFailed, ["reason": "a shard did not take part, or a mail was under way"])
     )
@@ -53,10 +51,10 @@ struct GameSnapshot {
       try GameSnapshot.fixViews(of: dumps)
     } catch {
       // Otherwise saves would wait until the node gives the cut up.
-      _ = try? client.ask(.service(EndCutRequest(cut: cut.cut, collects: false)), for: CutStateReply.self)
+      try? cut.end()
       throw error
     }
-    try client.send(.service(EndCutRequest(cut: cut.cut, collects: true)))
+    try cut.endAndCollect()
     let locking = dumps.filter(\.locksTables)
     for dump in locking { try dump.awaitGameTables() }
     lockSeconds = locking.isEmpty ? nil : (ContinuousClock.now - start) / .seconds(1)

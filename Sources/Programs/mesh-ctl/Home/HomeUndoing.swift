@@ -109,13 +109,14 @@ struct HomeUndoing: SetupPlan {
   }
 
   /// A new link puts kept attachments back into their mails until the bridge has marked them, and marks do nothing
-  /// without failover. A cut proves that the char-server has handled them.
+  /// without failover. A cut proves that the char-server has handled them, and a closed game hands out no others.
   private func awaitMailMarks() throws(Fault) {
     let isConfirmed: Bool = Polling.wait(upTo: .seconds(60), every: .seconds(1)) {
-      guard let client = try? console.connect(timeout: .seconds(60)),
-        let reply = try? client.ask(.service(BeginCutRequest()), for: CutReply.self)
+      // A node that has restarted meanwhile is open again.
+      guard let client = try? console.connect(timeout: OpenCut.timeout),
+        (try? client.ask(.bridge(.close), for: BridgeReply.self)) != nil
       else { return false }
-      return (try? client.ask(.service(EndCutRequest(cut: reply.cut, collects: false)), for: CutStateReply.self)) != nil
+      return (try? OpenCut(on: client).end()) != nil
     }
     guard isConfirmed else {
       throw HomePeers.blocked(

@@ -46,8 +46,6 @@ struct AttachmentClaims {
 
   /// No other bridge can hand an attachment out. With failover of home, only home's bridge has a database.
   var isExclusive: Bool = false
-  /// An escrow replaces new claims. Those from before `home enable` are still settled.
-  var hasEscrow: Bool = false
 
   private var lines: [UInt32: Line] = [:]
   /// On the present link, oldest first. The limit of `ExpectedAnswers` applies.
@@ -75,9 +73,10 @@ struct AttachmentClaims {
     guard Self.changes.contains(frame.command), let ids = try? frame.subject(), let character = ids.character else {
       return false
     }
+    // An escrow replaces new claims. Those from before `home enable` are still settled.
     let mayClaim =
-      frame.command == Command.takeAttachment && isExclusive && !hasEscrow && backend.upstream.isReady
-      && backend.servers[stream]?.hasRelay == true
+      frame.command == Command.takeAttachment && isExclusive && !backend.upstream.settings.isDatabaseReplicated
+      && backend.upstream.isReady && backend.servers[stream]?.hasRelay == true
     guard mayClaim || lines[character] != nil else { return false }
     guard lines[character].map({ $0.requests.count < Self.requestLimit }) ?? (lines.count < Self.lineLimit) else {
       step.hitLimit(.keptAnswers)

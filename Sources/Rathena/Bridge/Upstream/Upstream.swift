@@ -44,8 +44,9 @@ struct Upstream {
   var requests: UpstreamRequests
   var checks: SaveChecks
   var storedMail: StoredMail
+  var isGameClosed: Bool = false
+  let settings: MultiplexerSettings
 
-  private let settings: MultiplexerSettings
   private var progress: Progress = Progress()
   private var merger: SaveMerger = SaveMerger()
   private var scratch: ScratchVariable = ScratchVariable()
@@ -234,6 +235,9 @@ struct Upstream {
     if scratch.isRepeatedDeletion(frame) || !settings.isDatabaseReplicated && VariableMark.mail.value(in: frame) != nil
     {
       step.counters.droppedUnneeded &+= 1
+    } else if isGameClosed, settings.isDatabaseReplicated, frame.command == Command.takeAttachment {
+      // It stays in its mail. After the cut of `home undo`, nothing would confirm its mark.
+      step.counters.droppedAway &+= 1
     } else if isReady, waiting.isEmpty || overtakes, hasRoomToSend, progress.newGuilds.proof(awaitedBy: frame) == nil {
       if stream == nil, couldDouble(frame, of: reign, wasSent: false, madeAt: step.now.wall, &step) { return true }
       pass(frame, stream: stream, reigns: [reign], shards: shards, &step)
