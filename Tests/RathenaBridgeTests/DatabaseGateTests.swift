@@ -78,6 +78,37 @@ import Wire
     #expect(resets == 1)
   }
 
+  /// One turn of the event loop, after this time.
+  private mutating func fireTimers(afterMilliseconds delay: UInt64) {
+    rig.mesh.now.monotonic += Nanoseconds.milliseconds(delay)
+    let now: UInt64 = rig.mesh.now.monotonic
+    let due: [Deadline] = rig.effects.deadlines.filter { $0.at <= now }
+    rig.effects.deadlines.removeAll { $0.at <= now }
+    for deadline in due { rig.handle(.deadline(deadline.timer)) }
+    _ = toCharServer()
+  }
+
+  /// Each demotion sends a keepalive, and only the answer to the last one counts.
+  @Test(arguments: [0, 1, 2])
+  mutating func aDemotedBridgeCountsAnAnswerThatAwaitsTheCheck(answers: Int) {
+    rig.effects.deadlines = []
+    for serves in [false, true, false] { rig.handle(.serve(serves)) }
+    for _ in 0..<answers { for byte in [UInt8](hex: "242b") { rig.down([byte]) } }
+    fireTimers(afterMilliseconds: 249)
+    fireTimers(afterMilliseconds: 1)
+    #expect(resets == (answers == 2 ? 0 : 1))
+  }
+
+  @Test(arguments: [false, true])
+  mutating func aDemotedBridgeReadsItsSocketAfterAStall(isAnswered: Bool) {
+    rig.effects.deadlines = []
+    rig.handle(.serve(false))
+    fireTimers(afterMilliseconds: 2_000)
+    if isAnswered { rig.down([0x24, 0x2b]) }
+    fireTimers(afterMilliseconds: 1)
+    #expect(resets == (isAnswered ? 0 : 1))
+  }
+
   @Test mutating func aCheckThatBeganEarlierProvesNothing() {
     rig.handle(.checkDatabase)
     logOut()

@@ -210,7 +210,11 @@ package struct Bridge {
     case .charServer: charServer.open(&effects)
     case .drill: if drill?.start.monotonic == timer.subject { endDrill() }
     case .cut: advanceCut(mesh, &effects)
-    case nil: run(.deadline(Timer(kind: timer.kind, subject: timer.subject, token: timer.token)), mesh, &effects)
+    case nil:
+      // An answer that waits for the database check proves no save, but it does prove that TCP holds no leftovers.
+      let isFence: Bool = timer.kind == MultiplexerTimer.leftovers.rawValue
+      if isFence, multiplexer.areKeepalivesAnswered(by: charServer.heldPieces) { return }
+      run(.deadline(Timer(kind: timer.kind, subject: timer.subject, token: timer.token)), mesh, &effects)
     }
   }
 

@@ -20,6 +20,23 @@ struct CharServerFrames {
 
   mutating func probeServers(_ step: inout Step) { probe.ask(&step) }
 
+  /// Looks ahead in the stream, and handles nothing. Zero if a frame is invalid.
+  func countKeepaliveAnswers(in pieces: [[UInt8]], dialect: LinkDialect) -> Int {
+    var cutter: FrameCutter = self.cutter
+    cutter.table = dialect.toMapServer
+    var count: Int = 0
+    for piece in pieces {
+      let isValid: Bool = piece.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> Bool in
+        let cut: Void? = try? cutter.cut(bytes) { frame in
+          if Command.of(frame) == Command.keepaliveAnswer { count += 1 }
+        }
+        return cut != nil
+      }
+      guard isValid else { return 0 }
+    }
+    return count
+  }
+
   mutating func receiveUpstream(
     _ bytes: UnsafeRawBufferPointer, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step
   ) {

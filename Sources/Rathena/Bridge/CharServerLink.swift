@@ -29,6 +29,7 @@ struct CharServerLink {
 
   /// Received bytes must go through `hold`.
   var isGated: Bool { !gate.isOpen }
+  var heldPieces: [[UInt8]] { gate.heldPieces }
   var isDatabaseDown: Bool { gate.state == .unwritable || gate.state == .writable && skippedChecks >= 2 }
 
   mutating func open(_ effects: inout RathenaEffects) {

@@ -30,6 +30,7 @@ struct DatabaseGate {
   /// Bytes may pass without a check.
   var isOpen: Bool { state == .unknown && held.isEmpty }
   var isHolding: Bool { !held.isEmpty }
+  var heldPieces: [[UInt8]] { Array(held) }
   /// Otherwise the held bytes can wait for the check of each second.
   var wantsCheck: Bool { awaited > 0 || isHolding && state == .unknown }
   var isFull: Bool { heldBytes > DatabaseGate.heldLimit }

@@ -40,6 +40,12 @@ package struct Multiplexer {
     hosts.hasParkedMail || parts.attachments.contains { reigns.contains($0.reign) } || !parts.claims.isIdle
   }
 
+  /// Whether the char-server's next bytes answer every open keepalive, so that it has read all before them.
+  func areKeepalivesAnswered(by pieces: [[UInt8]]) -> Bool {
+    let unanswered: Int = parts.backend.upstream.requests.openKeepalives
+    return unanswered > 0 && charServer.countKeepaliveAnswers(in: pieces, dialect: dialect) >= unanswered
+  }
+
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
     let (answeredDoors, changedRows) = (effects.doors.count, effects.presence.count)
     var step = Step(now: now, dialect: dialect, counters: counters, effects: consume effects)
@@ -205,6 +211,7 @@ package struct Multiplexer {
     case .round: step.wakesMapServers = true
     case _ where timer.token != parts.backend.upstream.link.connection: break
     case .flush: parts.flush(&step)
+    case .lastRead: step.schedule(.leftovers, after: UpstreamLink.lastReadTime, token: timer.token)
     case .keepalive, .proof, .leftovers:
       if !parts.backend.upstream.isAlive(after: kind, isActive: isActive, &step) {
         charServer.giveUpUpstream(.upstreamSilent, &parts, &step)

@@ -108,6 +108,8 @@ enum MultiplexerTimer: UInt8 {
   case parked
   /// A shard's delayed saves are due.
   case round
+  /// `leftovers` follows in a later turn of the event loop.
+  case lastRead
 }
 
 /// The servers on both sides of the bridge, which sessions act on.

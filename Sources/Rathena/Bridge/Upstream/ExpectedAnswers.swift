@@ -73,6 +73,7 @@ struct ExpectedAnswers {
     return (entry, found)
   }
 
+  var openKeepalives: Int { waiting.count(where: { $0.kind == .keepalive }) }
   var firstCustomRequest: Entry? { waiting.first { $0.customRequest != nil } }
 
   /// Whether an account is on its way in, by a request that still counts.

@@ -14,6 +14,8 @@ struct UpstreamLink {
 
   /// A char-server that is there answers at once.
   private static let answerTime: UInt64 = Nanoseconds.milliseconds(250)
+  /// The end of `answerTime` has its own timer. A node that has stalled then reads its socket before it gives up.
+  static let lastReadTime: UInt64 = Nanoseconds.milliseconds(1)
 
   private let settings: MultiplexerSettings
   private var phase: Phase = .down
@@ -65,7 +67,7 @@ struct UpstreamLink {
 
   mutating func awaitLastAnswer(_ step: inout Step) {
     endedServing = step.time
-    step.schedule(.leftovers, after: UpstreamLink.answerTime, token: life)
+    step.schedule(.lastRead, after: UpstreamLink.answerTime - UpstreamLink.lastReadTime, token: life)
   }
 
   var hasLastAnswer: Bool { heardAt > endedServing }
