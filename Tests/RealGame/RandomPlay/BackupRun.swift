@@ -77,11 +77,10 @@ struct BackupRun {
     Report.note("the restored game owes \(attachments.count) attachments")
     for account in Set(attachments.map(\.player.account)).sorted() {
       let user = try mesh.rathena.query("SELECT userid FROM login WHERE account_id = \(account)").joined()
-      let player = game.loop.addClient(user: String(user), server: game.meshed.server)
-      defer { game.loop.remove(player) }
-      try game.loop.wait(for: "the login of \(user)", upTo: 120, every: 1) { (try? player.logIn()) != nil }
-      try player.ask("zeny")
-      try game.loop.run(for: 2)
+      try economy.withPlayer(String(user)) { player in
+        try player.ask("zeny")
+        try game.loop.run(for: 2)
+      }
     }
   }
 

@@ -118,6 +118,14 @@ struct Economy {
       String.init)
   }
 
+  /// Repeats the login until the mesh accepts it. The player leaves after `body`.
+  func withPlayer(_ user: String, _ body: (GameClient) throws -> Void) throws {
+    let player = game.loop.addClient(user: user, server: game.meshed.server)
+    defer { game.loop.remove(player) }
+    try game.loop.wait(for: "the login of \(user)", upTo: 120, every: 1) { (try? player.logIn()) != nil }
+    try body(player)
+  }
+
   // MARK: Counting
 
   /// Everything that exists, by where it is.
@@ -177,14 +185,13 @@ struct Economy {
     }
     var count = try Count { try game.mesh.rathena.query($0) }
     for user in auditors {
-      let auditor = game.loop.addClient(user: user, server: game.meshed.server)
-      defer { game.loop.remove(auditor) }
-      try game.loop.wait(for: "the login of \(user)", upTo: 120, every: 1) { (try? auditor.logIn()) != nil }
-      try auditor.ask("random_ground")
-      for line in auditor.takeAll({ $0.id == 0x02c1 ? $0.text(after: "ground=") : nil }) {
-        let numbers = line.split(separator: " ").compactMap { Int($0) }
-        guard numbers.count == 2 else { throw LabError("unexpected item on the ground: \(line)") }
-        count.places["the ground of \(auditor.map)", default: [:]][numbers[0]] = numbers[1]
+      try withPlayer(user) { auditor in
+        try auditor.ask("random_ground")
+        for line in auditor.takeAll({ $0.id == 0x02c1 ? $0.text(after: "ground=") : nil }) {
+          let numbers = line.split(separator: " ").compactMap { Int($0) }
+          guard numbers.count == 2 else { throw LabError("unexpected item on the ground: \(line)") }
+          count.places["the ground of \(auditor.map)", default: [:]][numbers[0]] = numbers[1]
+        }
       }
     }
     return count
