@@ -22,6 +22,19 @@ import Testing
     }
   }
 
+  @Test(arguments: [4.9, 5.0], [false, true])
+  func theStatusWarnsOfWhatBlocksAMove(lag: Double, hasBridge: Bool) {
+    var candidate = HomeStatus.Host(host: Samples.gef2, role: .replica, canServe: true)
+    candidate.lagSeconds = lag
+    let primary = HomeStatus.Host(host: ShardSamples.home, role: .primary, canServe: true)
+    let status = HomeStatus(hosts: [primary, candidate], term: 1, sqlPort: 3_306, problems: [])
+    let lacking: [HostName] = hasBridge ? [] : [candidate.host]
+    let isFit: Bool = status.obstacle(of: candidate, lackingBridge: lacking) == nil
+    let codes: [String] = status.warnings(own: primary.host, lackingBridge: lacking).map(\.code)
+    #expect(isFit == (hasBridge && lag < 5))
+    #expect(codes == (isFit ? [] : ["M453"]))
+  }
+
   @Test(arguments: [true, false]) func aMoveWaitsOnlyForAFitCandidate(isFit: Bool) async throws {
     let home = Home()
     let node = try FakeNode(.answer { [home.answer($0, target: isFit ? .replica : .away)] })

@@ -67,7 +67,7 @@ final class HomeService: Service {
     return status
   }
 
-  var warnings: [Warning] { status?.warnings(own: hostName(identity.host)) ?? [] }
+  var warnings: [Warning] { status?.warnings(own: hostName(identity.host), lackingBridge: lackingBridge) ?? [] }
 
   func start() {
     process = FramedChild(loop, name: "mesh-home", sizeLimit: HomeOrder.sizeLimit) { try HomeNote($0) }
@@ -187,6 +187,13 @@ final class HomeService: Service {
     }
   }
 
+  /// Empty except at home, because another host's record of `@bridge` may be outdated.
+  private var lackingBridge: [HostName] {
+    guard isHome, let status else { return [] }
+    let holders: [HostID] = otherMembers + [identity.host]
+    return status.hosts.map(\.host).filter { candidate in !holders.contains { $0 == HostID(candidate.id) } }
+  }
+
   private func own(_ epoch: Epoch?) {
     ownedEpoch = epoch
     sendOwner()
@@ -219,14 +226,12 @@ final class HomeService: Service {
   private func beginMove(to host: HostID) throws(Fault) {
     try requireHome()
     guard host != identity.host else { return }
-    let entry = status?.hosts.first { HostID($0.host.id) == host }
-    guard let entry, entry.role == .replica, entry.canServe, entry.lagSeconds ?? 0 < 5 else {
-      throw Fault(
-        .failoverBlocked,
-        ["reason": "\(name(of: host)) has no current secondary database, or cannot run rAthena's servers"])
+    guard let status, let entry = status.hosts.first(where: { HostID($0.host.id) == host }), entry.role == .replica
+    else {
+      throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) has no current secondary database"])
     }
-    guard otherMembers.contains(host) else {
-      throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) has no replica of @bridge yet"])
+    if let obstacle = status.obstacle(of: entry, lackingBridge: lackingBridge) {
+      throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) \(obstacle)"])
     }
     guard !isMoving else { throw Fault(.failoverBlocked, ["reason": "home is already moving"]) }
     prepareMove { [unowned self] in move(to: host, .order) }

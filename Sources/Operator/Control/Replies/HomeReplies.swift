@@ -24,7 +24,7 @@ package struct HomeStatus: Codable, Hashable, Sendable {
   }
 
   /// From this lag on, a replica would delay a takeover.
-  private static let lagLimit: Double = 10
+  private static let lagLimit: Double = 5
 
   package var hosts: [Host]
   /// Rises with each takeover.
@@ -41,7 +41,8 @@ package struct HomeStatus: Codable, Hashable, Sendable {
   package var primary: HostName? { hosts.first { $0.role == .primary }?.host }
 
   /// - Parameter own: the host that has made this status.
-  package func warnings(own: HostName) -> [Warning] {
+  /// - Parameter lackingBridge: see `obstacle`.
+  package func warnings(own: HostName, lackingBridge: [HostName] = []) -> [Warning] {
     let whole: [Warning] =
       primary == nil ? [Warning(.noHome)] : hosts.contains { $0.role == .replica } ? [] : [Warning(.homeWithoutReplica)]
     // Home goes on without its web-server, so that says nothing about a takeover.
@@ -50,18 +51,22 @@ package struct HomeStatus: Codable, Hashable, Sendable {
     return whole + web
       + hosts.compactMap { entry in
         let problem = entry.host.id == own.id ? problems.first { $0 != ofWeb }.map { "has a problem: \($0)" } : nil
-        return (problem ?? obstacle(of: entry)).map {
+        return (problem ?? obstacle(of: entry, lackingBridge: lackingBridge)).map {
           Warning(.homeHostUnfit, ["host": entry.host.afterNoun, "problem": $0], subject: entry.host)
         }
       }
   }
 
-  private func obstacle(of entry: Host) -> String? {
+  /// Why a candidate cannot take over. `home status` warns of it, and `home move` is refused for it.
+  ///
+  /// - Parameter lackingBridge: the candidates without a replica of `@bridge`.
+  package func obstacle(of entry: Host, lackingBridge: [HostName]) -> String? {
     switch entry.role {
     case .away: "does not answer"
     case .cloning: "is copying the database"
     case .waiting: primary == nil ? nil : "does not replicate"
     case _ where !entry.canServe: "cannot run rAthena's servers"
+    case .replica where lackingBridge.contains(entry.host): "has no replica of @bridge yet"
     default: entry.lagSeconds.flatMap { $0 < HomeStatus.lagLimit ? nil : "is \(Figures.coarse($0)) behind" }
     }
   }

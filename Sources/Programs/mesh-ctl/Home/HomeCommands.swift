@@ -128,7 +128,7 @@ struct HomeMoveCommand: ParsableCommand {
     }
   }
 
-  /// A candidate that has just returned is fit before it has caught up, and home refuses the move until then.
+  /// A candidate that has just returned replicates before it has caught up, and home refuses the move until then.
   private func beginMove(_ console: Console) throws(Fault) -> HomeReply {
     let end: ContinuousClock.Instant = .now + .seconds(90)
     while true {
