@@ -55,6 +55,7 @@ package struct Bridge {
   private mutating func gateMessages(from first: Int, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     for host in outgoing.commitGate.intercept(from: first, &effects) {
       outgoing.commitGate.abandon(host, &effects)
+      outgoing.commitGate.renewHold(of: host, multiplexer)
       let next = effects.toHosts.count
       startOver(host, mesh, &effects)
       // Closing streams makes messages for other hosts, which must not overtake those that wait.
@@ -83,6 +84,7 @@ package struct Bridge {
     case .ownerChanged(let shard): learnOwner(of: shard, mesh, &effects)
     case .message(let bytes, let host): receive(bytes, from: host, mesh, &effects)
     case .linkUp(let host):
+      outgoing.commitGate.renewHold(of: host, multiplexer)
       introduce(to: host, mesh, &effects)
       doors.spares.linkUp(mesh.host(host), &effects)
     case .hostChanged(let host):
@@ -298,6 +300,7 @@ package struct Bridge {
     if let recorded = mesh.record(of: shard)?.reign, recorded.epoch >= owner?.epoch ?? .none { owner = recorded }
     guard let owner, multiplexer.owner(of: shard) != owner else { return }
     run(.owner(shard, owner), mesh, &effects)
+    outgoing.commitGate.renewHold(of: owner.host, multiplexer)
     replayDeferredMessages(mesh, &effects)
     // Doors need not wait until the previous owner is declared dead.
     if isActive { doors.tell(.reign(owner), &effects) }

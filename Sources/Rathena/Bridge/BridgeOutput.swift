@@ -89,7 +89,7 @@ struct BridgeOutput {
     if !output.awaitingCommit.isEmpty || output.commitTicket != nil, effects.writes.count > firstWrite,
       !multiplexer.settings.breaks(.entryNotCommitted)
     {
-      commitGate.hold(output.awaitingCommit, ticket: output.commitTicket, &effects)
+      commitGate.hold(output.awaitingCommit, shards: output.shardsAwaitingCommit, ticket: output.commitTicket, &effects)
     }
   }
 

@@ -16,6 +16,7 @@ struct BridgeParts {
   var relations: EndedRelations = EndedRelations()
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
+  var refunds: UnstoredRefunds = UnstoredRefunds()
   var creations: Creations = Creations()
   var claims: AttachmentClaims = AttachmentClaims()
   var postponedLoads: PostponedLoads = PostponedLoads()

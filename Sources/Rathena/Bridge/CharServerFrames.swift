@@ -197,6 +197,8 @@ struct CharServerFrames {
       // Only a new link puts it back into its mail, and a paused bridge would keep this one.
       if frame.command == Command.attachment, parts.settings.isDatabaseReplicated { return reset(&parts, &step) }
       if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
+      // After the pause, this link counts the mail as delivered.
+      if UnstoredRefunds.isRefund(frame) { PaidRequests.record(undelivered: frame, &step) }
       parts.creations.takeRequest(answeredBy: frame)
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
       if frame.command == Command.keepaliveAnswer {
@@ -365,8 +367,7 @@ struct CharServerFrames {
     // A map-server's request to load a companion has the same answer.
     if entry?.stream == nil, AnswerDelivery.takes(creation: frame, &parts, &step) { return }
     if AnswerDelivery.takes(frame, askedIn: entry?.reign, &parts, &step) { return }
-    let isRefund = kind == .mail && (try? frame.u32(at: 4)) == 0
-    if isRefund, let reign = entry?.reign, parts.backend.servers.linked(entry?.stream) == nil {
+    if UnstoredRefunds.isRefund(frame), let reign = entry?.reign, parts.backend.servers.linked(entry?.stream) == nil {
       PaidRequests.record(unanswered: frame, of: reign, &step)
     }
     forward(frame, to: entry?.stream, &parts, &step)

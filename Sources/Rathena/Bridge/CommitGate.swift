@@ -18,17 +18,28 @@ struct CommitGate {
   private static let limit: Int = 32 << 20
 
   private var lines: [HostID: Line] = [:]
+  /// What any owner of the shard must wait for, because the shard's log has a request whose answer is not stored yet.
+  private var shardBarriers: [ShardID: UInt64] = [:]
   private var lastBarrier: UInt64 = 0
   /// Of the multiplexer. Each has a write that waits, so the limits of those apply.
   private var tickets: Deque<(barrier: UInt64, ticket: UInt64)> = []
 
   /// Makes the hosts' next messages wait for the last write in `effects`.
-  mutating func hold(_ hosts: [HostID], ticket: UInt64?, _ effects: inout RathenaEffects) {
+  mutating func hold(_ hosts: [HostID], shards: [ShardID], ticket: UInt64?, _ effects: inout RathenaEffects) {
     assert(effects.writes.last?.shard == .bridge, "the caller has written what the messages depend on")
     lastBarrier += 1
     effects.barriers.append((effects.writes.count - 1, lastBarrier, isDurable: true))
     for host in hosts { lines[host, default: Line()].latest = lastBarrier }
+    for shard in shards { shardBarriers[shard] = lastBarrier }
     if let ticket { tickets.append((lastBarrier, ticket)) }
+  }
+
+  /// For a host that starts over or has gained a shard. It would otherwise erase a request whose answer can still be lost.
+  mutating func renewHold(of host: HostID, _ multiplexer: Multiplexer) {
+    for (shard, barrier) in shardBarriers where multiplexer.owner(of: shard)?.host == host {
+      let latest: UInt64 = max(barrier, lines[host]?.latest ?? 0)
+      lines[host, default: Line()].latest = latest
+    }
   }
 
   /// Takes the messages that must wait out of `effects`, from index `first` on. Returns the hosts whose line has overflowed.
@@ -55,6 +66,7 @@ struct CommitGate {
   /// Returns the last ticket that has waited for these writes.
   mutating func release(through barrier: UInt64, _ effects: inout RathenaEffects) -> UInt64? {
     for host in lines.keys.sorted() { drain(host, through: barrier, &effects) { _ in true } }
+    shardBarriers = shardBarriers.filter { $0.value > barrier }
     var last: UInt64?
     while let first = tickets.first, first.barrier <= barrier { last = tickets.removeFirst().ticket }
     return last
@@ -64,7 +76,7 @@ struct CommitGate {
   ///
   /// - Parameter host: nil for all hosts.
   mutating func abandon(_ host: HostID?, _ effects: inout RathenaEffects) {
-    if host == nil { tickets = [] }
+    if host == nil { (tickets, shardBarriers) = ([], [:]) }
     for host in host.map({ [$0] }) ?? lines.keys.sorted() {
       drain(host, through: .max, &effects) { message in
         switch try? CharLinkMessage.FromBridge(message) {

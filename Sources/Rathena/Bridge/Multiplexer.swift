@@ -174,6 +174,7 @@ package struct Multiplexer {
       parts.backend.tickets.noteCommit(through: ticket)
       AnswerDelivery.releaseAttachments(&parts, &step)
       parts.advanceSettlements(&step)
+      AnswerDelivery.releaseRefunds(&parts, &step)
       parts.claims.advance(&parts.answers, &parts.backend, &step)
     case .restoreAnswer(let answer):
       parts.claims.restore(answer)
@@ -239,6 +240,7 @@ package struct Multiplexer {
     hasPausedBeforeCommit = parts.hasUncommittedAttachment
     parts.answers = KeptAnswers()
     parts.edits.stopServing()
+    parts.refunds.stopServing(&step)
     parts.creations.stopServing()
     parts.claims.stopServing()
     parts.postponedLoads = PostponedLoads()

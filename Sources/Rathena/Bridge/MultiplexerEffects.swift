@@ -76,6 +76,8 @@ package struct MultiplexerEffects {
   package var answers: [(number: UInt64, answer: KeptAnswer?)] = []
   /// Hosts that must hear nothing more until the replicas have these changes.
   package var awaitingCommit: [HostID] = []
+  /// The same for these shards' owners, also on a new link or after a change of owner.
+  package var shardsAwaitingCommit: [ShardID] = []
   /// To be answered with `MultiplexerInput.committed` when the replicas have these changes.
   package var commitTicket: UInt64?
   /// To be kept like `presence`: account records; nil erases one.
@@ -117,6 +119,7 @@ package struct MultiplexerEffects {
     creationMarks.clear()
     answers.clear()
     awaitingCommit.clear()
+    shardsAwaitingCommit.clear()
     commitTicket = nil
     accounts.clear()
     logins.clear()

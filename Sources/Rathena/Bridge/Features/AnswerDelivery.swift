@@ -15,7 +15,11 @@ enum AnswerDelivery {
   /// - Parameter reign: whose log has the request.
   static func takes(_ frame: Frame, askedIn reign: Reign?, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     guard let answer = parts.answers.keep(frame, &step) else { return false }
-    if let reign, !refundsMail(answer, outside: reign.shard, parts) {
+    if let reign {
+      if UnstoredRefunds.isRefund(frame) {
+        let ticket: UInt64 = parts.backend.tickets.take(&step)
+        parts.refunds.add(answer, askedIn: reign, until: ticket)
+      }
       PaidRequests.delayAcknowledgement(of: reign, parts, &step)
     }
     if parts.settings.isDatabaseReplicated, answer.command == Command.attachment {
@@ -122,12 +126,16 @@ enum AnswerDelivery {
     return true
   }
 
-  /// Such a mail must leave the shard's log at once, or the next bridge could send it after its refund was given.
-  private static func refundsMail(_ answer: KeptAnswer, outside shard: ShardID, _ parts: BridgeParts) -> Bool {
-    guard answer.command == Command.mirrored(Command.sendMail), let stream = server(of: answer.player, parts) else {
-      return false
+  /// Sends the refunds that have waited for their commit.
+  static func releaseRefunds(_ parts: inout BridgeParts, _ step: inout Step) {
+    let tickets: CommitTickets = parts.backend.tickets
+    for refund in parts.refunds.remove(committedIn: tickets) {
+      let player: PlayerKey = refund.answer.player
+      guard let stream = server(of: player, parts), stream.reign.shard != refund.reign.shard,
+        let answer = parts.answers.waiting(for: player.character).first(where: { $0.number == refund.answer.number })
+      else { continue }
+      send(answer, to: stream, &parts, &step)
     }
-    return stream.reign.shard != shard
   }
 
   private static func server(of player: PlayerKey, _ parts: BridgeParts) -> Downstream? {
@@ -144,6 +152,7 @@ enum AnswerDelivery {
   private static func send(_ answer: KeptAnswer, to stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
   {
     guard stream.hasRelay, !answer.isRequest, !parts.answers.isHeld(answer) else { return }
+    guard parts.refunds.maySend(answer, to: stream.reign.shard) else { return }
     step.relay(answer.message, to: [stream.id])
     guard answer.host != stream.reign.host else { return }
     parts.gate.book(answer, to: stream.reign.host, &step)

@@ -89,5 +89,6 @@ enum PaidRequests {
   /// The host must keep the request until every later bridge can find what has become of it.
   static func delayAcknowledgement(of reign: Reign, _ parts: BridgeParts, _ step: inout Step) {
     step.effects.awaitingCommit.append(parts.owner(of: reign.shard)?.host ?? reign.host)
+    step.effects.shardsAwaitingCommit.append(reign.shard)
   }
 }

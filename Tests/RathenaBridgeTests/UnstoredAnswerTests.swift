@@ -1,0 +1,117 @@
+import RathenaBridge
+import RathenaProtocol
+import Testing
+import Wire
+
+@testable import RathenaTestSupport
+
+/// Between a paid request's answer and its commit, the request stays in the shard's log or the answer is recorded.
+@Suite struct UnstoredAnswerTests {
+  enum Pause: CaseIterable { case beforeAnswer, beforeCommit, afterCommit }
+
+  private enum Message: Hashable { case acknowledgement, answer }
+
+  private let player: PlayerKey = Made.player(1)
+
+  private var mail: [UInt8] {
+    Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77])
+  }
+  private var refund: [UInt8] { Made.frame(0x384d, size: 1_028, [8: player.character, 4 + 624: 77]) }
+
+  /// The player is on shard 2. Host 3 has no shard, and host 4 is a second bridge.
+  private func stage(asking request: [UInt8]? = nil) -> BridgeRig {
+    var rig = BridgeRig {
+      $0.admit(3, .host, class: 0)
+      $0.admit(4, .bridge, class: 0)
+    }
+    rig.startMapServer()
+    rig.receive(.extended(stream: 1, isLogged: true))
+    rig.enter(player, group: 0)
+    if let request {
+      var announcement = RelayMessage(.answer, body: written(2) { $0.u16(Command.mirrored(request.command)) })
+      announcement.actor = player.character
+      rig.receive(.relay(stream: 1, announcement))
+      rig.up(request)
+      rig.up(Made.save(player, final: true))
+    }
+    _ = rig.effects.takeToHosts()
+    return rig
+  }
+
+  private func takeMessages(_ rig: inout BridgeRig) -> [Message] {
+    rig.effects.takeToHosts().compactMap { (bytes: [UInt8]) -> Message? in
+      let message = bytes.withUnsafeBytes { try? CharLinkMessage.FromBridge($0) }
+      if case .taken? = message { return .acknowledgement }
+      if case .relay(_, let relayed)? = message, KeptAnswer.frame(in: relayed) != nil { return .answer }
+      return nil
+    }
+  }
+
+  private func records(_ rig: BridgeRig) -> [[UInt8]] {
+    rig.bridge.events.compactMap { if case .refusedSave(let save) = $0 { save.frame } else { nil } }
+  }
+
+  @Test(arguments: [true, false]) func aRefundOnAnotherShardWaitsWithItsAcknowledgement(isStored: Bool) {
+    var rig = stage()
+    let former: Reign = Made.reign(3, host: 3)
+    let world: [ServedShard] = [
+      ServedShard(shard: BridgeRig.reign.shard, maps: [Made.map("map2"), Made.map("in2")]),
+      ServedShard(shard: former.shard, maps: [Made.map("map3")]),
+    ]
+    rig.mesh.placements.append(ShardPlacement(shard: former.shard, owner: former, members: [], succession: []))
+    rig.handle(.world(world, WorldRules()))
+    rig.down(Made.welcome)
+    rig.receive(.caughtUp(former.shard, former.epoch), from: former.host)
+    rig.receive(.open(stream: 1, former.shard, former.epoch, ProcessNumber(1)), from: former.host)
+    for (index, frame) in [Made.login(Made.door(3)), Made.mapList(["map3"])].enumerated() {
+      let sequence: UInt64 = UInt64(index + 1)
+      frame.withUnsafeBytes { rig.receive(.frame(stream: 1, former.epoch, sequence: sequence, $0), from: former.host) }
+    }
+    let stored = mail.withUnsafeBytes { try? PackedFrame(Frame($0, table: .toCharServer)).bytes }
+    stored?.withUnsafeBytes { rig.receive(.left(former, by: former.epoch, sequence: 50, $0), from: former.host) }
+    _ = rig.effects.takeToHosts()
+    rig.commits = false
+    rig.down(refund)
+    #expect(takeMessages(&rig).isEmpty)
+    if isStored { rig.commit() } else { rig.handle(.serve(false)) }
+    let expected: [Message] = isStored ? [.acknowledgement, .answer] : []
+    #expect(takeMessages(&rig) == expected)
+    #expect(records(rig) == (isStored ? [] : [refund]))
+  }
+
+  @Test(arguments: [true, false], [true, false])
+  func aNewLinkOrOwnerWaitsForTheStoredAnswer(isMail: Bool, hasNewOwner: Bool) {
+    let request: [UInt8] = isMail ? mail : Made.frame(Command.bid, size: 40, [4: player.character, 12: 900])
+    let answer: [UInt8] = isMail ? refund : Made.frame(0x3855, [2: player.character, 6: 900])
+    var rig = stage(asking: request)
+    rig.commits = false
+    rig.down(answer + Made.saveAnswer(player))
+    rig.handle(.linkDown(BridgeRig.owner))
+    let owner: Reign = hasNewOwner ? Made.reign(2, host: 3, epoch: 2) : BridgeRig.reign
+    rig.mesh.placements = [ShardPlacement(shard: owner.shard, owner: owner, members: [], succession: [])]
+    if hasNewOwner { rig.handle(.ownerChanged(owner.shard)) } else { rig.handle(.linkUp(owner.host)) }
+    request.withUnsafeBytes { rig.receive(.left(BridgeRig.reign, by: owner.epoch, sequence: 4, $0), from: owner.host) }
+    #expect(takeMessages(&rig).isEmpty)
+    rig.commit()
+    #expect(takeMessages(&rig).contains(.acknowledgement))
+    #expect(records(rig).isEmpty)
+    // The commit has ended the hold for later links too.
+    rig.handle(.linkDown(owner.host))
+    rig.handle(.linkUp(owner.host))
+    request.withUnsafeBytes { rig.receive(.left(BridgeRig.reign, by: owner.epoch, sequence: 4, $0), from: owner.host) }
+    #expect(takeMessages(&rig).contains(.acknowledgement))
+  }
+
+  @Test(arguments: Pause.allCases, [true, false]) func aPauseRecordsAnUnstoredRefund(pause: Pause, isRefund: Bool) {
+    let confirmation: [UInt8] = Made.frame(0x384d, size: 1_028, [4: 9, 8: player.character])
+    var rig = stage(asking: mail)
+    rig.commits = pause == .afterCommit
+    if pause == .beforeAnswer { rig.handle(.serve(false)) }
+    rig.down((isRefund ? refund : confirmation) + Made.saveAnswer(player))
+    rig.handle(.serve(false))
+    rig.handle(.serve(true))
+    rig.handle(.serve(false))
+    let expected: [[UInt8]] = isRefund && pause != .afterCommit ? [refund] : []
+    #expect(records(rig) == expected)
+  }
+}
