@@ -52,6 +52,7 @@
 #include "travel/door_changes.hpp"
 #include "travel/followers.hpp"
 #include "travel/group_warps.hpp"
+#include "travel/quest_markers.hpp"
 #include "travel/remote_maps.hpp"
 #include "travel/script_warps.hpp"
 #include "travel/travel_commands.hpp"
@@ -110,6 +111,7 @@ struct Modules : ModuleList {
     auto& bookings = add<PartyBookings>(In::players);
     add<Presence>(In::players, bookings);
     add<Departures>(In::players);
+    add<QuestMarkers>(In::players);
     add<ScriptWarps>(In::players);
     add<GroupWarps>(In::players);
     add<Sessions>(In::players, players, scripts, SessionFights(ties, monsters.tracker()));

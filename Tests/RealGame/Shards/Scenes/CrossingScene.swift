@@ -26,6 +26,9 @@ final class CrossingScene: ShardScene {
         getitem 909, .@amount;
         Zeny += 50;
         end;
+      OnInit:
+        questinfo QTYPE_QUEST, QMARK_YELLOW, "@number == 41 && BaseLevel > 1";
+        end;
       }
       """,
     verbs: [
@@ -89,6 +92,22 @@ final class CrossingScene: ShardScene {
         let ann = try cast.player("Ann", at: .init("prontera", 150, 174))
         try cast.ask(ann, "remember")
         return try cast.arrival(of: ann, on: "geffen") { ann.walk(x: 150, y: 170) } + ": " + cast.ask(ann, "recall")
+      },
+      ShardRow("onto-portal", "a warp onto a portal, on a map with a quest marker") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        return try cast.arrival(of: ann, on: "geffen") { ann.say("@parity warp warp prontera 150 170") }
+      },
+      ShardRow("marker", "a quest marker without and with its condition") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        let guide = try ann.see("the guide") { $0.unit(named: "Parity Guide") }
+        return try ["recall", "remember"].map { (verb: String) -> String in
+          try cast.ask(ann, verb)
+          try cast.stage.warp(ann, to: .geffen)
+          ann.discardInbox()
+          try cast.stage.warp(ann, to: .prontera)
+          try cast.pause()
+          return ann.takeAll { $0.id == 0x0446 && $0.u32(at: 2) == guide.id ? $0 : nil }.isEmpty ? "hidden" : "shown"
+        }.joined(separator: ", then ")
       },
       ShardRow("reward", "an NPC gives a reward after `warp`") { cast in
         let ann = try cast.player("Ann", at: .prontera)
