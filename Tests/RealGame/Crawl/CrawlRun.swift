@@ -12,6 +12,7 @@ final class CrawlRun {
     case random = "were random in a part and alike in the rest"
     case stateful = "differed only until the scripts were reloaded"
     case broken = "broke off on both"
+    case staleMenu = "showed a menu after a warp, for whose answer only the single map-server kicked"
     case unreachable = "were out of reach"
     case different = "differed"
   }
@@ -70,8 +71,11 @@ final class CrawlRun {
     for target in chosen where target.approach == nil || templates.contains(target.map) {
       verdicts[target] = .unreachable
     }
-    let suspects = try repeatAfterReloads(try crawl(chosen.filter { verdicts[$0] == nil }))
+    let differing = try crawl(chosen.filter { verdicts[$0] == nil })
+    for suspect in differing where hasStaleMenu(suspect) { verdicts[suspect.target] = .staleMenu }
+    let suspects = try repeatAfterReloads(differing.filter { verdicts[$0.target] == nil })
     for suspect in suspects { verdicts[suspect.target] = .different }
+    try visitors.repeatFailedWarps()
     try provokeErrors()
 
     func count(_ verdict: Verdict, among targets: [CrawlTarget]) -> Int { targets.count { verdicts[$0] == verdict } }
@@ -82,7 +86,7 @@ final class CrawlRun {
         + "; \(count(.compared, among: own)) of \(own.count) from npc/custom answered alike; \(Int(LabClock.now - start)) s"
     )
     for target in chosen {
-      if let verdict = verdicts[target], [.random, .stateful, .broken].contains(verdict) {
+      if let verdict = verdicts[target], [.random, .stateful, .broken, .staleMenu].contains(verdict) {
         Report.note("\(verdict): \(target)")
       }
     }
@@ -141,6 +145,14 @@ final class CrawlRun {
       Report.note("\(waiting.count) NPCs wait, \(open.count) need a repeat, \(confirmed.count) keep differing")
     }
     return confirmed
+  }
+
+  /// A warp ends a dialogue, and rAthena kicks a player who answers its last menu. A crossing drops that answer.
+  private func hasStaleMenu(_ suspect: Suspicion) -> Bool {
+    suspect.isOnlyKickOnSingle
+      && Files.text(game.single.rathena.log(of: .map)).split(separator: "\n").contains {
+        $0.contains("valid range is [1..0]") && $0.contains(":'\(suspect.target.name)'")
+      }
   }
 
   private func noteFailure(of target: CrawlTarget, _ sides: [Visitors.Observation]) {
@@ -211,7 +223,7 @@ final class CrawlRun {
   private func provokeErrors() throws {
     let random = verdicts.filter { $0.value == .random }.keys.map { Visitors.Visit(target: $0, isPatient: false) }
     for _ in 0..<CrawlRun.repeats {
-      guard game.meshHasErrors else { return }
+      guard !game.meshErrors.isEmpty else { return }
       for first in stride(from: 0, to: random.count, by: Visitors.batchLimit) {
         _ = try visitors.send(Array(random.dropFirst(first).prefix(Visitors.batchLimit)), to: [game.single])
       }

@@ -45,6 +45,7 @@ final class DisturbedCrawl {
       suspects = try visitAll(suspects.map { Entry(suspect: $0.suspect, disturbance: $0.disturbance) }, attempts: 1)
     }
     problems += suspects.map(\.suspect.finding)
+    try visitors.repeatFailedWarps()
     let (crashed, moved) = (interrupted[.kill] ?? 0, interrupted[.move] ?? 0)
     Report.write(
       "figure: \(crashed) dialogues went through a crash and \(moved) through a move, in \(rounds) disturbances; "

@@ -106,6 +106,19 @@ final class Visitors {
     return try complete(try jobs.map { try $0.map { try $0.finish() } }, of: numbers, on: stages)
   }
 
+  /// A script may draw a destination that the tree does not load. The single map-server then prints the same error.
+  func repeatFailedWarps() throws {
+    for error in game.meshErrors {
+      guard let place = error.firstMatch(of: #/buildin_warp: .* to "(\S+)",(\d+),(\d+) failed/#) else { continue }
+      // Errors are compared without their digits, and this one names the player.
+      let client = try game.single.newPlayer(
+        .init(place: .prontera, statements: { "UPDATE `char` SET name = 'Visitorx\($0)' WHERE char_id = \($0);" }))
+      defer { game.single.dismiss(client) }
+      client.say("@visit \(place.1) \(place.2) \(place.3)")
+      try client.catchUp()
+    }
+  }
+
   private func createCharacters(for visits: [Visit], on stages: [Stage]) throws -> Range<Int> {
     precondition(visits.count <= Visitors.batchLimit)
     let numbers = count..<count + visits.count

@@ -24,9 +24,9 @@ final class Complaints {
 
   func watch(_ mesh: Mesh) { meshes.append(mesh) }
 
-  var hasUnknownErrors: Bool {
+  var unknownErrors: [String] {
     read()
-    return !errors(besides: KnownLine.lateAnswers).isEmpty
+    return errors(besides: KnownLine.lateAnswers).map(\.text)
   }
 
   func contain(_ lines: [KnownLine]) -> Bool {

@@ -138,8 +138,8 @@ final class Game {
     try loop.wait(for: "the lines \(lines.map(\.pattern))", upTo: seconds, every: 0.2) { complaints.contain(lines) }
   }
 
-  /// Whether the mesh has printed an error since the last test that the single map-server has not printed so far.
-  var meshHasErrors: Bool { complaints.hasUnknownErrors }
+  /// The errors that the mesh has printed since the last test, and the single map-server has not printed so far.
+  var meshErrors: [String] { complaints.unknownErrors }
 
   private func sideEffects(expecting expected: [KnownLine], tolerating tolerated: [KnownLine]) -> [String] {
     // A server may notice a disturbance after the players have recovered from it. `take` reports what is still missing.

@@ -44,7 +44,7 @@ struct PlayRun {
   private func play(_ scene: PlayScene) throws {
     let (name, before) = ("play.\(scene.rawValue)", try Totals(at: game.mesh.home))
     guard let failure = failure(of: scene, on: game.meshed) else {
-      if game.meshHasErrors { _ = self.failure(of: scene, on: game.single) }
+      if !game.meshErrors.isEmpty { _ = self.failure(of: scene, on: game.single) }
       return game.record(name, problems: objections(from: before, to: try Totals(at: game.mesh.home)))
     }
     if let reason = self.failure(of: scene, on: game.single) {
