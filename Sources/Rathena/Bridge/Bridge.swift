@@ -22,6 +22,7 @@ package struct Bridge {
   private var doors: BridgeDoors = BridgeDoors()
   private var isEnding: Bool = false
   private var moves: PlannedMoves = PlannedMoves()
+  private var takeovers: StandbyTakeovers = StandbyTakeovers()
   private var drill: Drill?
   private var freshStart: FreshStart?
   private var cut: GameCut?
@@ -108,6 +109,7 @@ package struct Bridge {
       publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
+      if isActive { takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
       if isClosed { close(mesh, &effects) }
       if isActive, freshStart?.advance(multiplexer, mesh, &effects) == true {
         for host in freshStart.take()?.ignored.sorted() ?? [] { effects.send(.serving, to: host) }
@@ -507,7 +509,7 @@ package struct Bridge {
     guard multiplexer.owner(of: reign.shard) == reign, planned == moves.target(of: reign.shard) else { return }
     let standbys = multiplexer.standbys(of: reign.shard)
     guard let next = standbys.first(where: { $0 == planned }) ?? standbys.first else { return }
-    effects.send(.successor(reign.shard, reign.epoch, next), to: reign.host)
+    takeovers.ask(reign, toYieldTo: next, at: mesh.now.monotonic, &effects)
     run(.ending(reign), mesh, &effects)
   }
 

@@ -79,6 +79,11 @@ extension Multiplexer {
       .filter { $0.phase == .listed && $0.reign.shard == shard && $0.reign.host != owner?.host }.map(\.reign.host)
   }
 
+  func hasLoadedMapServer(_ owner: Reign) -> Bool {
+    server(of: owner.shard) != nil
+      || backend.servers.all.contains { $0.phase == .listed && $0.reign.shard == owner.shard && $0.reign.host == owner.host }
+  }
+
   /// Whether the account has GM powers, which only a class 0 door may see.
   package func needsTrustedDoor(account: UInt32) -> Bool { parts.policy.isGM(account) }
 
