@@ -95,7 +95,11 @@ final class CrossingScene: ShardScene {
       },
       ShardRow("onto-portal", "a warp onto a portal, on a map with a quest marker") { cast in
         let ann = try cast.player("Ann", at: .prontera)
-        return try cast.arrival(of: ann, on: "geffen") { ann.say("@parity warp warp prontera 150 170") }
+        let loads = ann.loads
+        return try cast.arrival(of: ann, on: "geffen") {
+          ann.say("@parity warp warp prontera 150 170")
+          try ann.wait(for: "both maps") { ann.loads >= loads + 2 }
+        }
       },
       ShardRow("marker", "a quest marker without and with its condition") { cast in
         let ann = try cast.player("Ann", at: .prontera)
