@@ -18,8 +18,9 @@ final class Complaints {
   /// The mesh's lines since the last test, by pattern.
   private var recent: [String: Consoles.Line] = [:]
 
-  init(of mesh: Mesh, beside single: Rathena, absent: [KnownLine]) {
+  init(of mesh: Mesh, beside single: Rathena, absent: [KnownLine], mixesStreams: Bool) {
     (meshes, self.single, self.absent) = ([mesh], single, absent)
+    consoles.mixesStreams = mixesStreams
   }
 
   func watch(_ mesh: Mesh) { meshes.append(mesh) }
