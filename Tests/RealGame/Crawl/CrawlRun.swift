@@ -12,7 +12,6 @@ final class CrawlRun {
     case random = "were random in a part and alike in the rest"
     case stateful = "differed only until the scripts were reloaded"
     case broken = "broke off on both"
-    case staleMenu = "showed a menu after a warp, for whose answer only the single map-server kicked"
     case unreachable = "were out of reach"
     case different = "differed"
   }
@@ -71,9 +70,7 @@ final class CrawlRun {
     for target in chosen where target.approach == nil || templates.contains(target.map) {
       verdicts[target] = .unreachable
     }
-    let differing = try crawl(chosen.filter { verdicts[$0] == nil })
-    for suspect in differing where hasStaleMenu(suspect) { verdicts[suspect.target] = .staleMenu }
-    let suspects = try repeatAfterReloads(differing.filter { verdicts[$0.target] == nil })
+    let suspects = try repeatAfterReloads(try crawl(chosen.filter { verdicts[$0] == nil }))
     for suspect in suspects { verdicts[suspect.target] = .different }
     try visitors.repeatFailedWarps()
     try provokeErrors()
@@ -86,7 +83,7 @@ final class CrawlRun {
         + "; \(count(.compared, among: own)) of \(own.count) from npc/custom answered alike; \(Int(LabClock.now - start)) s"
     )
     for target in chosen {
-      if let verdict = verdicts[target], [.random, .stateful, .broken, .staleMenu].contains(verdict) {
+      if let verdict = verdicts[target], [.random, .stateful, .broken].contains(verdict) {
         Report.note("\(verdict): \(target)")
       }
     }
@@ -145,14 +142,6 @@ final class CrawlRun {
       Report.note("\(waiting.count) NPCs wait, \(open.count) need a repeat, \(confirmed.count) keep differing")
     }
     return confirmed
-  }
-
-  /// A warp ends a dialogue, and rAthena kicks a player who answers its last menu. A crossing drops that answer.
-  private func hasStaleMenu(_ suspect: Suspicion) -> Bool {
-    suspect.isOnlyKickOnSingle
-      && Files.text(game.single.rathena.log(of: .map)).split(separator: "\n").contains {
-        $0.contains("valid range is [1..0]") && $0.contains(":'\(suspect.target.name)'")
-      }
   }
 
   private func noteFailure(of target: CrawlTarget, _ sides: [Visitors.Observation]) {

@@ -13,11 +13,6 @@ struct Suspicion {
 
   var isCleared: Bool { repeats > 0 && differences.isEmpty }
 
-  /// The visits were alike, except that the single map-server disconnected the visitor at the end.
-  var isOnlyKickOnSingle: Bool {
-    differences.count == 1 && differences["failure"].map { $0.single == "disconnected" && $0.mesh == nil } == true
-  }
-
   mutating func add(single: [String: String], mesh: [String: String]) {
     let aspects = repeats == 0 ? Set(single.keys).union(mesh.keys) : Set(differences.keys)
     for aspect in aspects {

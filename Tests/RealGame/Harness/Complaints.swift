@@ -18,9 +18,8 @@ final class Complaints {
   /// The mesh's lines since the last test, by pattern.
   private var recent: [String: Consoles.Line] = [:]
 
-  init(of mesh: Mesh, beside single: Rathena, absent: [KnownLine], mixesStreams: Bool) {
+  init(of mesh: Mesh, beside single: Rathena, absent: [KnownLine]) {
     (meshes, self.single, self.absent) = ([mesh], single, absent)
-    consoles.mixesStreams = mixesStreams
   }
 
   func watch(_ mesh: Mesh) { meshes.append(mesh) }

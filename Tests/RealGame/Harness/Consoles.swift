@@ -29,10 +29,6 @@ struct Consoles {
     "Connection to Char Server lost", "Connection to Login Server lost", "has disconnected",
   ]
 
-  private static let otherLevels: [String] = ["[Status]", "[Info]", "[Notice]", "[Warning]", "[Debug]"]
-
-  /// A node of 0.1.0 mixes a map-server's two streams within a line. An error then ends where the other stream begins.
-  var mixesStreams: Bool = false
   /// Bytes read, by inode, because a full file is renamed.
   private var offsets: [ino_t: Int] = [:]
 
@@ -54,9 +50,7 @@ struct Consoles {
       while case let count = getline(&buffer, &capacity, stream), count > 0, let line = buffer, line[count - 1] == 10 {
         offset += count
         line[count - 1] = 0
-        guard let bytes = Consoles.complaint(in: line) else { continue }
-        if mixesStreams { for level in Consoles.otherLevels { strstr(bytes + 1, level)?.pointee = 0 } }
-        lines.append(Line(file: file, bytes: bytes))
+        if let bytes = Consoles.complaint(in: line) { lines.append(Line(file: file, bytes: bytes)) }
       }
     }
     return lines

@@ -40,9 +40,7 @@ final class Game {
     let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
     verdicts = VerdictWatch(mesh)
-    complaints = Complaints(
-      of: mesh, beside: reference, absent: KnownLine.absent(from: options.tree),
-      mixesStreams: plan.release != nil && plan.release == options.earlierRelease)
+    complaints = Complaints(of: mesh, beside: reference, absent: KnownLine.absent(from: options.tree))
     if !plan.buildsExtension { try mesh.home.copyMeasurements() }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
     single = Stage(reference, mesh: nil, packets: profile.toClient, loop: loop)

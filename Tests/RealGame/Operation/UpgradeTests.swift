@@ -8,7 +8,8 @@ struct UpgradeTests {
     "count": "$@upgrade_count += 1; return $@upgrade_count;"
   ])
 
-  /// In the small world, each start prints many errors, and a node of 0.1.0 garbles some of them.
+  /// A node of 0.1.0 mixes a map-server's two streams within a line. The small world's errors at each start would
+  /// therefore differ from those of the single map-server.
   static func plan(_ options: RunOptions) -> GamePlan {
     GamePlan(
       shards: ShardLayout.single, contents: [content], hasWholeWorld: true, startsPlain: true, buildsExtension: true,
