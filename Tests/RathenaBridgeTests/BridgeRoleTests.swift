@@ -69,16 +69,17 @@ struct BridgeRig {
     message.encoded().withUnsafeBytes { handle(.message($0, from: host)) }
   }
 
-  mutating func up(_ frame: [UInt8]) {
+  mutating func up(_ frame: [UInt8], in reign: Reign = BridgeRig.reign) {
     sequence += 1
-    frame.withUnsafeBytes { receive(.frame(stream: 1, BridgeRig.reign.epoch, sequence: sequence, $0)) }
+    frame.withUnsafeBytes { receive(.frame(stream: 1, reign.epoch, sequence: sequence, $0), from: reign.host) }
   }
 
-  mutating func startMapServer() {
-    receive(.caughtUp(BridgeRig.reign.shard, BridgeRig.reign.epoch))
-    receive(.open(stream: 1, BridgeRig.reign.shard, BridgeRig.reign.epoch, ProcessNumber(1)))
-    up(Made.login(LinkAddress(ipv4: 0x7f00_0001, port: 17_000)))
-    up(Made.mapList(["map2", "in2"]))
+  /// A reign without an epoch makes a standby.
+  mutating func startMapServer(in reign: Reign = BridgeRig.reign, maps: [String] = ["map2", "in2"]) {
+    if reign.epoch != Epoch.none { receive(.caughtUp(reign.shard, reign.epoch), from: reign.host) }
+    receive(.open(stream: 1, reign.shard, reign.epoch, ProcessNumber(1)), from: reign.host)
+    up(Made.login(LinkAddress(ipv4: 0x7f00_0001, port: 17_000)), in: reign)
+    up(Made.mapList(maps), in: reign)
   }
 
   mutating func enter(_ player: PlayerKey, group: UInt8) {

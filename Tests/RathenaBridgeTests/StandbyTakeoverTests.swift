@@ -23,12 +23,7 @@ import Wire
   }
 
   private func load(_ reign: Reign, _ rig: inout BridgeRig) {
-    rig.receive(.open(stream: 2, reign.shard, .none, ProcessNumber(2)), from: reign.host)
-    for (index, frame) in [Made.login(Made.door(3)), Made.mapList(["map2", "in2"])].enumerated() {
-      frame.withUnsafeBytes {
-        rig.receive(.frame(stream: 2, .none, sequence: UInt64(index + 3), $0), from: reign.host)
-      }
-    }
+    rig.startMapServer(in: Reign(shard: reign.shard, host: reign.host, epoch: .none))
   }
 
   private func move(to owner: Reign, _ rig: inout BridgeRig) {

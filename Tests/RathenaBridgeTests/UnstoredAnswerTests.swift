@@ -61,12 +61,7 @@ import Wire
     rig.mesh.placements.append(ShardPlacement(shard: former.shard, owner: former, members: [], succession: []))
     rig.handle(.world(world, WorldRules()))
     rig.down(Made.welcome)
-    rig.receive(.caughtUp(former.shard, former.epoch), from: former.host)
-    rig.receive(.open(stream: 1, former.shard, former.epoch, ProcessNumber(1)), from: former.host)
-    for (index, frame) in [Made.login(Made.door(3)), Made.mapList(["map3"])].enumerated() {
-      let sequence: UInt64 = UInt64(index + 1)
-      frame.withUnsafeBytes { rig.receive(.frame(stream: 1, former.epoch, sequence: sequence, $0), from: former.host) }
-    }
+    rig.startMapServer(in: former, maps: ["map3"])
     let stored = mail.withUnsafeBytes { try? PackedFrame(Frame($0, table: .toCharServer)).bytes }
     stored?.withUnsafeBytes { rig.receive(.left(former, by: former.epoch, sequence: 50, $0), from: former.host) }
     _ = rig.effects.takeToHosts()
