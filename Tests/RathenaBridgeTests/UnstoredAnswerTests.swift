@@ -12,6 +12,7 @@ import Wire
   private enum Message: Hashable { case acknowledgement, answer }
 
   private let player: PlayerKey = Made.player(1)
+  private let former: Reign = Made.reign(3, host: 3)
 
   private var mail: [UInt8] {
     Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77])
@@ -51,9 +52,8 @@ import Wire
     rig.bridge.events.compactMap { if case .refusedSave(let save) = $0 { save.frame } else { nil } }
   }
 
-  @Test(arguments: [true, false]) func aRefundOnAnotherShardWaitsWithItsAcknowledgement(isStored: Bool) {
-    var rig = stage()
-    let former: Reign = Made.reign(3, host: 3)
+  /// From the log of a shard that the player has left.
+  private func handIn(_ mails: [[UInt8]], _ rig: inout BridgeRig) {
     let world: [ServedShard] = [
       ServedShard(shard: BridgeRig.reign.shard, maps: [Made.map("map2"), Made.map("in2")]),
       ServedShard(shard: former.shard, maps: [Made.map("map3")]),
@@ -62,8 +62,52 @@ import Wire
     rig.handle(.world(world, WorldRules()))
     rig.down(Made.welcome)
     rig.startMapServer(in: former, maps: ["map3"])
-    let stored = mail.withUnsafeBytes { try? PackedFrame(Frame($0, table: .toCharServer)).bytes }
-    stored?.withUnsafeBytes { rig.receive(.left(former, by: former.epoch, sequence: 50, $0), from: former.host) }
+    for (index, frame) in mails.enumerated() {
+      let stored: [UInt8]? = frame.withUnsafeBytes { try? PackedFrame(Frame($0, table: .toCharServer)).bytes }
+      let sequence: UInt64 = UInt64(50 + index)
+      stored?.withUnsafeBytes {
+        rig.receive(.left(former, by: former.epoch, sequence: sequence, $0), from: former.host)
+      }
+    }
+  }
+
+  /// The bridge after a crash that only these writes have survived.
+  private func successor(finding writes: [StateWrite]) -> BridgeRig {
+    var entries: [[UInt8]: [UInt8]] = [:]
+    for write in writes { entries[write.key] = write.value }
+    return BridgeRig(isReplicated: true) { (mesh: inout FakeMesh) in
+      mesh.admit(3, .host, class: 0)
+      mesh.stored = entries.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+    }
+  }
+
+  /// The mail's shard never hears the acknowledgement, and no timer stores it.
+  @Test func aMailIsNotRepeatedAfterItsRefundIsErased() throws {
+    var rig = stage()
+    handIn([mail], &rig)
+    rig.down(refund)
+    let values: [[UInt8]] = rig.effects.writes.compactMap { $0.value }
+    let answers: [KeptAnswer] = values.compactMap { KeptAnswer(stored: $0, secret: "p1") }
+    let answer: KeptAnswer = try #require(answers.first)
+    let beforeReceipt: Int = rig.effects.writes.count
+    rig.up(VariableMark.answer.frame(for: player, value: answer.number))
+    #expect(rig.bridge.multiplexer.owedCharacters.isEmpty)
+    let later: [UInt8] = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 632: 78])
+    for count in beforeReceipt...rig.effects.writes.count {
+      var next: BridgeRig = successor(finding: Array(rig.effects.writes.prefix(count)))
+      handIn([mail, later], &next)
+      next.bridge.settle(into: &next.effects)
+      let sent: [UInt8] = next.effects.actions.flatMap { action -> [UInt8] in
+        if case .write(_, let bytes) = action { Array(next.effects.bytes(of: bytes)) } else { [] }
+      }
+      let copies: [Int] = [sent.ranges(of: mail).count, sent.ranges(of: later).count]
+      #expect(copies == [0, 1], "a crash after \(count - beforeReceipt) writes of the receipt")
+    }
+  }
+
+  @Test(arguments: [true, false]) func aRefundOnAnotherShardWaitsWithItsAcknowledgement(isStored: Bool) {
+    var rig = stage()
+    handIn([mail], &rig)
     _ = rig.effects.takeToHosts()
     rig.commits = false
     rig.down(refund)
