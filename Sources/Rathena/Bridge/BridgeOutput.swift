@@ -59,6 +59,10 @@ struct BridgeOutput {
     for answer in output.doors {
       effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
     }
+    // Before the refunds are erased, because a bridge that finds neither would repeat the mail.
+    for (serial, stamp) in output.refundedMail {
+      effects.writes.append(BridgeState.write(refunded: stamp, serial: serial))
+    }
     for (number, answer) in output.answers {
       effects.writes.append(BridgeState.write(answer, number: number, multiplexer.settings))
     }

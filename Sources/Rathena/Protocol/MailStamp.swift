@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 /// Identifies a mail both in a 304d and in the database, by numbers that never change there.
 package struct MailStamp: Hashable, Sendable {
@@ -33,4 +33,11 @@ package struct MailStamp: Hashable, Sendable {
     else { return nil }
     self.init(sender: sender, receiver: receiver, time: time)
   }
+
+  package init(from reader: inout Reader) throws(WireError) {
+    let (sender, receiver, time) = try (reader.u32(), reader.u32(), reader.u32())
+    self.init(sender: sender, receiver: receiver, time: time)
+  }
+
+  package func write(into writer: inout Writer) { for field in [sender, receiver, time] { writer.u32(field) } }
 }

@@ -119,6 +119,9 @@ enum AnswerDelivery {
     guard let number = VariableMark.answer.value(in: frame), let character = try? frame.subject().character else {
       return false
     }
+    if let answer = parts.answers.answer(number, of: character) {
+      parts.backend.upstream.storedMail.note(given: answer, &step)
+    }
     guard parts.answers.noteReceipt(number, of: character, &step) else { return true }
     parts.creations.cancelLoad(number)
     // The host must keep the receipt until no later bridge can find the answer.
@@ -132,7 +135,7 @@ enum AnswerDelivery {
     for refund in parts.refunds.remove(committedIn: tickets) {
       let player: PlayerKey = refund.answer.player
       guard let stream = server(of: player, parts), stream.reign.shard != refund.reign.shard,
-        let answer = parts.answers.waiting(for: player.character).first(where: { $0.number == refund.answer.number })
+        let answer = parts.answers.answer(refund.answer.number, of: player.character)
       else { continue }
       send(answer, to: stream, &parts, &step)
     }

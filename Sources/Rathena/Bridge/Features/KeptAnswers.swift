@@ -32,9 +32,11 @@ struct KeptAnswers {
 
   func waiting(for character: UInt32) -> [KeptAnswer] { answers[character] ?? [] }
 
-  func contains(_ number: UInt64, of character: UInt32) -> Bool {
-    waiting(for: character).contains { $0.number == number }
+  func answer(_ number: UInt64, of character: UInt32) -> KeptAnswer? {
+    waiting(for: character).first { $0.number == number }
   }
+
+  func contains(_ number: UInt64, of character: UInt32) -> Bool { answer(number, of: character) != nil }
 
   func contains(_ answer: KeptAnswer) -> Bool { waiting(for: answer.player.character).contains(answer) }
 
@@ -116,7 +118,7 @@ struct KeptAnswers {
   /// Repeats the entry's last write, which may be its erasure.
   func storeAgain(_ number: UInt64, of character: UInt32, _ step: inout Step) {
     guard step.effects.answers.last?.number != number else { return }
-    step.effects.answers.append((number, waiting(for: character).first { $0.number == number }))
+    step.effects.answers.append((number, answer(number, of: character)))
   }
 
   mutating func takeAnnouncement(of command: UInt16, for ids: PlayerIDs) -> PlayerKey? {

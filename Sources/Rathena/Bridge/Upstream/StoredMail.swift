@@ -20,6 +20,8 @@ struct StoredMail {
   private var readAt: UInt64 = 0
   /// A refunded or deleted mail is not in the database, and its proof can come much later than its answer.
   private var answered: NewestEntries<MailStamp, Bool> = NewestEntries(atLeast: StoredMail.limit)
+  /// Counts given refunds across bridges, so that a new one replaces the oldest in the bridge's state.
+  private var lastRefund: UInt64 = 0
 
   init(isReplicated: Bool) { (self.isReplicated, isChecked) = (isReplicated, isReplicated) }
 
@@ -43,6 +45,19 @@ struct StoredMail {
 
   mutating func note(answer: Frame, layout: MailLayout) {
     if let stamp = MailStamp(answer: answer.bytes, layout: layout) { answered.set(true, for: stamp) }
+  }
+
+  /// A shard's log can keep a mail for longer than the bridge keeps its refund. Ignores other answers.
+  mutating func note(given answer: KeptAnswer, _ step: inout Step) {
+    let layout: MailLayout = step.dialect.mail
+    guard let stamp = answer.frame.withUnsafeBytes({ MailStamp(answer: $0, layout: layout) }) else { return }
+    lastRefund &+= 1
+    step.effects.refundedMail.append((lastRefund, stamp))
+  }
+
+  mutating func restore(refunded stamp: MailStamp, serial: UInt64) {
+    answered.set(true, for: stamp)
+    lastRefund = max(lastRefund, serial)
   }
 
   /// After a pause of the bridge, hosts hand in their unacknowledged mail on the same link.
