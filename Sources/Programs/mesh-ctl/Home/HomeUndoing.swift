@@ -112,10 +112,7 @@ struct HomeUndoing: SetupPlan {
   /// without failover. A cut proves that the char-server has handled them, and a closed game hands out no others.
   private func awaitMailMarks() throws(Fault) {
     let isConfirmed: Bool = Polling.wait(upTo: .seconds(60), every: .seconds(1)) {
-      // A node that has restarted meanwhile is open again.
-      guard let client = try? console.connect(timeout: OpenCut.timeout),
-        (try? client.ask(.bridge(.close), for: BridgeReply.self)) != nil
-      else { return false }
+      guard let client = try? console.connect(timeout: OpenCut.timeout) else { return false }
       return (try? OpenCut(on: client).end()) != nil
     }
     guard isConfirmed else {
@@ -127,6 +124,7 @@ struct HomeUndoing: SetupPlan {
   private func switchBack(from server: ReplicaServer) throws(Fault) {
     try peers.awaitReplication(before: node.keyring.files.certificate())
     try HomeUndoing.requirePrimary(node, console)
+    // No node starts from here on, so the closed game cannot open again.
     try home.change.beginSwitch(servers: home.servers.installed)
     try closeGame()
     try awaitMailMarks()
