@@ -26,7 +26,6 @@ package struct Bridge {
   private var drill: Drill?
   private var freshStart: FreshStart?
   private var cut: GameCut?
-  package private(set) var isClosed: Bool = false
 
   /// - Parameter freshStart: the state with which a `FreshStart` begins; nil to continue the mesh's own.
   package init(settings: MultiplexerSettings, freshStart: SavedGame? = nil) {
@@ -35,6 +34,7 @@ package struct Bridge {
   }
 
   package var isStartingFresh: Bool { freshStart != nil }
+  package var isClosed: Bool { multiplexer.parts.backend.upstream.isGameClosed }
   package var acceptsLogins: Bool { !isClosed && multiplexer.areMapsAnnounced }
   package var outage: HomeServerOutage? { charServer.isDatabaseDown ? .database : multiplexer.outage }
   package func hasOpenDoor(in mesh: any MeshView) -> Bool { doors.directory.hasOpenDoor(mesh) }
@@ -241,7 +241,7 @@ package struct Bridge {
   // MARK: Serving
 
   private mutating func close(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    (isClosed, moves) = (true, PlannedMoves())
+    moves = PlannedMoves()
     run(.stopMerging, mesh, &effects)
     run(.closeGame, mesh, &effects)
     for host in mesh.linkedHosts where mesh.host(host).revision >= .trust {

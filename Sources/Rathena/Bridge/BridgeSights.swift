@@ -75,13 +75,15 @@ extension Multiplexer {
   /// Hosts with a loaded map-server that waits for this shard, the longest-waiting first.
   package func standbys(of shard: ShardID) -> [HostID] {
     let owner = shards[shard].owner
-    return backend.servers.all
-      .filter { $0.phase == .listed && $0.reign.shard == shard && $0.reign.host != owner?.host }.map(\.reign.host)
+    return waitingHosts(of: shard).filter { $0 != owner?.host }
   }
 
   func hasLoadedMapServer(_ owner: Reign) -> Bool {
-    server(of: owner.shard) != nil
-      || backend.servers.all.contains { $0.phase == .listed && $0.reign.shard == owner.shard && $0.reign.host == owner.host }
+    server(of: owner.shard) != nil || waitingHosts(of: owner.shard).contains(owner.host)
+  }
+
+  private func waitingHosts(of shard: ShardID) -> [HostID] {
+    backend.servers.all.filter { $0.phase == .listed && $0.reign.shard == shard }.map(\.reign.host)
   }
 
   /// Whether the account has GM powers, which only a class 0 door may see.
