@@ -18,6 +18,7 @@ import Wire
     Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77])
   }
   private var refund: [UInt8] { Made.frame(0x384d, size: 1_028, [8: player.character, 4 + 624: 77]) }
+  private var confirmation: [UInt8] { Made.frame(0x384d, size: 1_028, [4: 9, 8: player.character, 4 + 624: 77]) }
 
   /// The player is on shard 2. Host 3 has no shard, and host 4 is a second bridge.
   private func stage(asking request: [UInt8]? = nil) -> BridgeRig {
@@ -71,14 +72,22 @@ import Wire
     }
   }
 
-  /// The bridge after a crash that only these writes have survived.
-  private func successor(finding writes: [StateWrite]) -> BridgeRig {
+  /// Asks the next bridge after a crash that only these writes have survived.
+  private func repeatsMail(finding writes: [StateWrite]) -> Bool {
     var entries: [[UInt8]: [UInt8]] = [:]
     for write in writes { entries[write.key] = write.value }
-    return BridgeRig(isReplicated: true) { (mesh: inout FakeMesh) in
+    var next = BridgeRig(isReplicated: true) { (mesh: inout FakeMesh) in
       mesh.admit(3, .host, class: 0)
       mesh.stored = entries.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     }
+    let later: [UInt8] = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 632: 78])
+    handIn([mail, later], &next)
+    next.bridge.settle(into: &next.effects)
+    let sent: [UInt8] = next.effects.actions.flatMap { action -> [UInt8] in
+      if case .write(_, let bytes) = action { Array(next.effects.bytes(of: bytes)) } else { [] }
+    }
+    #expect(sent.ranges(of: later).count == 1)
+    return !sent.ranges(of: mail).isEmpty
   }
 
   /// The mail's shard never hears the acknowledgement, and no timer stores it.
@@ -92,17 +101,18 @@ import Wire
     let beforeReceipt: Int = rig.effects.writes.count
     rig.up(VariableMark.answer.frame(for: player, value: answer.number))
     #expect(rig.bridge.multiplexer.owedCharacters.isEmpty)
-    let later: [UInt8] = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 632: 78])
     for count in beforeReceipt...rig.effects.writes.count {
-      var next: BridgeRig = successor(finding: Array(rig.effects.writes.prefix(count)))
-      handIn([mail, later], &next)
-      next.bridge.settle(into: &next.effects)
-      let sent: [UInt8] = next.effects.actions.flatMap { action -> [UInt8] in
-        if case .write(_, let bytes) = action { Array(next.effects.bytes(of: bytes)) } else { [] }
-      }
-      let copies: [Int] = [sent.ranges(of: mail).count, sent.ranges(of: later).count]
-      #expect(copies == [0, 1], "a crash after \(count - beforeReceipt) writes of the receipt")
+      #expect(!repeatsMail(finding: Array(rig.effects.writes.prefix(count))), "after \(count - beforeReceipt) writes")
     }
+  }
+
+  /// The successor's database does not have the mail.
+  @Test func aMailIsNotRepeatedAfterItsReceiverHasDeletedIt() {
+    var rig = stage()
+    handIn([mail], &rig)
+    #expect(repeatsMail(finding: rig.effects.writes))
+    rig.down(confirmation)
+    #expect(!repeatsMail(finding: rig.effects.writes))
   }
 
   @Test(arguments: [true, false]) func aRefundOnAnotherShardWaitsWithItsAcknowledgement(isStored: Bool) {
@@ -142,7 +152,6 @@ import Wire
   }
 
   @Test(arguments: Pause.allCases, [true, false]) func aPauseRecordsAnUnstoredRefund(pause: Pause, isRefund: Bool) {
-    let confirmation: [UInt8] = Made.frame(0x384d, size: 1_028, [4: 9, 8: player.character])
     var rig = stage(asking: mail)
     rig.commits = pause == .afterCommit
     if pause == .beforeAnswer { rig.handle(.serve(false)) }

@@ -21,7 +21,7 @@ package import Wire
 /// | "@mark/" shard 8 | epoch 8, sequence 8: a `HandledMark` |
 /// | "@created/" shard 8 | the same, for the last request that `Creations` has accepted |
 /// | "@answer/" number 8 | a `KeptAnswer`, authenticated |
-/// | "@refunded/" slot 8 | the `MailStamp` of a given refund 12, serial 8 |
+/// | "@mailed/" slot 8 | the `MailStamp` of a finished mail 12, serial 8 |
 package enum BridgeState {
   package static let name: String = "@bridge"
   package static let shard: ShardID = .bridge
@@ -39,9 +39,9 @@ package enum BridgeState {
   private static let mark: [UInt8] = Array("@mark/".utf8)
   private static let created: [UInt8] = Array("@created/".utf8)
   private static let answer: [UInt8] = Array("@answer/".utf8)
-  private static let refunded: [UInt8] = Array("@refunded/".utf8)
+  private static let mailed: [UInt8] = Array("@mailed/".utf8)
   /// Well below the limit of `StoredMail`, which must also remember the refunds that are still owed.
-  private static let refundSlots: UInt64 = 1_024
+  private static let mailSlots: UInt64 = 1_024
 
   static func write(_ handled: HandledMark, of place: ShardID) -> StateWrite {
     let value = written(16) { for field in [handled.epoch.rawValue, handled.sequence] { $0.u64(field) } }
@@ -56,12 +56,12 @@ package enum BridgeState {
     (shard, key(answer) { $0.u64(number) }, kept?.stored(secret: settings.password, hostSecret: settings.hostSecret))
   }
 
-  static func write(refunded stamp: MailStamp, serial: UInt64) -> StateWrite {
+  static func write(finished stamp: MailStamp, serial: UInt64) -> StateWrite {
     let value: [UInt8] = written(20) {
       stamp.write(into: &$0)
       $0.u64(serial)
     }
-    return (shard, key(refunded) { $0.u64(serial % refundSlots) }, value)
+    return (shard, key(mailed) { $0.u64(serial % mailSlots) }, value)
   }
 
   static func write(_ shared: SharedVariable) -> StateWrite { (shard, variable + shared.key, shared.encoded) }
@@ -273,9 +273,9 @@ package enum BridgeState {
         try .input(.restoreCreationMark(name.shardID(), HandledMark(Epoch(reader.u64()), sequence: reader.u64())))
       }
     }
-    if key.starts(with: refunded) {
+    if key.starts(with: mailed) {
       return try parse([], value) { _, reader throws(WireError) in
-        .input(.restoreRefundedMail(try MailStamp(from: &reader), serial: try reader.u64()))
+        .input(.restoreFinishedMail(try MailStamp(from: &reader), serial: try reader.u64()))
       }
     }
     if key.starts(with: answer) { return .answer }

@@ -89,7 +89,7 @@ struct CharServerFrames {
         // A refund elsewhere would leave the mail in the asker's log. The next link repeats the mail instead.
         let sender = frame.beneficiary.flatMap { parts.presence.row(of: $0) }
         guard let sender, sender.reign == asker.flatMap({ parts.backend.servers[$0]?.reign }) else { return }
-        parts.backend.upstream.storedMail.note(answer: frame, layout: step.dialect.mail)
+        parts.backend.upstream.storedMail.note(answer: frame, &step)
       }
       if AnswerDelivery.takes(frame, askedIn: request?.reign, &parts, &step) { return }
       forward(frame, to: asker, &parts, &step)
@@ -211,7 +211,7 @@ struct CharServerFrames {
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
     let request = parts.backend.upstream.requests.unrepeatable.end(by: frame)
-    parts.backend.upstream.storedMail.note(answer: frame, layout: step.dialect.mail)
+    parts.backend.upstream.storedMail.note(answer: frame, &step)
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):

@@ -86,7 +86,7 @@ package struct Multiplexer {
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
-    case .vacate, .nextDoor, .probeServers, .onlyBridge, .committed, .editWanted, .restoreRefundedMail: break
+    case .vacate, .nextDoor, .probeServers, .onlyBridge, .committed, .editWanted, .restoreFinishedMail: break
     case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable, .restoreAnswer: break
     default: step.wakesMapServers = true
     }
@@ -180,10 +180,10 @@ package struct Multiplexer {
       parts.claims.restore(answer)
       parts.answers.restore(answer)
       answer.frame.asFrame(.toMapServer) {
-        parts.backend.upstream.storedMail.note(answer: $0, layout: step.dialect.mail)
+        parts.backend.upstream.storedMail.note(answer: $0, &step)
       }
-    case .restoreRefundedMail(let stamp, let serial):
-      parts.backend.upstream.storedMail.restore(refunded: stamp, serial: serial)
+    case .restoreFinishedMail(let stamp, let serial):
+      parts.backend.upstream.storedMail.restore(finished: stamp, serial: serial)
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       step.sequence = sequence

@@ -20,8 +20,8 @@ struct StoredMail {
   private var readAt: UInt64 = 0
   /// A refunded or deleted mail is not in the database, and its proof can come much later than its answer.
   private var answered: NewestEntries<MailStamp, Bool> = NewestEntries(atLeast: StoredMail.limit)
-  /// Counts given refunds across bridges, so that a new one replaces the oldest in the bridge's state.
-  private var lastRefund: UInt64 = 0
+  /// Counts finished mails across bridges, so that a new one replaces the oldest in the bridge's state.
+  private var lastSerial: UInt64 = 0
 
   init(isReplicated: Bool) { (self.isReplicated, isChecked) = (isReplicated, isReplicated) }
 
@@ -43,21 +43,27 @@ struct StoredMail {
     stamps?.append(stamp)
   }
 
-  mutating func note(answer: Frame, layout: MailLayout) {
-    if let stamp = MailStamp(answer: answer.bytes, layout: layout) { answered.set(true, for: stamp) }
+  mutating func note(answer: Frame, _ step: inout Step) {
+    guard let stamp = MailStamp(answer: answer.bytes, layout: step.dialect.mail) else { return }
+    answered.set(true, for: stamp)
+    if !UnstoredRefunds.isRefund(answer) { finish(stamp, &step) }
   }
 
-  /// A shard's log can keep a mail for longer than the bridge keeps its refund. Ignores other answers.
+  /// Ignores answers that are not about a mail.
   mutating func note(given answer: KeptAnswer, _ step: inout Step) {
     let layout: MailLayout = step.dialect.mail
-    guard let stamp = answer.frame.withUnsafeBytes({ MailStamp(answer: $0, layout: layout) }) else { return }
-    lastRefund &+= 1
-    step.effects.refundedMail.append((lastRefund, stamp))
+    if let stamp = answer.frame.withUnsafeBytes({ MailStamp(answer: $0, layout: layout) }) { finish(stamp, &step) }
   }
 
-  mutating func restore(refunded stamp: MailStamp, serial: UInt64) {
+  /// A shard's log can keep a mail for longer than the database keeps the mail, or the bridge its refund.
+  private mutating func finish(_ stamp: MailStamp, _ step: inout Step) {
+    lastSerial &+= 1
+    step.effects.finishedMail.append((lastSerial, stamp))
+  }
+
+  mutating func restore(finished stamp: MailStamp, serial: UInt64) {
     answered.set(true, for: stamp)
-    lastRefund = max(lastRefund, serial)
+    lastSerial = max(lastSerial, serial)
   }
 
   /// After a pause of the bridge, hosts hand in their unacknowledged mail on the same link.
