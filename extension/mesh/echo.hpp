@@ -28,16 +28,19 @@ inline std::string packet_text(std::string_view packet, std::size_t offset, std:
   return std::string(field.substr(0, field.find('\0')));
 }
 
-/// Only a few kinds of packet may pass, and none of them changes anything but the client's chat window or a dialogue.
+/// Only a few kinds of packet may pass, and none of them changes anything but what the client shows or plays.
 class Echo {
  public:
-  enum Kind : unsigned { text = 1, acknowledgement = 2, queue = 4, announcement = 8 };
+  /// `display` is the output of a script, and is only for trusted senders. The others reach the chat window or a dialogue.
+  enum Kind : unsigned { text = 1, acknowledgement = 2, queue = 4, announcement = 8, display = 16 };
+
+  static bool permits(std::string_view packet, unsigned kinds) { return (kind_of(packet) & kinds) != 0; }
 
   /// Leaves out other packets, and those that do not fit in a message.
-  static Writer encode(const Packets& packets, unsigned kinds = ~unsigned{announcement}) {
+  static Writer encode(const Packets& packets, unsigned kinds = text | acknowledgement | queue) {
     Writer value;
     for (const std::string& packet : packets) {
-      if ((kind_of(packet) & kinds) != 0 && value.size() < most_bytes) value.element(1, packet);
+      if (permits(packet, kinds) && value.size() < most_bytes) value.element(1, packet);
     }
     return value;
   }
@@ -46,7 +49,7 @@ class Echo {
   static Packets decode(const Reader& value, unsigned kinds) {
     Packets packets;
     for (const std::string_view packet : value.elements(1, most_bytes)) {
-      require((kind_of(packet) & kinds) != 0, "an answer is not a permitted packet");
+      require(permits(packet, kinds), "an answer is not a permitted packet");
       packets.emplace_back(packet);
     }
     return packets;
@@ -96,7 +99,44 @@ class Echo {
       }
       return layout.kind;
     }
-    return 0;
+    return is_display(packet) ? unsigned{display} : 0;
+  }
+
+  static bool is_display(std::string_view packet) {
+    struct Layout {
+      std::uint16_t id;
+      /// Without the text.
+      std::size_t size;
+      bool has_text;
+    };
+    static constexpr Layout layouts[] = {
+        {0x09a, 4, true},    // announcement
+        {0x0b4, 8, true},    // line of a page
+        {0x0b5, 6, false},   // next
+        {0x0b6, 6, false},   // close
+        {0x0b7, 8, true},    // menu
+        {0x0c0, 7, false},   // emotion
+        {0x11a, 15, false},  // skill effect, for older clients
+        {0x142, 6, false},   // input of a number
+        {0x144, 23, false},  // mark on the minimap
+        {0x1b3, 67, false},  // picture
+        {0x1c3, 16, true},   // coloured announcement
+        {0x1d3, 35, false},  // sound
+        {0x1d4, 6, false},   // input of a text
+        {0x1f3, 10, false},  // effect
+        {0x7fe, 26, false},  // music, for older clients
+        {0x8b3, 8, true},    // text above a unit
+        {0x8d6, 6, false},   // empty page
+        {0x8e2, 27, false},  // navigation
+        {0x9cb, 17, false},  // skill effect
+        {0xb8c, 5, true},    // music
+    };
+    for (const Layout& layout : layouts) {
+      if (layout.id != packet_id(packet)) continue;
+      if (!layout.has_text) return packet.size() == layout.size;
+      return packet.size() > layout.size && packet_field(packet, 2, 2) == packet.size() && packet.back() == '\0';
+    }
+    return false;
   }
 };
 

@@ -35,7 +35,7 @@ class Hook<Result (*)(Arguments...)> {
   }
 
  private:
-  static constexpr std::size_t capacity = 368;
+  static constexpr std::size_t capacity = 392;
 
   [[noreturn]] static void fail(const char* reason) {
     std::fprintf(stderr, "athena-mesh: %s\n", reason);

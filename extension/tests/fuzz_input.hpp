@@ -126,7 +126,10 @@ inline void parse_relay(std::string_view bytes) {
   unless_refused([&] { expect(!mesh::Outcome::decode(mesh::Reader(bytes)).result.is_array()); });
   unless_refused([&] { mesh::RemotePlayer().decode(mesh::Reader(bytes)); });
   unless_refused([&] {
-    for (const std::string& packet : mesh::Echo::decode(mesh::Reader(bytes), ~0u)) expect(packet.size() <= 300);
+    for (const std::string& packet : mesh::Echo::decode(mesh::Reader(bytes), ~0u)) {
+      const bool is_display = mesh::Echo::permits(packet, mesh::Echo::display);
+      expect(packet.size() <= 300 || (is_display && mesh::packet_field(packet, 2, 2) == packet.size()));
+    }
   });
   if (const auto loan = mesh::StorageMessage::decode(bytes)) expect(loan->encoded() == bytes);
   if (const auto line = mesh::CommandLine::parse(bytes, '@', '#')) expect(line->arguments.size() < bytes.size());

@@ -56,6 +56,7 @@
 #include "travel/remote_maps.hpp"
 #include "travel/script_warps.hpp"
 #include "travel/travel_commands.hpp"
+#include "travel/warp_output.hpp"
 #include "variables/shared_variables.hpp"
 #include "world/common_npcs.hpp"
 #include "world/data_commands.hpp"
@@ -111,6 +112,7 @@ struct Modules : ModuleList {
     auto& bookings = add<PartyBookings>(In::players);
     add<Presence>(In::players, bookings);
     add<Departures>(In::players);
+    add<WarpOutput>(In::players);
     add<QuestMarkers>(In::players);
     add<ScriptWarps>(In::players);
     add<GroupWarps>(In::players);

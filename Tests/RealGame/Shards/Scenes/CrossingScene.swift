@@ -30,6 +30,20 @@ final class CrossingScene: ShardScene {
         questinfo QTYPE_QUEST, QMARK_YELLOW, "@number == 41 && BaseLevel > 1";
         end;
       }
+      prontera,160,182,4\tscript\tParity Signpost\t4_F_KAFRA1,{
+        mes "before";
+        warp "geffen", 119, 59;
+        if (@number) warp "prontera", 156, 185;
+        getitem 909, 3;
+        cutin "kafra_01", 2;
+        viewpoint 1, 120, 100, 1, 0xFF0000;
+        navigateto "geffen", 120, 100;
+        dispbottom "after";
+        specialeffect2 EF_HEAL2;
+        mes "after";
+        select "Stay", "Go";
+        close;
+      }
       """,
     verbs: [
       "remember": #"@number = 41; @text$ = "it's kept"; setarray @list[2], 5, 6;"#,
@@ -119,6 +133,14 @@ final class CrossingScene: ShardScene {
         try cast.arrive(ann, on: "geffen") { try ann.converse(with: guide.id) }
         return try cast.ask(ann, "wealth")
       },
+      ShardRow("output", "the order of the map change and what an NPC shows after `warp`") { cast in
+        try CrossingScene.readSignpost(cast, as: cast.player("Ann", at: .prontera), endingOn: "geffen")
+      },
+      ShardRow("output-back", "the same if a second `warp` leads back") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        try cast.ask(ann, "remember")
+        return try CrossingScene.readSignpost(cast, as: ann, endingOn: "prontera")
+      },
       ShardRow("patience", "`ignoretimeout` after a crossing") { cast in
         let ann = try cast.player("Ann", at: .geffen)
         try cast.ask(ann, "patience")
@@ -152,6 +174,23 @@ final class CrossingScene: ShardScene {
         return try "\(ann.hear("first stop ")), then \(ann.hear("last stop "))"
       },
     ]
+  }
+
+  /// The packets up to the menu, in their order, and how often the item was announced.
+  private static func readSignpost(_ cast: ShardCast, as ann: GameClient, endingOn map: String) throws -> String {
+    let signpost = try ann.see("the signpost") { $0.unit(named: "Parity Signpost") }
+    try cast.pause()
+    ann.discardInbox()
+    try cast.arrive(ann, on: map) { ann.click(signpost.id) }
+    let names: [Int: String] = [
+      0x0091: "map", 0x00b4: "line", 0x00b7: "menu", 0x0144: "mark", 0x01b3: "picture", 0x01f3: "effect",
+      0x08e2: "route",
+    ]
+    try ann.wait(for: "the menu") { ann.hasReceived(0x00b7) }
+    let shown: [String] = ann.takeAll { names[$0.id] ?? ($0.text(after: "after") == "" ? "message" : nil) }
+    let items: [GamePacket] = ann.takeAll { $0.id == 0x0b41 ? $0 : nil }
+    let order: String = shown.prefix { $0 != "menu" }.joined(separator: ", ")
+    return "\(order), menu; \(items.count) item notices; \(try cast.ask(ann, "wealth"))"
   }
 
   /// Ann warps from Prontera over Payon to Geffen between the two steps.

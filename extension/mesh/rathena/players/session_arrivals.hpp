@@ -7,7 +7,7 @@
 namespace mesh {
 
 namespace carry_field {
-enum : std::uint32_t { session = 1, player, checks_cell, online_friends, scripts, author };
+enum : std::uint32_t { session = 1, player, checks_cell, online_friends, scripts, author, output };
 }
 
 /// Who has written the session in a `carry` message. A player who crosses again at once takes along the one that came.
@@ -105,6 +105,7 @@ class SessionArrivals {
     value.bytes(carry_field::player);
     value.bytes(carry_field::online_friends);
     value.bytes(carry_field::scripts);
+    value.bytes(carry_field::output);
     Arrival arrival{{value.bytes(carry_field::session), source}, message.body, gettick() + longest_entry, is_repeated};
     carried_.erase(message.actor);
     carried_.emplace(message.actor, std::move(arrival));

@@ -8,6 +8,7 @@
 #include "../travel/departures.hpp"
 #include "../travel/door_changes.hpp"
 #include "../travel/free_cell.hpp"
+#include "../travel/warp_output.hpp"
 #include "login_effects.hpp"
 #include "players.hpp"
 #include "quiet_entries.hpp"
@@ -198,7 +199,15 @@ class Sessions : public Module {
     value.flag(carry_field::checks_cell, Departures::wants_free_cell());
     value.text(carry_field::online_friends, online_friends_of(sd));
     value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
+    const std::size_t room = RelayMessage::longest_body - std::min(value.size() + 8, RelayMessage::longest_body);
+    value.text(carry_field::output, WarpOutput::take(sd, carried_output(session), room).bytes());
     context.relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
+  }
+
+  static Packets carried_output(const Session& session) {
+    if (!session.arrival) return {};
+    const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
+    return WarpOutput::read(Reader(session.arrival->message).bytes(carry_field::output), is_trusted);
   }
 
   void begin_entry(Frame& frame) {
@@ -288,6 +297,7 @@ class Sessions : public Module {
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
     const std::string_view sleepers = Reader(session.arrival->message).bytes(carry_field::scripts);
     CarriedScripts::resume_soon(sd, std::string(sleepers), is_trusted);
+    WarpOutput::show(sd, carried_output(session));
     session.arrival.reset();
     return false;
   }

@@ -68,6 +68,21 @@ class Departures : public Module {
 
   static bool is_pending(const map_session_data& sd) { return destination_of(sd) != nullptr; }
 
+  /// Whether a single map-server would have sent a map change by now. It sends none while the client is loading.
+  static bool owes_map_change(const map_session_data& sd) {
+    const Warp* warp = warp_of(sd);
+    return warp != nullptr && !warp->was_loading;
+  }
+
+  static std::vector<const map_session_data*> owed_map_change() {
+    std::vector<const map_session_data*> players;
+    for (const auto& entry : warps_) {
+      const map_session_data* sd = map_id2sd(static_cast<int32>(entry.first));
+      if (sd != nullptr && owes_map_change(*sd)) players.push_back(sd);
+    }
+    return players;
+  }
+
   static bool awaits_answer(const map_session_data& sd) {
     return requests_.awaits_answer_for(sd.status.account_id, sd.status.char_id, gettick() - deadline);
   }
