@@ -88,7 +88,8 @@ struct Conversation {
       if try react() { continue }
       if try isOpen && awaitReaction() { continue }
       // The mesh may answer one request before it starts a crossing.
-      for _ in 0..<2 { try client.awaitMapServer() }
+      // `react` reports a disconnection, in the same words at every step.
+      do { for _ in 0..<2 { try client.awaitMapServer() } } catch _ where !client.isConnected {}
       if try react() { continue }
       guard try isPatient && !isOpen && awaitReaction() else { break }
     }
