@@ -75,6 +75,25 @@ import Wire
     #expect(!rig.upstream.contains(repeatedDivorce))
   }
 
+  @Test(arguments: 0...2, [true, false])
+  func aRemovalDuringACrossingReachesTheNextExtensionOnce(moment: Int, hasRelay: Bool) {
+    var rig = stage()
+    rig.handle(.streamExtended(StreamID(1), isLogged: true, hasRelay: hasRelay))
+    rig.send(crossing)
+    if moment == 0 { rig.send(removal) }
+    rig.down(Made.changeAnswer(crossing))
+    if moment == 1 { rig.send(removal) }
+    rig.enter(player, at: 1)
+    if moment == 2 { rig.send(removal) }
+    rig.forget()
+    for _ in 0..<2 { rig.send(lastQuestion, from: 1) }
+    let target: [UInt8] = written(4) { $0.u32(player.character) }
+    var notice = RelayMessage(topic: RelayTopic.friendRemoval.rawValue, .character, target: target)
+    (notice.actor, notice.account) = (other.character, other.account)
+    let expected: [StreamID: [RelayMessage]] = hasRelay ? [StreamID(1): [notice]] : [:]
+    #expect(rig.relays == expected)
+  }
+
   @Test func nothingIsRepeatedForACharacterInPlay() {
     var rig = stage()
     rig.send(removal)

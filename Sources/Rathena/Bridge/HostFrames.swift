@@ -290,7 +290,7 @@ struct HostFrames {
     if frame.command == Command.askStorage {
       parts.boundItems.finish(before: frame, in: stream.reign, parts.sessions, &parts.backend, &step)
     }
-    try parts.relations.prepare(for: frame, from: stream.id, isLinked: parts.backend.upstream.isReady, &step)
+    try parts.relations.prepare(for: frame, from: stream, isLinked: parts.backend.upstream.isReady, &step)
     if try parts.answerFromCache(frame, from: stream, &step) { return nil }
     let isVolunteer = parts.policy.isVolunteer(stream.reign.host)
     switch frame.command {

@@ -7,7 +7,8 @@ import Wire
 struct EndedRelations {
   private enum Relation: Equatable {
     case partner(UInt32)
-    case friend(UInt32)
+    /// The account is nil if that friend has left the game.
+    case friend(UInt32, account: UInt32?)
   }
 
   private struct Ending {
@@ -44,11 +45,14 @@ struct EndedRelations {
     guard frame.command == Command.removeFriend, let character = try? frame.u32(at: 2),
       let friend = try? frame.u32(at: 6)
     else { return }
-    add(.friend(friend), of: character, presence, &step)
+    let account: UInt32? = presence.row(character: friend)?.player.account
+    add(.friend(friend, account: account), of: character, presence, &step)
   }
 
   /// For a map-server's authorised request, before the cache or the char-server gets it.
-  mutating func prepare(for frame: Frame, from stream: StreamID, isLinked: Bool, _ step: inout Step) throws(WireError) {
+  mutating func prepare(
+    for frame: Frame, from stream: Downstream, isLinked: Bool, _ step: inout Step
+  ) throws(WireError) {
     switch frame.command {
     case Command.changeServer:
       let character: UInt32 = try ChangeServerFrame(frame).player.character
@@ -93,12 +97,19 @@ struct EndedRelations {
     endings.append(Ending(player: row.player, relation: relation, ticket: nil))
   }
 
-  private mutating func finishEntry(of character: UInt32, at stream: StreamID, _ step: inout Step) {
+  private mutating func finishEntry(of character: UInt32, at stream: Downstream, _ step: inout Step) {
     isInTransit.set(false, for: character)
-    if let notice = deletedChildren[character] { step.send(notice, to: stream) }
+    if let notice = deletedChildren[character] { step.send(notice, to: stream.id) }
     for ending in endings where ending.player.character == character {
-      guard case .partner(let partner) = ending.relation else { continue }
-      step.send(Self.frame(Command.divorced, character, partner), to: stream)
+      switch ending.relation {
+      case .partner(let partner): step.send(Self.frame(Command.divorced, character, partner), to: stream.id)
+      case .friend(let friend, let account):
+        guard stream.hasRelay, let account else { continue }
+        let target: [UInt8] = written(4) { $0.u32(character) }
+        var notice = RelayMessage(topic: RelayTopic.friendRemoval.rawValue, .character, target: target)
+        (notice.actor, notice.account) = (friend, account)
+        step.relay(notice, to: [stream.id])
+      }
     }
     endings.removeAll { $0.player.character == character }
   }
@@ -109,7 +120,7 @@ struct EndedRelations {
     switch ending.relation {
     // The former partner may have married again.
     case .partner: request = frame(Command.divorce, ending.player.character, 0)
-    case .friend(let friend): request = frame(Command.removeFriend, ending.player.character, friend)
+    case .friend(let friend, _): request = frame(Command.removeFriend, ending.player.character, friend)
     }
     step.sendUp(upTo: request.count) { $0.append(request) }
   }
