@@ -94,6 +94,26 @@ import Wire
     #expect(rig.relays == expected)
   }
 
+  @Test(arguments: [true, false], [true, false])
+  func anEndingOutlastsAPauseOfTheOnlyBridge(wasAlone: Bool, isAlone: Bool) throws {
+    var rig = stage()
+    rig.handle(.onlyBridge(wasAlone))
+    rig.commits = false
+    rig.send(Made.save(player, final: true))
+    rig.down(divorced)
+    rig.prove()
+    let outdated = try #require(rig.lastTicket)
+    rig.handle(.active(false))
+    rig.handle(.onlyBridge(isAlone))
+    rig.handle(.active(true))
+    rig.handle(.committed(ticket: outdated))
+    #expect(!rig.upstream.contains(repeatedDivorce))
+    rig.commits = true
+    for reign in [Rig.reign(1), Rig.reign(2)] { rig.handle(.caughtUp(reign)) }
+    let isKept: Bool = wasAlone && isAlone
+    #expect(rig.upstream.contains(repeatedDivorce) == isKept)
+  }
+
   @Test func nothingIsRepeatedForACharacterInPlay() {
     var rig = stage()
     rig.send(removal)

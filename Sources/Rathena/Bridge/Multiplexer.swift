@@ -14,6 +14,7 @@ package struct Multiplexer {
   private var charServer: CharServerFrames = CharServerFrames()
   /// An attachment that is restored after that pause may exist only on this host.
   private var hasPausedBeforeCommit: Bool = false
+  private var isOnlyBridge: Bool = false
 
   package init(settings: MultiplexerSettings) { parts = BridgeParts(settings: settings) }
 
@@ -169,7 +170,9 @@ package struct Multiplexer {
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
     case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
     case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
-    case .onlyBridge(let isOnly): parts.claims.isExclusive = isOnly || settings.isDatabaseReplicated
+    case .onlyBridge(let isOnly):
+      isOnlyBridge = isOnly
+      parts.claims.isExclusive = isOnly || settings.isDatabaseReplicated
     case .committed(let ticket):
       parts.backend.tickets.noteCommit(through: ticket)
       AnswerDelivery.releaseAttachments(&parts, &step)
@@ -225,6 +228,8 @@ package struct Multiplexer {
   private mutating func setActive(_ active: Bool, _ step: inout Step) {
     guard active != isActive else { return }
     parts.backend.shards.isActive = active
+    // Under another bridge, a character can marry or make friends again, which a repetition would undo.
+    if !isOnlyBridge { parts.relations = EndedRelations() }
     guard !active else {
       parts.sessions.activate(at: step.time)
       if hasPausedBeforeCommit { AnswerDelivery.holdRestoredAttachments(&parts, &step) }
@@ -236,7 +241,7 @@ package struct Multiplexer {
     parts.doorRequests = DoorRequests(settings: parts.settings)
     parts.guildStorages.stopServing(&step)
     parts.boundItems = BoundItemRequests()
-    parts.relations = EndedRelations()
+    parts.relations.stopServing()
     parts.attachments = UnsavedAttachments()
     let dropsAttachment: Bool = parts.answers.hasHeld
     hasPausedBeforeCommit = parts.hasUncommittedAttachment

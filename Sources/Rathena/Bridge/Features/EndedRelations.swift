@@ -28,6 +28,9 @@ struct EndedRelations {
 
   mutating func noteEntry(of character: UInt32) { isInTransit.set(true, for: character) }
 
+  /// The writes behind the tickets may be lost.
+  mutating func stopServing() { for index in endings.indices { endings[index].ticket = nil } }
+
   mutating func note(announcement frame: Frame, _ presence: Presence, _ step: inout Step) {
     guard frame.command == Command.divorced || frame.command == Command.adoptionEnded,
       let first = try? frame.u32(at: 2), let second = try? frame.u32(at: 6)
@@ -69,7 +72,7 @@ struct EndedRelations {
 
   /// Repeats the endings of characters who have logged out.
   mutating func advance(_ sessions: Sessions, _ gate: FirewallGate, _ backend: inout Backend, _ step: inout Step) {
-    guard !endings.isEmpty, !gate.firewall.isAwaitingDisk, !gate.isEditing else { return }
+    guard !endings.isEmpty, backend.shards.isActive, !gate.firewall.isAwaitingDisk, !gate.isEditing else { return }
     var waiting: [Ending] = []
     for var ending in endings {
       let player: PlayerKey = ending.player
