@@ -101,6 +101,16 @@ import Wire
     expectOutcome(of: .hasIt, rig)
   }
 
+  @Test(arguments: Table.allCases) func aConfirmationFromAFailingDatabaseProvesNothing(table: Table) {
+    let confirmation: [UInt8] = Made.frame(0x384d, size: 1_028, [4: 9, 8: player.character, 4 + 624: 77])
+    var rig = Rig.stage(serving: 2)
+    rig.login(player)
+    rig.send(mail)
+    confirmation.withUnsafeBytes { rig.handle(.upstreamAbandoned($0)) }
+    link(&rig, reading: table)
+    expectOutcome(of: table, rig)
+  }
+
   @Test(arguments: [true, false]) func aMailThatAFailingDatabaseRefusesIsRefundedOrRepeated(isSenderThere: Bool) {
     var rig = Rig.stage(serving: 2)
     rig.login(player)

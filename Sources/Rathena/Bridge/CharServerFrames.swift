@@ -89,7 +89,8 @@ struct CharServerFrames {
         // A refund elsewhere would leave the mail in the asker's log. The next link repeats the mail instead.
         let sender = frame.beneficiary.flatMap { parts.presence.row(of: $0) }
         guard let sender, sender.reign == asker.flatMap({ parts.backend.servers[$0]?.reign }) else { return }
-        parts.backend.upstream.storedMail.note(answer: frame, &step)
+        // The database may have lost a confirmed mail, so the next link looks for it.
+        if UnstoredRefunds.isRefund(frame) { parts.backend.upstream.storedMail.note(answer: frame, &step) }
       }
       if AnswerDelivery.takes(frame, askedIn: request?.reign, &parts, &step) { return }
       forward(frame, to: asker, &parts, &step)
