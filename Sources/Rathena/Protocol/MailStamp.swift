@@ -9,6 +9,9 @@ package struct MailStamp: Hashable, Sendable {
   private let receiver: UInt32
   var time: UInt32
 
+  /// Scripts on two shards can write to one receiver in the same second.
+  package var isUnique: Bool { sender != 0 }
+
   package init(sender: UInt32, receiver: UInt32, time: UInt32) {
     (self.sender, self.receiver, self.time) = (sender, sender == 0 ? receiver : 0, time)
   }

@@ -57,6 +57,7 @@ struct StoredMail {
 
   /// A shard's log can keep a mail for longer than the database keeps the mail, or the bridge its refund.
   private mutating func finish(_ stamp: MailStamp, _ step: inout Step) {
+    guard stamp.isUnique else { return }
     lastSerial &+= 1
     step.effects.finishedMail.append((lastSerial, stamp))
   }
