@@ -88,6 +88,17 @@ import Wire
     #expect(steward.node.stewardship.isInSight)
   }
 
+  @Test func aHostWithoutTheBridgeRoleIsNotPenalisedForItsQuarantines() throws {
+    func penalties(for body: [UInt8]) -> Int {
+      _ = steward.script.takeCommands()
+      steward.channelSays(.linkFrame(own.host, .register, body))
+      return steward.script.takeCommands().count { $0.words.hasPrefix("report ") }
+    }
+    let body = try #require(StewardMessage.quarantined([steward.host]).encoded())
+    #expect(penalties(for: body) == 0)
+    #expect(penalties(for: Array(body.dropLast())) == 1)
+  }
+
   @Test func whoAsksTooOftenHearsNothing() throws {
     let look = try #require(StewardMessage.look.encoded())
     func ask() -> Int {

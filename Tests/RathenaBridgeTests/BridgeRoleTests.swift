@@ -269,7 +269,7 @@ struct BridgeRig {
     var rig = BridgeRig()
     rig.receive(.chosen(players[0], Made.map("map2"), isExposed: false))
     #expect(rig.missingRoles == [.bridge])
-    #expect(rig.effects.commands.contains { if case .report(BridgeRig.owner) = $0 { true } else { false } })
+    #expect(!rig.effects.commands.contains { if case .report(BridgeRig.owner) = $0 { true } else { false } })
   }
 
   @Test func playersUseEveryDoorAndNoOtherHost() {

@@ -356,13 +356,12 @@ package struct Bridge {
     if let trust = admission.updateTrust(of: host) { run(.host(host.id, trust), mesh, &effects) }
   }
 
-  /// Refuses the message if its sender lacks the role.
+  /// Refuses the message if its sender lacks the role. There is no penalty, because roles change while hosts run.
   private mutating func isAllowed(
     _ message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> Bool {
     guard let role = HostAdmission.missingRole(for: message, from: host, mesh) else { return true }
     switch message {
-    case .chosen: effects.commands.append(.report(host.id))
     case .door(let number, _): effects.send(.verdict(door: number, .refused), to: host.id)
     case .open(let number, _, _, _), .frame(let number, _, _, _), .update(let number, _, _, _):
       // The stream ends, because a later acknowledgement on it would cover the refused frame.

@@ -419,9 +419,8 @@ extension Node {
       guard StewardMessage.target(of: order)?.1 == membership.host else { return }
       carry(order, now: now, into: &effects)
     case .quarantined(let quarantined):
-      guard hosts?.certified(sender.host)?.roles.contains(.bridge) ?? false else {
-        return channel.handle(.command(.report(sender.host, .badMessage)), now: now, into: &effects.channel)
-      }
+      // No penalty: a bridge that has lost its role serves until it has handed over.
+      guard hosts?.certified(sender.host)?.roles.contains(.bridge) ?? false else { return }
       stewardship.noteQuarantined(quarantined)
     case .games(let report): stewardship.games.note(report, from: sender.host, now: now)
     case .play(let report): stewardship.play.note(report, from: sender.host, now: now)
