@@ -11,6 +11,8 @@ import Wire
 struct HomePeers {
   /// A node moves its players and shards away before it restarts.
   private static let restartTime: Duration = .seconds(300)
+  /// Several times as long as a takeover.
+  private static let electionTime: Duration = .seconds(30)
   /// Without a change of the hosts' roles.
   private static let (patience, cloneTime): (Duration, Duration) = (.seconds(600), .seconds(12 * 3_600))
 
@@ -78,18 +80,26 @@ struct HomePeers {
     for (host, isAlive) in try certificates() {
       let signed = try store.certificates(of: host.hostID)
       guard let first = signed.first else { continue }
-      if isAlive { try awaitReplication(before: host) }
+      if isAlive { try awaitReplication(before: host, unless: staysWithoutPrimary) }
       try node.keyring.files.renewals.save(signed, of: host.hostID)
       try send(signed.last { $0.notBefore <= console.now.seconds } ?? first)
       if isAlive { try awaitCharter(at: host.shown, stamp: stamp) }
     }
   }
 
+  /// Home can fail during a change. Only a host that still lacks its roles may then have the newest database.
+  func staysWithoutPrimary() -> Bool {
+    !Polling.wait(upTo: HomePeers.electionTime, every: .milliseconds(300)) {
+      (try? console.homeStatus().home?.primary) != nil
+    }
+  }
+
   /// Until each running host of the three has the primary's database.
-  func awaitReplication(before host: Certificate) throws(Fault) {
+  func awaitReplication(before host: Certificate, unless isFutile: () -> Bool = { false }) throws(Fault) {
     let living = try certificates().filter(\.isAlive).map(\.certificate.hostID.description)
     try awaitHosts("checking the secondary databases before \(host.name) restarts ...") { reply in
       reply.home?.hosts.allSatisfy { [.primary, .replica].contains($0.role) || !living.contains($0.host.id) } == true
+        || isFutile()
     }
   }
 

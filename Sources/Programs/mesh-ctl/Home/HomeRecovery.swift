@@ -136,8 +136,9 @@ struct HomeRecovery {
     guard change.isPending else { return [] }
     try resumeGame()
     let node = try node()
+    let peers: HomePeers = HomePeers(node, console)
     if let charter = try folder.charter(isOffered: true) {
-      let outcome = Result { () throws(Fault) in try HomePeers(node, console).spread(charter) }
+      let outcome = Result { () throws(Fault) in try peers.spread(charter) }
       // Also after a failure, because the operator may have to name another host.
       try change.end()
       try outcome.get()
@@ -156,10 +157,11 @@ struct HomeRecovery {
       notes = ["warning: your own database \(rest): \(error.sentence)"] + error.evidence
     }
     console.say("waiting for the char-server ...")
+    if hasFailover, peers.staysWithoutPrimary() { try peers.admit(with: change.certificates) }
     try node.wait(for: "the char-server", upTo: .seconds(600), .bridge(.status)) { (reply: BridgeReply) in
       reply.charServer?.linked == true || isHomeElsewhere(node) ? nil : reply.verdict.sentence
     }
-    if hasFailover { try HomePeers(node, console).admit(with: change.certificates) } else { close(folder.lock()) }
+    if hasFailover { try peers.admit(with: change.certificates) } else { close(folder.lock()) }
     try change.end()
     return notes
   }
