@@ -50,6 +50,8 @@ struct CrawlTarget: Hashable, CustomStringConvertible {
       OnPCLoginEvent:
         // A visitor may wait for more than a minute until all shards have moved.
         ignoretimeout 1;
+        // Some monsters' skills pass the charm. They would kill waiting visitors at random, on both servers.
+        if (compare(strcharinfo(0), "Visitor")) setpcblock PCBLOCK_IMMUNE, true;
       }
       -\tscript\tCrawl\t-1,{
       OnInit:
