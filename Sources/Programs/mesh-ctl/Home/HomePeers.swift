@@ -89,9 +89,12 @@ struct HomePeers {
 
   /// Home can fail during a change. Only a host that still lacks its roles may then have the newest database.
   func staysWithoutPrimary() -> Bool {
-    !Polling.wait(upTo: HomePeers.electionTime, every: .milliseconds(300)) {
-      (try? console.homeStatus().home?.primary) != nil
+    var status: HomeStatus?
+    let hasPrimary: Bool = Polling.wait(upTo: HomePeers.electionTime, every: .milliseconds(300)) {
+      status = try? console.homeStatus().home
+      return status?.primary != nil
     }
+    return status != nil && !hasPrimary
   }
 
   /// Until each running host of the three has the primary's database.
