@@ -112,11 +112,11 @@ struct Modules : ModuleList {
     auto& bookings = add<PartyBookings>(In::players);
     add<Presence>(In::players, bookings);
     add<Departures>(In::players);
-    add<WarpOutput>(In::players);
+    auto& output = add<WarpOutput>(In::players);
     add<QuestMarkers>(In::players);
     add<ScriptWarps>(In::players);
     add<GroupWarps>(In::players);
-    add<Sessions>(In::players, players, scripts, SessionFights(ties, monsters.tracker()));
+    add<Sessions>(In::players, players, scripts, output, SessionFights(ties, monsters.tracker()));
     auto& doors = add<DoorChanges>(In::players);
     add<FarPackets>(In::players);
     add_optional<class Invitations>("INVITATIONS", In::players);

@@ -29,8 +29,8 @@ class Sessions : public Module {
   /// Called when a player logs out.
   static inline std::vector<Listener> on_logout;
 
-  Sessions(Players& players, const Scripts& scripts, SessionFights fights)
-      : players_(players), scripts_(scripts), fights_(fights) {}
+  Sessions(Players& players, const Scripts& scripts, WarpOutput& output, SessionFights fights)
+      : players_(players), scripts_(scripts), output_(output), fights_(fights) {}
 
   void install() override {
     login_gate_.install();
@@ -200,7 +200,7 @@ class Sessions : public Module {
     value.text(carry_field::online_friends, online_friends_of(sd));
     value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
     const std::size_t room = RelayMessage::longest_body - std::min(value.size() + 8, RelayMessage::longest_body);
-    value.text(carry_field::output, WarpOutput::take(sd, carried_output(session), room).bytes());
+    value.text(carry_field::output, output_.take(sd, carried_output(session), room).bytes());
     context.relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
   }
 
@@ -297,7 +297,7 @@ class Sessions : public Module {
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
     const std::string_view sleepers = Reader(session.arrival->message).bytes(carry_field::scripts);
     CarriedScripts::resume_soon(sd, std::string(sleepers), is_trusted);
-    WarpOutput::show(sd, carried_output(session));
+    output_.show(sd, carried_output(session));
     session.arrival.reset();
     return false;
   }
@@ -361,6 +361,7 @@ class Sessions : public Module {
 
   Players& players_;
   const Scripts& scripts_;
+  WarpOutput& output_;
   SessionFights fights_;
   EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};
   EventGate logout_gate_{NPCE_LOGOUT, [this](map_session_data& sd) { return on_leaving(sd); }};

@@ -11,7 +11,9 @@ namespace mesh {
 /// Changes of the character are not held, because the next map-server sends the whole character.
 class WarpOutput : public Module {
  public:
-  void install() override { wrap_script_commands(commands, &run); }
+  void install() override {
+    wrap_script_commands(commands, [this](ScriptCommand original, script_state* st) { return run(original, st); });
+  }
 
   /// After `Departures`. A warp may have ended on this map-server, or with a logout.
   void after_timers() override {
@@ -24,7 +26,7 @@ class WarpOutput : public Module {
   }
 
   /// At the crossing. `unshown` has come with a player who leaves before the first map has loaded.
-  static Writer take(const map_session_data& sd, const Packets& unshown, std::size_t room) {
+  Writer take(const map_session_data& sd, const Packets& unshown, std::size_t room) {
     hold(sd, unshown);
     const auto entry = held_.extract(sd.status.char_id);
     if (!entry) return {};
@@ -42,7 +44,7 @@ class WarpOutput : public Module {
   }
 
   /// Call when the player's first map has loaded. An unfinished warp may have begun again.
-  static void show(const map_session_data& sd, const Packets& packets) {
+  void show(const map_session_data& sd, const Packets& packets) {
     if (Departures::owes_map_change(sd)) return hold(sd, packets);
     send_packets(sd.fd, packets);
   }
@@ -65,7 +67,7 @@ class WarpOutput : public Module {
   static unsigned kinds(bool is_trusted) { return is_trusted ? Echo::text | Echo::display : Echo::text; }
 
   /// A command may address another player than the script's.
-  static int32 run(ScriptCommand original, script_state* st) {
+  int32 run(ScriptCommand original, script_state* st) {
     const std::vector<const map_session_data*> players = Departures::owed_map_change();
     if (players.empty()) return original(st);
     std::deque<PacketTap> taps;
@@ -80,7 +82,7 @@ class WarpOutput : public Module {
   }
 
   /// What may not cross is sent at once.
-  static void hold(const map_session_data& sd, const Packets& packets) {
+  void hold(const map_session_data& sd, const Packets& packets) {
     for (const std::string& packet : packets) {
       if (!Echo::permits(packet, kinds(context.relay.trust_class() == 0))) {
         send_packets(sd.fd, {packet});
@@ -99,7 +101,7 @@ class WarpOutput : public Module {
   }
 
   /// By character.
-  static inline std::map<std::uint32_t, Held> held_;
+  std::map<std::uint32_t, Held> held_;
 };
 
 }  // namespace mesh
