@@ -157,13 +157,21 @@ struct HomeRecovery {
       notes = ["warning: your own database \(rest): \(error.sentence)"] + error.evidence
     }
     console.say("waiting for the char-server ...")
-    if hasFailover, peers.staysWithoutPrimary() { try peers.admit(with: change.certificates) }
-    try node.wait(for: "the char-server", upTo: .seconds(600), .bridge(.status)) { (reply: BridgeReply) in
-      reply.charServer?.linked == true || isHomeElsewhere(node) ? nil : reply.verdict.sentence
+    if hasFailover {
+      // The other nodes restart after the game is back, unless the game needs their roles.
+      try awaitCharServer(at: node, unless: peers.staysWithoutPrimary)
+      try peers.admit(with: change.certificates)
     }
-    if hasFailover { try peers.admit(with: change.certificates) } else { close(folder.lock()) }
+    try awaitCharServer(at: node)
+    if !hasFailover { close(folder.lock()) }
     try change.end()
     return notes
+  }
+
+  private func awaitCharServer(at node: LocalNode, unless isFutile: () -> Bool = { false }) throws(Fault) {
+    try node.wait(for: "the char-server", upTo: .seconds(600), .bridge(.status)) { (reply: BridgeReply) in
+      reply.charServer?.linked == true || isHomeElsewhere(node) || isFutile() ? nil : reply.verdict.sentence
+    }
   }
 
   private func isHomeElsewhere(_ node: LocalNode) -> Bool {
