@@ -390,15 +390,12 @@ package struct RathenaRoles {
     if door.awaitsCharServer, ownBridge?.acceptsLogins == true {
       door.handle(.charServerReady, in: mesh, into: &effects)
     }
-    for account in door.accountsWithHeldEdits where mayEdit(account, mesh) {
+    for account in door.accountsWithHeldEdits {
+      guard ownBridge?.mayEdit(account: account, servingBridge: bridge, in: mesh, into: &effects) ?? true else {
+        continue
+      }
       door.handle(.editAllowed(account: account), in: mesh, into: &effects)
     }
-  }
-
-  private func mayEdit(_ account: UInt32, _ mesh: any MeshView) -> Bool {
-    // Only the serving bridge knows the saves, and a standby's char door must stay usable.
-    if !isActive, let bridge, mesh.otherBridges.contains(bridge) { return true }
-    return multiplexer?.mayEdit(account: account) ?? true
   }
 
   mutating func countLostEntry() {
@@ -499,6 +496,7 @@ package struct RathenaRoles {
     case .reply(GameClosure.topic, _):
       if !closure.isClosed { events.append(.gameClosed(by: host)) }
       changeClosure(&effects) { $0.note(from: host, now: mesh.now) }
+    case .reply(StandbyEdits.topic, let body): tellBridge(.editPermission(body), mesh, &effects)
     case .reply(let topic, let body): events.append(.reply(topic: topic, [UInt8](body)))
     default: tell(.bridge(message), mesh, &effects)
     }

@@ -20,6 +20,7 @@ package struct Bridge {
   private var admission: HostAdmission = HostAdmission()
   private var outgoing: BridgeOutput = BridgeOutput()
   private var doors: BridgeDoors = BridgeDoors()
+  private var standbyEdits: StandbyEdits = StandbyEdits()
   private var isEnding: Bool = false
   private var moves: PlannedMoves = PlannedMoves()
   private var takeovers: StandbyTakeovers = StandbyTakeovers()
@@ -101,6 +102,7 @@ package struct Bridge {
       closeStreams(of: host, mesh, &effects)
       if hadPlayers { run(.doorsGone(host), mesh, &effects) }
     case .site(let site):
+      standbyEdits.expire(now: mesh.now)
       replayDeferredMessages(of: admission.hostsWithWaitingMail, mesh, &effects)
       let hosts = mesh.hosts(withRole: .door)
       for change in doors.directory.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
@@ -130,7 +132,11 @@ package struct Bridge {
         TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
     case .firewall(let input): run(.firewall(input), mesh, &effects)
     case .keptSaves(let order): run(.keptSaves(order), mesh, &effects)
-    case .editWanted(let account): run(.editWanted(account: account), mesh, &effects)
+    case .editWanted(let account):
+      // This bridge can begin or cease to serve while the client waits.
+      standbyEdits.noteEdit(of: account, now: mesh.now)
+      run(.editWanted(account: account), mesh, &effects)
+    case .editPermission(let body): standbyEdits.note(permission: body)
     case .probeServers: run(.probeServers, mesh, &effects)
     case .storedMail(let stamps): run(.storedMail(stamps), mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
@@ -177,6 +183,17 @@ package struct Bridge {
   /// Called when no message between local roles is left.
   package mutating func settle(into effects: inout RathenaEffects) {
     charServer.flush(isLinked: multiplexer.isLinked, &effects)
+    standbyEdits.answer(multiplexer, &effects)
+  }
+
+  /// Whether an edit that waits at this host's char door may pass. A standby asks the serving bridge.
+  package mutating func mayEdit(
+    account: UInt32, servingBridge: HostID?, in mesh: any MeshView, into effects: inout RathenaEffects
+  ) -> Bool {
+    guard !isActive, let servingBridge, mesh.otherBridges.contains(servingBridge) else {
+      return multiplexer.mayEdit(account: account)
+    }
+    return standbyEdits.ask(servingBridge, for: account, mesh, &effects)
   }
 
   /// The map door for a client of this host's char door. The serving bridge is told which map the client will ask for.
@@ -326,6 +343,10 @@ package struct Bridge {
     let host = mesh.host(id)
     guard isAllowed(message, from: host, mesh, &effects) else { return }
     if case .clients(let report) = message { return clients.note(report, of: host, now: mesh.now) }
+    if case .request(StandbyEdits.topic, let body) = message {
+      guard let account = standbyEdits.note(question: body, of: id, now: mesh.now) else { return }
+      return run(.editWanted(account: account), mesh, &effects)
+    }
     if case .request(let topic, let body) = message {
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
     }

@@ -30,8 +30,10 @@ package enum BridgeInput {
   case firewall(FirewallInput)
   case block(BlockOrder)
   case keptSaves(KeptSaveOrder)
-  /// A client at the char door waits for `Multiplexer.mayEdit`.
+  /// A client at the char door waits for `Bridge.mayEdit`.
   case editWanted(account: UInt32)
+  /// The body of the serving bridge's reply to `StandbyEdits`.
+  case editPermission(UnsafeRawBufferPointer)
   /// Asks for a check although no answer waits for one, in order to notice the start or the end of an outage.
   case checkDatabase
   /// Answers `BridgeEvent.databaseCheck`.

@@ -4,7 +4,7 @@ import Wire
 /// Decides whether a host's message counts, and keeps it until the bridge can act on it.
 struct HostAdmission {
   /// A new link's revision is known after a round trip, which a busy host can stretch.
-  private static let helloTime: UInt64 = Nanoseconds.seconds(5)
+  static let helloTime: UInt64 = Nanoseconds.seconds(5)
 
   private var histories: [HostID: SaveHistory] = [:]
   /// What the multiplexer was last told of each host.
@@ -72,7 +72,8 @@ struct HostAdmission {
   static func missingRole(for message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView) -> Roles? {
     switch message {
     case .begin, .close, .door(_, .closed), .prepare, .hello, .home: nil
-    case .chosen: host.id == mesh.ownHost || host.roles.contains(.bridge) ? nil : .bridge
+    case .chosen, .request(StandbyEdits.topic, _):
+      host.id == mesh.ownHost || host.roles.contains(.bridge) ? nil : .bridge
     // A bridge's char door reports too.
     case .clients: host.roles.contains(.door) || host.roles.contains(.bridge) ? nil : .door
     case .offer, .door: host.roles.contains(.door) ? nil : .door

@@ -10,9 +10,9 @@ struct EditPermissions {
   }
 
   /// As many as the char door has clients.
-  private static let limit: Int = 4_096
+  static let limit: Int = 4_096
   /// Longer than the char door lets a client wait.
-  private static let patience: UInt64 = Nanoseconds.seconds(25)
+  static let patience: UInt64 = Nanoseconds.seconds(25)
 
   /// Both by account.
   private var requests: [UInt32: Request] = [:]
