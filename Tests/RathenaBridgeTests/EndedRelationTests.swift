@@ -138,6 +138,22 @@ import Wire
     #expect(rig.downstream[StreamID(1)] == [notice])
   }
 
+  @Test func aDeletedChildOutlastsAPauseOfOneOfSeveralBridges() {
+    var rig = Rig.stage(serving: 0)
+    rig.handle(.onlyBridge(false))
+    let notice: [UInt8] = pair(Command.adoptionEnded, other.character, player.character) + [9, 0, 0, 0]
+    rig.down(notice)
+    rig.handle(.active(false))
+    // The char-server answers the keepalive of the pause.
+    rig.down([0x24, 0x2b])
+    rig.handle(.active(true))
+    rig.start(1)
+    rig.enter(player, at: 1)
+    rig.forget()
+    rig.send(lastQuestion, from: 1)
+    #expect(rig.downstream[StreamID(1)] == [notice])
+  }
+
   private func pair(_ command: UInt16, _ first: UInt32, _ second: UInt32) -> [UInt8] {
     written(10) {
       $0.command(command)

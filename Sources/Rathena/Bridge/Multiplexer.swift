@@ -229,7 +229,7 @@ package struct Multiplexer {
     guard active != isActive else { return }
     parts.backend.shards.isActive = active
     // Under another bridge, a character can marry or make friends again, which a repetition would undo.
-    if !isOnlyBridge { parts.relations = EndedRelations() }
+    if !isOnlyBridge { parts.relations.forgetReversibleEndings() }
     guard !active else {
       parts.sessions.activate(at: step.time)
       if hasPausedBeforeCommit { AnswerDelivery.holdRestoredAttachments(&parts, &step) }

@@ -31,6 +31,12 @@ struct EndedRelations {
   /// The writes behind the tickets may be lost.
   mutating func stopServing() { for index in endings.indices { endings[index].ticket = nil } }
 
+  /// Keeps the deleted children, whose notice can undo nothing.
+  mutating func forgetReversibleEndings() {
+    endings = []
+    isInTransit.removeAll()
+  }
+
   mutating func note(announcement frame: Frame, _ presence: Presence, _ step: inout Step) {
     guard frame.command == Command.divorced || frame.command == Command.adoptionEnded,
       let first = try? frame.u32(at: 2), let second = try? frame.u32(at: 6)
