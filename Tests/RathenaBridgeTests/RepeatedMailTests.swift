@@ -54,6 +54,45 @@ import Wire
     expectOutcome(of: table, rig)
   }
 
+  /// Scripts' mails with one stamp and different zeny.
+  private var rewards: [[UInt8]] {
+    [100, 200].map { (zeny: UInt32) in Made.frame(Command.sendMail, size: 1_032, [40: 5, 632: 77, 640: zeny]) }
+  }
+
+  private func expectRewards(rows: Int, repeated: [[UInt8]], recorded: [[UInt8]], _ rig: inout Rig) {
+    rig.forget()
+    rig.handle(.storedMail([MailStamp](repeating: MailStamp(sender: 0, receiver: 5, time: 77), count: rows)))
+    rig.connect()
+    let sent: [[UInt8]] = rig.upstream.filter { rewards.contains($0) }
+    let journal: [[UInt8]] = rig.journal.map { $0.bytes }
+    #expect(sent == repeated)
+    #expect(journal == recorded)
+  }
+
+  @Test(arguments: [0, 1, 2], [true, false]) func twoShardsMailsNeedARowEach(rows: Int, isFirstConfirmed: Bool) {
+    var rig = Rig.stage(serving: 2)
+    rig.up(StreamID(1), Rig.reign(1), rewards[0])
+    rig.up(StreamID(2), Rig.reign(2), rewards[1])
+    if isFirstConfirmed { rig.down(Made.frame(0x384d, size: 1_028, [4: 9, 36: 5, 628: 77])) }
+    rig.handle(.upstreamClosed)
+    let unanswered: [[UInt8]] = isFirstConfirmed ? [rewards[1]] : rewards
+    expectRewards(rows: rows, repeated: rows == 0 ? unanswered : [], recorded: rows == 1 ? unanswered : [], &rig)
+  }
+
+  @Test func oneRowDoesNotProveTwoMailsOfAnOlderHost() {
+    var rig = Rig.stage(serving: 2)
+    for reward in rewards { rig.up(StreamID(2), Rig.reign(2), reward) }
+    rig.handle(.upstreamClosed)
+    expectRewards(rows: 1, repeated: [], recorded: [rewards[1]], &rig)
+  }
+
+  @Test(arguments: [0, 1]) func theNextBridgeCannotTellWhichShardARowIsFrom(rows: Int) {
+    var rig = nextBridge()
+    let reward: [UInt8] = rewards[0]
+    reward.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 51, mayCheckMail: true)) }
+    expectRewards(rows: rows, repeated: rows == 0 ? [reward] : [], recorded: rows == 0 ? [] : [reward], &rig)
+  }
+
   @Test func theMailOfAnOlderHostIsOnlyRecorded() {
     expectOutcome(of: .unreadable, nextBridge(mayCheckMail: false))
   }

@@ -73,7 +73,8 @@ import Wire
   }
 
   /// Asks the next bridge after a crash that only these writes have survived.
-  private func repeatsMail(finding writes: [StateWrite]) -> Bool {
+  private func repeatsMail(_ other: [UInt8]? = nil, finding writes: [StateWrite]) -> Bool {
+    let mail: [UInt8] = other ?? self.mail
     var entries: [[UInt8]: [UInt8]] = [:]
     for write in writes { entries[write.key] = write.value }
     var next = BridgeRig(isReplicated: true) { (mesh: inout FakeMesh) in
@@ -112,6 +113,25 @@ import Wire
     handIn([mail], &rig)
     #expect(repeatsMail(finding: rig.effects.writes))
     rig.down(confirmation)
+    #expect(!repeatsMail(finding: rig.effects.writes))
+  }
+
+  @Test(arguments: [true, false]) func aScriptsDeletedMailEndsOnlyThatOfItsShard(isSameShard: Bool) {
+    let reward: [UInt8] = Made.frame(Command.sendMail, size: 1_032, [40: 5, 632: 77])
+    var rig = stage()
+    if isSameShard { handIn([reward], &rig) } else { rig.up(reward) }
+    rig.down(Made.frame(0x384d, size: 1_028, [4: 9, 36: 5, 628: 77]))
+    #expect(repeatsMail(reward, finding: rig.effects.writes) == !isSameShard)
+  }
+
+  @Test func aScriptsMailsDoNotDisplaceAPlayers() {
+    var rig = stage()
+    handIn([mail], &rig)
+    rig.down(confirmation)
+    for receiver in UInt32(1)...1_024 {
+      rig.up(Made.frame(Command.sendMail, size: 1_032, [40: receiver, 632: 77]))
+      rig.down(Made.frame(0x384d, size: 1_028, [4: 9, 36: receiver, 628: 77]))
+    }
     #expect(!repeatsMail(finding: rig.effects.writes))
   }
 

@@ -60,8 +60,8 @@ struct BridgeOutput {
       effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
     }
     // Before the refunds are erased, because a bridge that finds neither would repeat the mail.
-    for (serial, stamp) in output.finishedMail {
-      effects.writes.append(BridgeState.write(finished: stamp, serial: serial))
+    for (serial, mail) in output.finishedMail {
+      effects.writes.append(BridgeState.write(finished: mail, serial: serial))
     }
     for (number, answer) in output.answers {
       effects.writes.append(BridgeState.write(answer, number: number, multiplexer.settings))

@@ -21,7 +21,7 @@ package import Wire
 /// | "@mark/" shard 8 | epoch 8, sequence 8: a `HandledMark` |
 /// | "@created/" shard 8 | the same, for the last request that `Creations` has accepted |
 /// | "@answer/" number 8 | a `KeptAnswer`, authenticated |
-/// | "@mailed/" slot 8 | the `MailStamp` of a finished mail 12, serial 8 |
+/// | "@mailed/" slot 8 | the `MailStamp` of a finished mail 12, shard 8, serial 8 |
 package enum BridgeState {
   package static let name: String = "@bridge"
   package static let shard: ShardID = .bridge
@@ -56,12 +56,15 @@ package enum BridgeState {
     (shard, key(answer) { $0.u64(number) }, kept?.stored(secret: settings.password, hostSecret: settings.hostSecret))
   }
 
-  static func write(finished stamp: MailStamp, serial: UInt64) -> StateWrite {
-    let value: [UInt8] = written(20) {
-      stamp.write(into: &$0)
+  static func write(finished mail: MailIdentity, serial: UInt64) -> StateWrite {
+    let value: [UInt8] = written(28) {
+      mail.stamp.write(into: &$0)
+      $0.shardID(mail.shard)
       $0.u64(serial)
     }
-    return (shard, key(mailed) { $0.u64(serial % mailSlots) }, value)
+    // A script that writes to every player must not displace the players' mails.
+    let slot: UInt64 = serial % mailSlots + (mail.stamp.isUnique ? 0 : mailSlots)
+    return (shard, key(mailed) { $0.u64(slot) }, value)
   }
 
   static func write(_ shared: SharedVariable) -> StateWrite { (shard, variable + shared.key, shared.encoded) }
@@ -198,14 +201,15 @@ package enum BridgeState {
     _ game: SavedGame, _ settings: MultiplexerSettings, _ effects: inout RathenaEffects
   ) -> [MultiplexerInput] {
     effects.writes += game.answers.map { write($0, number: $0.number, settings) }
-    return game.answers.map(MultiplexerInput.restoreAnswer) + game.variables.compactMap { saved in
-      guard case .input(let input)? = try? read(key: variable + saved.key, value: saved.value) else {
-        effects.commands.append(.countLostEntry)
-        return nil
+    return game.answers.map(MultiplexerInput.restoreAnswer)
+      + game.variables.compactMap { saved in
+        guard case .input(let input)? = try? read(key: variable + saved.key, value: saved.value) else {
+          effects.commands.append(.countLostEntry)
+          return nil
+        }
+        effects.writes.append((shard, variable + saved.key, saved.value))
+        return input
       }
-      effects.writes.append((shard, variable + saved.key, saved.value))
-      return input
-    }
   }
 
   private enum Entry {
@@ -275,7 +279,8 @@ package enum BridgeState {
     }
     if key.starts(with: mailed) {
       return try parse([], value) { _, reader throws(WireError) in
-        .input(.restoreFinishedMail(try MailStamp(from: &reader), serial: try reader.u64()))
+        try .input(
+          .restoreFinishedMail(MailIdentity(MailStamp(from: &reader), from: reader.shardID()), serial: reader.u64()))
       }
     }
     if key.starts(with: answer) { return .answer }

@@ -212,7 +212,6 @@ struct CharServerFrames {
     parts.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
     let request = parts.backend.upstream.requests.unrepeatable.end(by: frame)
-    parts.backend.upstream.storedMail.note(answer: frame, &step)
     parts.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
@@ -359,6 +358,7 @@ struct CharServerFrames {
     parts.policy.learn(answer: frame, for: nil, &step)
     let character = kind == .name ? try? frame.u32(at: 2) : nil
     let entry = parts.backend.upstream.requests.request(answeredBy: kind, character: character, &step)
+    parts.backend.upstream.storedMail.note(answer: frame, askedIn: entry?.reign, &step)
     if let entry,
       kind == .keepalive
         || kind == .guildStorage && !parts.guildStorages.end(entry, by: frame, &parts.backend, &step)

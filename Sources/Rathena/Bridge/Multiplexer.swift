@@ -185,8 +185,8 @@ package struct Multiplexer {
       answer.frame.asFrame(.toMapServer) {
         parts.backend.upstream.storedMail.note(answer: $0, &step)
       }
-    case .restoreFinishedMail(let stamp, let serial):
-      parts.backend.upstream.storedMail.restore(finished: stamp, serial: serial)
+    case .restoreFinishedMail(let mail, let serial):
+      parts.backend.upstream.storedMail.restore(finished: mail, serial: serial)
     case .restoreVariable(let variable): parts.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       step.sequence = sequence

@@ -73,7 +73,7 @@ package struct MultiplexerEffects {
   /// To be kept behind `answers`.
   package var creationMarks: [(shard: ShardID, mark: HandledMark)] = []
   /// To be kept ahead of `answers`.
-  package var finishedMail: [(serial: UInt64, stamp: MailStamp)] = []
+  package var finishedMail: [(serial: UInt64, mail: MailIdentity)] = []
   /// To be kept like `presence`; nil erases one.
   package var answers: [(number: UInt64, answer: KeptAnswer?)] = []
   /// Hosts that must hear nothing more until the replicas have these changes.

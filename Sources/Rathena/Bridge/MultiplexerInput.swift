@@ -61,7 +61,7 @@ package enum MultiplexerInput {
   /// A stored answer that is forged, or that another bridge has written under another password.
   case unverifiedAnswer(number: UInt64, character: UInt32)
   case restoreAnswer(KeptAnswer)
-  case restoreFinishedMail(MailStamp, serial: UInt64)
+  case restoreFinishedMail(MailIdentity, serial: UInt64)
   /// The same of what was known of logins; comes before the rows.
   case restoreLogins([KnownLogin])
 

@@ -329,7 +329,7 @@ struct Upstream {
     guard frame.command == Command.sendMail else {
       return wasSent && PaidRequests.isUnrepeatable(frame.command, settings)
     }
-    let verdict = storedMail.judge(frame, wasSent: wasSent, madeAt: wall, layout: step.dialect.mail)
+    let verdict = storedMail.judge(frame, from: reign.shard, wasSent: wasSent, madeAt: wall, layout: step.dialect.mail)
     if verdict == .unknown { PaidRequests.record(unanswered: frame, of: reign, &step) }
     return verdict != .missing
   }
@@ -367,7 +367,7 @@ struct Upstream {
     progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
     if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
     if settings.isDatabaseReplicated { progress.guildWrites.follow(frame, &step) }
-    storedMail.noteSent(frame, layout: step.dialect.mail)
+    storedMail.noteSent(frame, from: reigns[0].shard, layout: step.dialect.mail)
     // The host keeps these until their proof, so that the next bridge can repeat or record them.
     let hasValue = frame.command == Command.sendMail || PaidRequests.isUnrepeatable(frame.command, settings)
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || hasValue else { return }
