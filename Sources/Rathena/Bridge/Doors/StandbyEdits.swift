@@ -96,7 +96,7 @@ package struct StandbyEdits {
     }
   }
 
-  private static func read(_ body: UnsafeRawBufferPointer) -> (UInt32, UInt64)? {
+  package static func read(_ body: UnsafeRawBufferPointer) -> (UInt32, UInt64)? {
     var reader = Reader(body)
     guard let account = try? reader.u32(), let number = try? reader.u64() else { return nil }
     return (account, number)
