@@ -35,7 +35,10 @@ struct WebsiteTests {
   let game: Game
 
   func play() throws {
-    for (name, scene) in [("logs", logs), ("mapreg", variables), ("shops", shops), ("column", addedColumn)] {
+    let scenes: [(String, () throws -> Void)] = [
+      ("logs", logs), ("mapreg", variables), ("locked-shop", lockedShop), ("shops", shops), ("column", addedColumn),
+    ]
+    for (name, scene) in scenes {
       game.test("website." + name, tolerating: KnownLine.lostLinks, scene)
       for stage in game.stages { stage.dismissAll() }
     }
@@ -110,6 +113,22 @@ struct WebsiteTests {
           + stored
       }
     }
+  }
+
+  /// A backup locks the tables of home's shards. Play goes on, and the shop's rows follow.
+  private func lockedShop() throws {
+    let stage: Stage = game.meshed
+    let cast = try stage.newPlayers(
+      (0..<2).map { .init(place: .init("prontera", 158 + $0, 151), skills: [39, 41], items: [Self.item: 60]) })
+    try cast[0].ask("site_cart")
+    let tables: [Substring] = try stage.rathena.query("SHOW TABLES LIKE 'vending%'")
+    let unlock = try stage.rathena.lock(tables.map { "\($0) READ" }.joined(separator: ", "))
+    defer { unlock() }
+    try cast[0].openShop("Wares", selling: 50, of: Self.item, at: 10)
+    try cast[1].buy(1, fromShopOf: cast[0])
+    try cast[1].ask("zeny")
+    unlock()
+    try game.mesh.wait(for: "the shop's rows") { try stage.rathena.query("SELECT amount FROM vending_items") == ["49"] }
   }
 
   /// The stock program stands for a mod whose member the extension does not know: it reopens a shop with the default.

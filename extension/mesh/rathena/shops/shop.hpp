@@ -158,7 +158,7 @@ class Shop {
     if (columns_.empty() || ShopMembers::are_listed) return true;
     ShopColumns::Values present = columns.of(sd);
     for (const auto& [name, cells] : columns_) {
-      if (present[name] == cells) continue;
+      if (present[name] == cells && cells != ShopColumns::unread) continue;
       report_loss("the value of its column " + name);
       vending_closevending(either(sd));
       buyingstore_close(either(sd));

@@ -50,6 +50,8 @@ class ShopColumns {
 
   static constexpr std::size_t most = 64;
   static constexpr std::size_t longest = 255;
+  /// Stands for a column that could not be read. Any other short value is empty or ends with a comma.
+  static constexpr const char* unread = "?";
 
   Values of(const map_session_data& sd) {
     Values values;
@@ -69,41 +71,61 @@ class ShopColumns {
   /// Spares a game without a mod nearly all statements.
   static constexpr t_tick stock_memory = 5000;
 
+  using Cells = std::vector<std::string>;
+
+  struct Table {
+    /// Those of a mod, as last read.
+    Cells names;
+    t_tick stock_until = 0;
+  };
+
   void read(const std::string& table, const char* prefix, const std::string& condition, Values& values) {
-    t_tick& stock_until = stock_until_[table];
-    if (gettick() < stock_until) return;
+    for (const std::string& name : names_of(table)) {
+      // This connection has written the shop's rows, so the answer includes them.
+      const std::optional<Cells> cells =
+          first_column(mmysql_handle, "SELECT `" + name + "` FROM `" + table + "` WHERE " + condition + " ORDER BY 1");
+      if ((cells && cells->empty()) || values.size() >= most) continue;
+      std::string all = cells ? "" : unread;
+      for (const std::string& cell : cells.value_or(Cells())) {
+        if (!cell.empty() && cell != "0") all += cell + ",";
+      }
+      values[prefix + name] = all.substr(0, longest);
+    }
+  }
+
+  const Cells& names_of(const std::string& table) {
+    Table& known = tables_[table];
+    if (gettick() < known.stock_until) return known.names;
     // The database itself fills times, counters and generated columns.
-    const std::vector<std::string> names = first_column(
+    const std::string query =
         "SHOW COLUMNS FROM `" + table +
         "` WHERE `Extra` = '' AND `Type` NOT LIKE 'date%' AND `Type` NOT LIKE 'time%' AND `Field` NOT LIKE '%`%' AND "
         "`Field` NOT IN ('id', 'account_id', 'char_id', 'sex', 'map', 'x', 'y', 'title', 'limit', 'autotrade', 'sit', "
         "'body_direction', 'head_direction', 'vending_id', 'buyingstore_id', 'index', 'cartinventory_id', 'item_id', "
-        "'amount', 'price')");
-    if (names.empty()) stock_until = gettick() + stock_memory;
-    for (const std::string& name : names) {
-      std::string all;
-      const auto cells = first_column("SELECT `" + name + "` FROM `" + table + "` WHERE " + condition + " ORDER BY 1");
-      for (const std::string& cell : cells) {
-        if (!cell.empty() && cell != "0") all += cell + ",";
-      }
-      if (!cells.empty() && values.size() < most) values[prefix + name] = all.substr(0, longest);
-    }
+        "'amount', 'price')";
+    // On rAthena's own connection, this would wait behind the writes that a backup's lock holds up.
+    known.names = first_column(qsmysql_handle, query).value_or(known.names);
+    if (known.names.empty()) known.stock_until = gettick() + stock_memory;
+    return known.names;
   }
 
-  static std::vector<std::string> first_column(const std::string& query) {
-    std::vector<std::string> cells;
-    if (Sql_QueryStr(mmysql_handle, ("/*mesh-local*/" + query).c_str()) == SQL_ERROR) Sql_ShowDebug(mmysql_handle);
-    while (Sql_NextRow(mmysql_handle) == SQL_SUCCESS) {
+  static std::optional<Cells> first_column(Sql* handle, const std::string& query) {
+    if (Sql_QueryStr(handle, ("/*mesh-local*/" + query).c_str()) == SQL_ERROR) {
+      Sql_ShowDebug(handle);
+      return std::nullopt;
+    }
+    Cells cells;
+    while (Sql_NextRow(handle) == SQL_SUCCESS) {
       char* cell = nullptr;
-      Sql_GetData(mmysql_handle, 0, &cell, nullptr);
+      Sql_GetData(handle, 0, &cell, nullptr);
       cells.emplace_back(cell != nullptr ? cell : "");
     }
-    Sql_FreeResult(mmysql_handle);
+    Sql_FreeResult(handle);
     return cells;
   }
 
-  /// By table.
-  std::map<std::string, t_tick> stock_until_;
+  /// By name.
+  std::map<std::string, Table> tables_;
 };
 
 }  // namespace mesh
