@@ -399,6 +399,27 @@ import Wire
     #expect(next.journal.count == 1 && !next.multiplexer.hasKeptSaves)
   }
 
+  /// A refusal would bring the player back without the warp's fee.
+  @Test(arguments: [false, true], [false, true])
+  func theNextBridgeGrantsARepeatedCrossingUnlessThePlayerHasArrived(hasArrived: Bool, isDestinationLost: Bool) {
+    var rig = Rig.stage(serving: 2)
+    rig.handle(.door(door, .holds(Made.doorPlayer(1))))
+    rig.enter(player, at: 1)
+    let crossing = Made.changeServer(player, map: "map2", address: Made.door(2))
+    rig.up(one, Rig.reign(1), crossing)
+    rig.down(Made.changeAnswer(crossing))
+    if hasArrived { rig.enter(player, at: 2) }
+    var next = nextBridge(after: rig)
+    next.handle(.door(door, .holds(Made.doorPlayer(1))))
+    if isDestinationLost { next.handle(.owner(Rig.reign(2).shard, Made.reign(2, host: 9, epoch: 2))) }
+    next.up(one, Rig.reign(1), crossing)
+    #expect(next.commandsUp.contains(Command.changeServer) != hasArrived)
+    guard !hasArrived else { return }
+    next.down(Made.changeAnswer(crossing))
+    #expect(next.takeDownstream(one).contains(Made.changeAnswer(crossing)))
+    #expect(next.row(player)?.state == .crossing && next.row(player)?.reign.shard == Rig.reign(2).shard)
+  }
+
   @Test func aSaveFromBeforeALogoutNeedsNoDecision() {
     var rig = Rig.stage(serving: 2)
     rig.enter(player, at: 1)

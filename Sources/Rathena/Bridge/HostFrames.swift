@@ -171,8 +171,9 @@ struct HostFrames {
       return .staleReign
     }
     guard isPreparing || stream.phase == .serving else { return .notServing }
-    if frame.command == Command.changeServer, let account = try? frame.subject().account {
-      parts.sessions.takeBack(account, to: stream.reign, parts.backend, &step)
+    if frame.command == Command.changeServer, let ids = try? frame.subject(), let account = ids.account {
+      let shard: ShardID? = parts.policy.accounts.record(of: ids)?.shard
+      parts.sessions.takeBack(account, to: stream.reign, enteredLast: shard, parts.backend, &step)
     }
     return authorise(frame, from: Sender(stream), until: deadline, &parts, &step)
   }

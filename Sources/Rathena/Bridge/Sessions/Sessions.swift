@@ -488,11 +488,18 @@ struct Sessions {
   }
 
   /// A repeated 2b05, whose answer was lost with a link: a player who has arrived nowhere is still at that map-server.
-  mutating func takeBack(_ account: UInt32, to reign: Reign, _ backend: Backend, _ step: inout Step) {
+  ///
+  /// - Parameter enteredLast: stands in for the holder, which a new bridge does not know.
+  mutating func takeBack(
+    _ account: UInt32, to reign: Reign, enteredLast: ShardID?, _ backend: Backend, _ step: inout Step
+  ) {
     guard let row = presence.row(account: account), row.reign != reign, row.isBetweenServers,
-      custody.holder(of: row.player.character).map(backend.shards.reignToday) == reign,
       !backend.upstream.requests.isEntering(account)
     else { return }
+    let holder: Reign? = custody.holder(of: row.player.character).map(backend.shards.reignToday)
+    guard holder == reign || holder == nil && enteredLast == reign.shard && row.reign.shard != reign.shard else {
+      return
+    }
     if let door = door(of: account).flatMap({ doors[$0] }), door.request != nil || door.isOnHisWay { return }
     set(PresenceRow(player: row.player, reign: reign), &step)
   }
