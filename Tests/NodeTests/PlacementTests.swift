@@ -14,12 +14,14 @@ extension NodeTests {
         defer { lab.stop() }
         let map = try #require(shards.first).name
         var told: [PlacementReply] = []
-        // The steward hears of owners from their hosts.
+        var rankings: Set<[HostName]> { Set(told.map { $0.candidates.map(\.host) }) }
+        // The steward's ranking changes until all hosts have reported, and a host answers from a copy for 2 s.
         _ = LabClock.wait(upTo: 20) {
           told = lab.members.compactMap { lab.ask($0, .shards(.explain(map: map)), within: 5) }
-          return told.count == 5 && told.allSatisfy { $0.candidates.contains(where: \.incumbent) }
+          return told.count == 5 && rankings.count == 1
+            && told.allSatisfy { $0.candidates.count == 5 && $0.candidates.contains(where: \.incumbent) }
         }
-        #expect(told.count == 5 && Set(told.map { $0.candidates.map(\.host) }).count == 1)
+        #expect(told.count == 5 && rankings.count == 1, "\(told.map(\.candidates))")
         for reply in told {
           #expect(reply.candidates.count == 5 && reply.candidates.contains(where: \.incumbent))
           #expect(reply.bound == 1.25 && reply.load != nil && reply.leastWeight != nil)
