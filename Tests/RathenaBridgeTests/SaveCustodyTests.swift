@@ -9,6 +9,7 @@ import Wire
   enum Departure: CaseIterable { case doorClosesDuringCrossing, mapServerStops, mapServerEnds, setOffline }
 
   private let one = StreamID(1)
+  private let reopened = StreamID(11)
   private let player = Made.player(1)
   private let door = Made.doorID(1)
   private let save = Made.save(Made.player(1), value: 7, size: CharStatus.usualSize)
@@ -418,6 +419,56 @@ import Wire
     next.down(Made.changeAnswer(crossing))
     #expect(next.takeDownstream(one).contains(Made.changeAnswer(crossing)))
     #expect(next.row(player)?.state == .crossing && next.row(player)?.reign.shard == Rig.reign(2).shard)
+  }
+
+  /// The link to the char-server outlasts a short pause, so `answer` can arrive before the host has resent anything.
+  private func pause(_ rig: inout Rig, thenReceive answer: [UInt8], isCaughtUp: Bool) {
+    let (reign, rows) = (Rig.reign(1), rig.multiplexer.presence.sorted)
+    rig.handle(.active(false))
+    rig.handle(.streamClosed(one))
+    for (shard, mark) in rig.marks { rig.handle(.restoreMark(shard, mark)) }
+    rig.handle(.restore(rows))
+    rig.handle(.active(true))
+    rig.handle(.door(door, .holds(Made.doorPlayer(1))))
+    if isCaughtUp { rig.handle(.caughtUp(reign)) }
+    rig.down(answer + [0x24, 0x2b])
+    for number: UInt64 in 1...2 { rig.handle(.caughtUp(Rig.reign(number))) }
+    rig.handle(.streamOpened(reopened, reign, process: ProcessNumber(1), door: Made.door(1)))
+    for frame in [Made.login(.virtual), Made.mapList(Rig.shardMaps(1))] {
+      frame.withUnsafeBytes { rig.handle(.frame($0, reopened, reign.epoch, sequence: 0)) }
+    }
+    rig.forget()
+  }
+
+  @Test(arguments: [false, true])
+  func aFinalSaveThatIsAnsweredAfterAPauseDoesNotLockItsPlayerOut(isCaughtUp: Bool) {
+    var rig = Rig.stage(serving: 2)
+    let final = Made.save(player, final: true)
+    rig.enter(player, at: 1)
+    rig.up(one, Rig.reign(1), final)
+    pause(&rig, thenReceive: Made.saveAnswer(player), isCaughtUp: isCaughtUp)
+    final.withUnsafeBytes { rig.handle(.frame($0, reopened, Rig.reign(1).epoch, sequence: 4)) }
+    #expect(rig.upstream.contains(final) && rig.journal.isEmpty)
+    rig.prove()
+    rig.up(reopened, Rig.reign(1), Made.users([]))
+    let hasKeptSaves = rig.multiplexer.hasKeptSaves
+    #expect(!hasKeptSaves && rig.row(player) == nil)
+  }
+
+  @Test(arguments: [false, true])
+  func aCrossingThatIsAnsweredAfterAPauseDoesNotLockItsPlayerOut(isCaughtUp: Bool) {
+    var rig = Rig.stage(serving: 2)
+    let (save, crossing) = (Made.save(player), Made.changeServer(player, map: "map2", address: Made.door(2)))
+    rig.enter(player, at: 1)
+    for frame in [save, crossing] { rig.up(one, Rig.reign(1), frame) }
+    pause(&rig, thenReceive: Made.changeAnswer(crossing), isCaughtUp: isCaughtUp)
+    save.withUnsafeBytes { rig.handle(.frame($0, reopened, Rig.reign(1).epoch, sequence: 4)) }
+    #expect(rig.upstream.contains(save) && rig.journal.isEmpty)
+    rig.up(reopened, Rig.reign(1), crossing)
+    rig.down(Made.changeAnswer(crossing))
+    let hasKeptSaves = rig.multiplexer.hasKeptSaves
+    #expect(!hasKeptSaves && rig.takeDownstream(reopened).contains(Made.changeAnswer(crossing)))
+    #expect(rig.row(player)?.state == .crossing && rig.row(player)?.reign == Rig.reign(2))
   }
 
   @Test func aSaveFromBeforeALogoutNeedsNoDecision() {

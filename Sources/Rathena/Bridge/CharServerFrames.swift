@@ -443,6 +443,8 @@ struct CharServerFrames {
     guard let row = parts.presence.row(account: answer.player.account),
       row.reign == entry.reign.map(parts.backend.shards.reignToday)
     else { return }
+    // The request is from before a pause. The host resends the player's saves, which need this row, and then asks again.
+    guard parts.backend.shards[row.reign.shard].unresent == nil else { return }
     if parts.backend.upstream.link.isNeighbour(entry.address) {
       parts.sessions.left(row.player.account, &parts.backend, &step)
     } else {

@@ -188,7 +188,10 @@ struct Sessions {
       let account = row.player.account
       loggingOut.remove(account)
       // The player is coming back. If that fails, the session ends again.
-      if door(of: account) == nil, !backend.upstream.requests.isEntering(account) { endUnheld(row, &backend, &step) }
+      if backend.upstream.requests.isEntering(account) || (row.state != .leaving && door(of: account) != nil) {
+        continue
+      }
+      endUnheld(row, &backend, &step)
     }
   }
 
@@ -423,6 +426,10 @@ struct Sessions {
       return unreported[player.character] = (player, reign)
     }
     backend.shards.update(reign.shard) { $0.finalSaveAnsweredAt = step.time }
+    // An answer from before a pause can overtake the resent save, which would be doubtful without the row.
+    guard !custody.awaitsSaves(of: expected, shards: backend.shards) else {
+      return logOut(expected, isKnown: true, &backend, &step)
+    }
     remove(player.account, &backend, &step)
   }
 
