@@ -5,6 +5,9 @@ import Glibc
 struct RollOut {
   /// A report may still be about the previous world.
   private static let problemPatience: Duration = .seconds(5)
+  /// A bridge pauses while its replicas answer late, which a deploy's loading map-servers can cause on small hosts.
+  /// During a longer pause, the hosts' reports could expire, and those hosts would not be awaited.
+  private static let pausePatience: Duration = .seconds(5)
   /// Without any progress. A map-server may load for minutes.
   private static let stallPatience: Duration = .seconds(600)
 
@@ -17,8 +20,7 @@ struct RollOut {
     var troubled: [String: ContinuousClock.Instant] = [:]
     var last = (text: "", changedAt: ContinuousClock.now, shown: "", shownAt: ContinuousClock.now)
     while true {
-      let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
-      guard reply.isSource else { throw failure("home is no longer the serving bridge") }
+      let reply: GameFilesReply = try askServingBridge()
       let followed = reply.hosts.enumerated().filter { $0 == 0 || $1.receives || $1.world >= world }.map(\.element)
       let behind = followed.filter { $0.world < world || $0.receives && $0.release < release || $0.outdatedServers > 0 }
       guard !behind.isEmpty else {
@@ -47,6 +49,17 @@ struct RollOut {
         (last.shown, last.shownAt) = (text, now)
         console.say(text + " ...")
       }
+      usleep(50_000)
+    }
+  }
+
+  /// Only the serving bridge has the hosts' reports.
+  private func askServingBridge() throws(Fault) -> GameFilesReply {
+    let deadline: ContinuousClock.Instant = .now + RollOut.pausePatience
+    while true {
+      let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+      if reply.isSource { return reply }
+      guard ContinuousClock.now < deadline else { throw failure("home is no longer the serving bridge") }
       usleep(50_000)
     }
   }
