@@ -6,41 +6,173 @@ struct Suite {
     case quick
     /// Only with `--full`.
     case full
+    /// A further part of a quick suite, which does not exist without `--full`.
+    case extra
     /// Only if named, because it needs an idle machine.
     case benchmark
   }
 
+  /// A share of a long suite's tests, which plays in a game of its own.
+  struct Part {
+    let name: String
+    /// The starts of its tests' names. They only decide whether `--only SUITE/TEST` selects the part.
+    let tests: [String]
+  }
+
+  /// The start of its tests' names. The parts of a suite share it.
   let name: String
   let tier: Tier
+  let part: Part?
   let plan: (RunOptions) -> GamePlan
   let play: (Game) throws -> Void
 
-  init(_ name: String, _ tier: Tier, plan: @escaping (RunOptions) -> GamePlan, play: @escaping (Game) throws -> Void) {
-    (self.name, self.tier, self.plan, self.play) = (name, tier, plan, play)
+  init(
+    _ name: String, _ tier: Tier, part: Part? = nil, plan: @escaping (RunOptions) -> GamePlan,
+    play: @escaping (Game) throws -> Void
+  ) {
+    (self.name, self.tier, self.part, self.plan, self.play) = (name, tier, part, plan, play)
   }
 
+  /// Names its log and its line in the table of results, such as `shards:scripts`.
+  var id: String { part.map { "\(name):\($0.name)" } ?? name }
+
+  /// The most seconds that it should take.
+  func timeLimit(isFull: Bool) -> Int { tier == .quick && !isFull ? 600 : 1_800 }
+
   func isSelected(by options: RunOptions) -> Bool {
-    options.only.isEmpty
-      ? tier == .quick || tier == .full && options.isFull : options.only.contains { $0.prefix { $0 != "/" } == name }
+    guard options.isFull || tier != .extra else { return false }
+    guard options.only.isEmpty else { return options.only.contains(where: isNamed) }
+    return tier == .quick || options.isFull && tier != .benchmark
+  }
+
+  /// - Parameter word: a value of `--only`.
+  func isNamed(by word: String) -> Bool {
+    guard word.hasPrefix(name + "/") else { return word == name || word == id }
+    return part?.tests.map { "\(name)/\($0)" }.contains { $0.hasPrefix(word) || word.hasPrefix($0) } ?? true
+  }
+
+  /// Whether no option or variable leaves some of its tests out.
+  func playsWhole(with options: RunOptions) -> Bool {
+    let isShortened =
+      name == "crawl" && CrawlRun.chosenTexts != nil || name == "random-play" && RandomPlayRun.chosenLength != nil
+    return !isShortened && (options.only.isEmpty || options.only.contains { $0 == name || $0 == id })
+  }
+
+  /// Prints its time, and the line that `.ci/results.py` records.
+  func reportEnd(hasFailed: Bool, seconds: Int, options: RunOptions) {
+    Report.write("time: \(id) \(seconds) s")
+    guard tier != .benchmark, playsWhole(with: options) else { return }
+    let limit = timeLimit(isFull: options.isFull)
+    Report.write("result: \(id) \(hasFailed ? "failed" : "passed") in \(seconds) s of \(limit) s")
   }
 
   private static let volunteers: [Int] = [1, 1]
 
   /// `Runner` starts them in this order, so those that take longest come first.
-  static var all: [Suite] { quick + long + benchmarks }
+  static var all: [Suite] { home + crawl + quickstart + shards + quick + homeFaults + homeChanges + long + benchmarks }
+
+  private static var home: [Suite] {
+    let servers: [String] = [
+      "upgrade", "restart", "obstacles", "enable", "gate", "stalled-door", "rejected", "refunded-mail", "web-restart",
+      "hung-server", "busy-web",
+    ]
+    let moves: [String] = ["move", "deploy", "keyless-backup", "crashed-login", "faults", "undo", "restore"]
+    return [
+      Suite(
+        "home", .quick, part: Part(name: "moves", tests: moves), plan: { _ in HomeFaultRun.plan },
+        play: HomeFaultRun.playMoves),
+      Suite(
+        "home", .quick, part: Part(name: "servers", tests: servers), plan: { _ in HomeFaultRun.plan },
+        play: HomeFaultRun.playServers),
+    ]
+  }
+
+  private static var crawl: [Suite] {
+    let scenes: [any ShardScene.Type] = [OptionalScriptScene.self, HuntingScene.self]
+    return (0..<CrawlRun.sliceCount).map { slice in
+      let part = Part(name: "npcs-\(slice + 1)", tests: ["npcs", "dialogues"])
+      return Suite("crawl", slice == 0 ? .quick : .extra, part: part) { _ in
+        CrawlRun.plan
+      } play: { game in
+        try CrawlRun(game, slice: slice).play()
+      }
+    } + [
+      Suite("crawl", .quick, part: Part(name: "scenes", tests: scenes.map { $0.name + "." })) { _ in
+        CrawlRun.plan
+      } play: { game in
+        try ShardRun(game).play(scenes)
+      }
+    ]
+  }
+
+  private static var quickstart: [Suite] {
+    let commands: [String] = ["voters", "status", "drill", "deploy.", "manual"]
+    return [
+      Suite("quickstart", .quick, part: Part(name: "commands", tests: commands)) { _ in
+        GamePlan(contents: [DeployTests.content], hasWholeWorld: true, buildsExtension: true, rehearses: true)
+      } play: { game in
+        try OperatorTests(game: game).playQuickstart()
+        try DeployTests(game)?.playExamples()
+        ManualExamples(game: game).check()
+      },
+      Suite("quickstart", .quick, part: Part(name: "tour", tests: ["tour."])) { _ in
+        GamePlan(contents: [Tour.content], hasWholeWorld: true, rehearses: true)
+      } play: { game in
+        try Tour(game)?.play()
+      },
+    ]
+  }
+
+  private static var shards: [Suite] {
+    ShardRun.Subject.allCases.map { subject in
+      let scenes: [any ShardScene.Type] = ShardRun.townScenes.filter { $0.subject == subject }.map { $0.scene }
+      let hasChecks: Bool = subject == .players
+      let checks: [String] = hasChecks ? ["at-commands", "handlers", "stray-member", "permits."] : []
+      let part = Part(name: subject.rawValue, tests: scenes.map { $0.name + "." } + checks)
+      return Suite("shards", .quick, part: part) { _ in
+        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.scene.content })
+      } play: { game in
+        if hasChecks {
+          AtCommandTests(game: game).check()
+          HandlerTests(game: game).check()
+        }
+        try game.mesh.pinTowns()
+        try ShardRun(game).play(scenes)
+        if hasChecks { GuildStorageScene.playStrayMember(in: game) }
+        PermitScene.expectNoRefusal(in: game)
+      }
+    }
+  }
+
+  /// Each fault ten times.
+  private static var homeFaults: [Suite] {
+    stride(from: 0, to: 10, by: 2).map { first in
+      let rounds: Range<Int> = first..<first + 2
+      let tests: [String] = rounds.map { "round-\($0)" } + (first == 0 ? ["enable"] : [])
+      return Suite("home-faults", .full, part: Part(name: "rounds-\(first)-\(first + 1)", tests: tests)) { _ in
+        HomeFaultRun.plan
+      } play: { game in
+        try HomeFaultRun.play(rounds: rounds, in: game)
+      }
+    }
+  }
+
+  private static var homeChanges: [Suite] {
+    InterruptedChanges.Interruption.allCases.flatMap { interruption in
+      InterruptedChanges.Change.allCases.map { change in
+        let part = Part(name: "\(interruption)-\(change)", tests: [interruption.rawValue])
+        return Suite("home-changes", .full, part: part) { _ in
+          HomeFaultRun.plan
+        } play: { game in
+          try HomeFaultRun.interrupt(change, by: interruption, in: game)
+        }
+      }
+    }
+  }
 
   private static var quick: [Suite] {
     [
-      Suite("shards", .quick) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.content })
-      } play: { game in
-        AtCommandTests(game: game).check()
-        HandlerTests(game: game).check()
-        try game.mesh.pinTowns()
-        try ShardRun(game).play(ShardRun.townScenes)
-        GuildStorageScene.playStrayMember(in: game)
-        PermitScene.expectNoRefusal(in: game)
-      },
+      Suite("smoke", .quick, plan: { _ in SmokeGame.plan }, play: SmokeGame.play),
       Suite("doors", .quick) { _ in
         GamePlan(shards: ShardLayout.single, contents: ParityRun.scenes(for: Disturbance.ofDoors).map { $0.content })
       } play: { game in
@@ -65,13 +197,6 @@ struct Suite {
         DatabaseOutageTests(game: game).play()
         CrashTests(game: game).play()
       },
-      Suite("crawl", .quick) { _ in
-        CrawlRun.plan
-      } play: { game in
-        try ShardRun(game).play([OptionalScriptScene.self, HuntingScene.self])
-        try CrawlRun(game).play()
-      },
-      Suite("home", .quick, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playOnce),
       Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
       Suite("volunteers", .quick) { _ in
         GamePlan(
@@ -86,16 +211,6 @@ struct Suite {
           try PlayRun(game: game).placeTowns()
           try MintScene(stage: PlayChecks(game.meshed), mesh: game.mesh).play()
         }
-      },
-      Suite("quickstart", .quick) { _ in
-        GamePlan(
-          contents: [Tour.content, DeployTests.content], hasWholeWorld: true,
-          buildsExtension: true)
-      } play: { game in
-        try OperatorTests(game: game).playQuickstart()
-        try Tour(game)?.play()
-        try DeployTests(game)?.playExamples()
-        ManualExamples(game: game).check()
       },
       Suite("own-hosts", .quick) { _ in
         GamePlan(
@@ -176,9 +291,7 @@ struct Suite {
       Suite("crowd-links", .full, plan: { _ in Street.plan }, play: { try NarrowLinkTests($0).play() }),
       Suite("crowd-thousand", .full, plan: { _ in Street.plan }, play: CrowdSuite.playThousand),
       Suite("crowd-mixed", .full, plan: CrowdSuite.mixedPlan, play: CrowdSuite.playMixed),
-      Suite("home-faults", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLong),
       Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),
-      Suite("home-changes", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playInterruptions),
       Suite("home-large", .full) { _ in
         var plan = HomeFaultRun.plan
         // The simulated internet would carry each packet of the clones through the test's process.

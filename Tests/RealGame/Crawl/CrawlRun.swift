@@ -22,6 +22,11 @@ final class CrawlRun {
       edit: { try CustomScripts(of: $0).switchOn() })
   }
 
+  /// `MESH_CRAWL_ONLY` selects the NPCs whose description contains one of its texts, which `|` separates.
+  static var chosenTexts: [Substring]? { getenv("MESH_CRAWL_ONLY").map { String(cString: $0).split(separator: "|") } }
+  /// With `--full`, this many games share the NPCs. The first one has all those of `npc/custom`.
+  static var sliceCount: Int { chosenTexts == nil ? 8 : 1 }
+
   private static let content: SceneContent = SceneContent(
     script: "-\tscript\tCrawlDefault\t-1,{\nOnInit:\nif (!$crawl_default) $crawl_default = 6;\nend;\n}",
     verbs: [
@@ -39,6 +44,7 @@ final class CrawlRun {
   private static let administrator: Int = 99
 
   private let game: Game
+  private let slice: Int
   private let visitors: Visitors
   private var chance: Chance
   private var verdicts: [CrawlTarget: Verdict] = [:]
@@ -47,7 +53,8 @@ final class CrawlRun {
   /// Visits that only the mesh broke off. A repeat that succeeds does not excuse them.
   private var failures: [String] = []
 
-  init(_ game: Game) {
+  init(_ game: Game, slice: Int) {
+    self.slice = slice
     (self.game, visitors, chance) = (game, Visitors(game), Chance(seed: game.options.seed))
   }
 
@@ -62,7 +69,7 @@ final class CrawlRun {
     let start = LabClock.now
     let all = try CrawlTarget.all(on: game.single)
     let custom = CustomScripts(of: game.single.rathena.tree).places
-    let coverage = getenv("MESH_CRAWL_ONLY") == nil ? try CustomScriptCoverage(game, among: all) : nil
+    let coverage = slice == 0 && CrawlRun.chosenTexts == nil ? try CustomScriptCoverage(game, among: all) : nil
     let sample = choose(from: all, custom: custom)
     let chosen = coverage?.completing(sample) ?? sample
     Report.note("visiting \(chosen.count) of \(all.count) NPCs")
@@ -100,12 +107,18 @@ final class CrawlRun {
     if let uncovered { game.record("npcs.custom-scripts", problems: uncovered) }
   }
 
-  /// `MESH_CRAWL_ONLY` selects the NPCs whose description contains one of its texts, which `|` separates.
   private func choose(from all: [CrawlTarget], custom: Set<String>) -> [CrawlTarget] {
-    if let text = getenv("MESH_CRAWL_ONLY").map({ String(cString: $0) }) {
-      return all.filter { target in text.split(separator: "|").contains { target.description.contains($0) } }
+    if let texts = CrawlRun.chosenTexts {
+      return all.filter { target in texts.contains { target.description.contains($0) } }
     }
-    guard !game.options.isFull else { return all }
+    guard !game.options.isFull else {
+      let count = CrawlRun.sliceCount
+      return all.filter { target in
+        // A fixed seed, so that runs with different seeds still add up to all NPCs.
+        var chance = target.chance(seed: 0)
+        return slice == (custom.contains(target.place) ? 0 : chance.below(count))
+      }
+    }
     // A walking NPC or an added file does not change the rest of the sample.
     let ranked = all.map { target in
       var chance = target.chance(seed: game.options.seed &+ 1)

@@ -1,6 +1,7 @@
 import Glibc
 import MeshLab
 import RathenaTree
+import WorldData
 
 /// The given tree's sources and map-server with the extension. All suites share them.
 struct BuildCache {
@@ -49,8 +50,19 @@ struct BuildCache {
     setenv("CCACHE_MAXSIZE", "500M", 1)
   }
 
+  /// Compiles the extension and measures the tree side by side. Each uses one core for most of its time.
+  func prepare() throws -> TreeKind {
+    let start = LabClock.now
+    shareWithChildProcesses()
+    let measuring = try LabJob(options.measureTree)
+    let hasBuilt = try build()
+    let kind = try TreeKind(of: options.tree, isRenewal: measuring.finish().isRenewal, folder: options.cache)
+    if hasBuilt { Report.write("time: compiling \(Int(LabClock.now - start)) s") }
+    return kind
+  }
+
   /// Returns false if the build was there. Also removes builds of the same tree that are older than a day.
-  func build() throws -> Bool {
+  private func build() throws -> Bool {
     guard !Files.exists(folder) else { return false }
     let root = folder + ".new"
     try Command.demand(["rm", "-rf", root], folder: options.cache)

@@ -15,7 +15,9 @@ struct RunOptions: ParsableArguments {
   @Option(help: "Decides samples and random play.") var seed: UInt64 = 1
   @Option(
     parsing: .upToNextOption,
-    help: ArgumentHelp("Only these suites, or tests that start like this, such as shards/calls.", valueName: "name"))
+    help: ArgumentHelp(
+      "Only these suites, parts such as shards:scripts, or tests that start like this, such as shards/calls.",
+      valueName: "name"))
   var only: [String] = []
   @Flag(help: "Keep the machines' folders after a suite has passed too.") var keep: Bool = false
 
@@ -27,8 +29,9 @@ struct RunOptions: ParsableArguments {
     where !Files.exists(path) {
       throw ValidationError("\(path) is missing")
     }
-    for name in only where !Suite.all.contains(where: { $0.name == name.prefix { $0 != "/" } }) {
-      throw ValidationError("\(name) is in none of the suites \(Suite.all.map(\.name).joined(separator: ", "))")
+    let suites = Suite.all.filter { isFull || $0.tier != .extra }
+    for word in only where !suites.contains(where: { $0.isNamed(by: word) }) {
+      throw ValidationError("\(word) is in none of the suites \(suites.map(\.id).joined(separator: ", "))")
     }
   }
 

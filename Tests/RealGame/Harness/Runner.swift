@@ -1,11 +1,11 @@
 import Glibc
 import MeshLab
-import WorldData
 
 /// Runs groups of suites side by side, each in a process with network, mount and process namespaces of its own.
 struct Runner {
   private struct Job {
-    let suite: String
+    let group: SuiteGroup
+    let start: Double = LabClock.now
     let process: LabProcess
     let folder: String
     var log: SuiteLog
@@ -23,15 +23,12 @@ struct Runner {
   }
 
   /// Returns whether everything passed.
-  func run(resumes: Bool) throws -> Bool {
-    let suites = SuiteGroup.selected(by: options).map(\.name)
+  func run() throws -> Bool {
+    var waiting = SuiteGroup.selected(by: options)
+    let suites = waiting.map(\.name)
     let coverage = CoverageReport(logs: logs, suites: suites, tree: options.tree)
-    let kind = try prepare()
-    var waiting: [String] = []
-    for suite in suites {
-      var log = SuiteLog(of: suite, in: logs)
-      if resumes, log.hasPassed != nil { log.showNewResults() } else { waiting.append(suite) }
-    }
+    let kind = try cache.prepare()
+    Report.write("tree: \(kind.rawValue)")
     var jobs: [Job] = []
     var processor = ProcessorWatch()
     while !jobs.isEmpty || !waiting.isEmpty {
@@ -52,20 +49,8 @@ struct Runner {
     return try (options.only.isEmpty ? coverage.judge() : true) && hasPassed
   }
 
-  /// Compiles the extension and measures the tree side by side. Each uses one core for most of its time.
-  private func prepare() throws -> TreeKind {
-    let start = LabClock.now
-    cache.shareWithChildProcesses()
-    let measuring = try LabJob(options.measureTree)
-    let hasBuilt = try cache.build()
-    let profile = try measuring.finish()
-    let kind = try TreeKind(of: options.tree, isRenewal: profile.isRenewal, folder: logs)
-    Report.write("tree: \(kind.rawValue)")
-    if hasBuilt { Report.write("time: compiling \(Int(LabClock.now - start)) s") }
-    return kind
-  }
-
-  private func start(_ suite: String, on kind: TreeKind) throws -> Job {
+  private func start(_ group: SuiteGroup, on kind: TreeKind) throws -> Job {
+    let suite = group.name
     let (folder, log) = (try Lab.scratchFolder(), SuiteLog(of: suite, in: logs))
     unlink(log.path)
     // The shell is process 1 and collects the servers that have ended. Linux can share CPU time by session, and each
@@ -78,17 +63,21 @@ struct Runner {
       ] + options.arguments
     Report.write("\(suite): starting in \(folder)")
     let process = try LabProcess(name: suite, executable: "/usr/bin/env", arguments: words, logPath: log.path)
-    return Job(suite: suite, process: process, folder: folder, log: log)
+    return Job(group: group, process: process, folder: folder, log: log)
   }
 
   private func finish(_ job: Job) throws {
     try Files.replace(
-      CoverageReport.file(of: job.suite, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
+      CoverageReport.file(of: job.group.name, in: logs), with: Files.bytes(CoverageRecorder.file(in: job.folder)))
     var log = job.log
     try log.close(ending: job.process.ending)
     log.showNewResults()
+    // After a crash, the suite that was playing could not report its end.
+    if !log.isComplete, let suite = job.group.suites.first(where: { !log.hasEnded($0) }) {
+      suite.reportEnd(hasFailed: true, seconds: Int(LabClock.now - job.start), options: options)
+    }
     if options.keep || log.hasPassed != true {
-      Report.write("\(job.suite): its machines are in \(job.folder)")
+      Report.write("\(job.group.name): its machines are in \(job.folder)")
     } else {
       try Command.demand(["rm", "-rf", job.folder], folder: logs)
     }

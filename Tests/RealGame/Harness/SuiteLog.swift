@@ -3,8 +3,12 @@ import MeshLab
 /// The output of a suite's process.
 struct SuiteLog {
   private static let failure: String = "failed: "
-  private static let results: [String] = ["passed: ", failure, "skipped: ", "expected: ", "figure: ", "time: "]
+  private static let results: [String] = [
+    "passed: ", failure, "skipped: ", "expected: ", "figure: ", "time: ", "result: ",
+  ]
   private static let success: String = "The suite has passed."
+  /// The last note of a process that has not crashed.
+  static let lastNote: String = "all suites have ended"
 
   let path: String
   private let suite: String
@@ -18,6 +22,10 @@ struct SuiteLog {
     if lines.contains(where: { $0.hasPrefix(SuiteLog.failure) }) { return false }
     return lines.last == SuiteLog.success[...] ? true : nil
   }
+
+  var isComplete: Bool { Files.text(path).contains(" s: \(SuiteLog.lastNote)\n") }
+
+  func hasEnded(_ suite: Suite) -> Bool { Files.text(path).contains("\ntime: \(suite.id) ") }
 
   func close(ending: LabProcess.Ending?) throws {
     guard hasPassed == nil else { return }

@@ -46,15 +46,20 @@ final class HomeFaultRun {
 
   private var mesh: Mesh { game.mesh }
 
-  /// The operator's commands, a cut, a power loss and a restore.
-  static func playOnce(_ game: Game) throws { try fromAfar(game) { try $0.playCommands() } }
+  /// `home enable`, and faults of home's servers while their host lives.
+  static func playServers(_ game: Game) throws { try fromAfar(game) { try $0.playServers() } }
 
-  /// Each fault ten times.
-  static func playLong(_ game: Game) throws { try fromAfar(game) { try $0.playRounds(10) } }
+  /// A move, a cut, a power loss, `home undo` and a restore. Each starts from what the others have left.
+  static func playMoves(_ game: Game) throws { try fromAfar(game) { try $0.playMoves() } }
 
-  /// `home enable` and `home undo`, interrupted at every step.
-  static func playInterruptions(_ game: Game) throws {
-    try fromAfar(game, pause: slowPace) { try $0.interruptChanges() }
+  /// Each fault once in each round.
+  static func play(rounds: Range<Int>, in game: Game) throws { try fromAfar(game) { try $0.play(rounds: rounds) } }
+
+  /// `home enable` or `home undo`, interrupted at every step.
+  static func interrupt(
+    _ change: InterruptedChanges.Change, by interruption: InterruptedChanges.Interruption, in game: Game
+  ) throws {
+    try fromAfar(game, pause: slowPace) { try $0.interrupt(change, by: interruption) }
   }
 
   /// The three commands and a takeover, with a database of 2 GB.
@@ -97,7 +102,7 @@ final class HomeFaultRun {
     }
   }
 
-  private func playCommands() throws {
+  private func playServers() throws {
     game.test("upgrade", expecting: [.bridgeLost], HomeUpgradeTest(game: game).play)
     if game.wants("restart") { try round("restart", endedScripts: []) { _ in try restartOnlyHome() } }
     game.test("obstacles", expectAllObstacles)
@@ -116,15 +121,18 @@ final class HomeFaultRun {
     // The char-server restarts with the login-server.
     game.test("hung-server", tolerating: KnownLine.lostLinks, faults.hangLoginServer)
     game.test("busy-web", faults.occupyWebServer)
-    // Their players have brought zeny and apples into the game.
-    expected = try economy.count().total
+  }
+
+  private func playMoves() throws {
+    try round("enable", endedScripts: []) { _ in try homes.enable() }
     if game.wants("move") || game.wants("deploy") || game.wants("keyless-backup") {
       try round("move", endedScripts: []) { _ in try moveWhileWatched() }
     }
     game.test("deploy") { try deployElsewhere() }
     game.test("keyless-backup") { try backUpElsewhere() }
     // At the new home, because a host gives its role away after three failures in a minute.
-    game.test("crashed-login", tolerating: KnownLine.lostLinks, faults.crashLoginServer)
+    game.test(
+      "crashed-login", tolerating: KnownLine.lostLinks, ServerFaultTests(game: game, homes: homes).crashLoginServer)
     if game.wants("faults") {
       try round("faults") { for fault in [ThreeHomes.Fault.cut, .power] { try suffer(fault, $0) } }
     }
@@ -148,23 +156,23 @@ final class HomeFaultRun {
     try round("restore") { _ in try check() }
   }
 
-  private func playRounds(_ count: Int) throws {
+  private func play(rounds: Range<Int>) throws {
+    // Otherwise each game would have the same order of faults.
+    chance = Chance(seed: mix64(game.options.seed) &+ UInt64(rounds.lowerBound))
     try round("enable") { _ in try homes.enable() }
-    for number in 0..<count where game.wants("round-\(number)") {
+    for number in rounds where game.wants("round-\(number)") {
       try round("round-\(number)") { crowd in
         for fault in ThreeHomes.Fault.allCases.shuffled(using: &chance) { try suffer(fault, crowd) }
       }
     }
   }
 
-  private func interruptChanges() throws {
-    for interruption in InterruptedChanges.Interruption.allCases where game.wants(interruption.rawValue) {
-      try round(interruption.rawValue) { _ in
-        try InterruptedChanges(game: game, homes: homes).play(interruption) {
-          try awaitLogin(of: game.meshed.newAccount(.poor(at: .prontera)))
-          try awaitWrites()
-          if let problem = try lostWrites().first { throw LabError(problem) }
-        }
+  private func interrupt(_ change: InterruptedChanges.Change, by interruption: InterruptedChanges.Interruption) throws {
+    try round(interruption.rawValue) { _ in
+      try InterruptedChanges(game: game, homes: homes).play(interruption, of: change) {
+        try awaitLogin(of: game.meshed.newAccount(.poor(at: .prontera)))
+        try awaitWrites()
+        if let problem = try lostWrites().first { throw LabError(problem) }
       }
     }
   }

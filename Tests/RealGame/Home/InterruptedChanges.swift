@@ -1,12 +1,16 @@
 import Glibc
 import MeshLab
 
-/// Interrupts `home enable` and `home undo` at each of their steps. The game must return without a further command.
+/// Interrupts `home enable` or `home undo` at each of its steps. The game must return without a further command.
 struct InterruptedChanges {
   enum Interruption: String, CaseIterable {
     /// Stands for Ctrl-C and a lost terminal too: the commands handle no signal.
     case kill
     case power
+  }
+
+  enum Change: CaseIterable {
+    case enable, undo
   }
 
   let game: Game
@@ -15,26 +19,29 @@ struct InterruptedChanges {
   private var first: Host { game.mesh.hosts[0] }
   private var hasFailover: Bool { Files.text(first.nodeFolder + "/setup.conf").contains("home.rathena_dir") }
 
-  /// Ends when each command has got through all its steps.
+  /// Ends when each command has got through all its steps. The other command runs undisturbed.
   ///
   /// - Parameter check: throws unless the game is playable, with all confirmed writes.
-  func play(_ interruption: Interruption, check: () throws -> Void) throws {
+  func play(_ interruption: Interruption, of change: Change, check: () throws -> Void) throws {
     game.mesh.hasFailover = true
-    let commands = [homes.enabling, homes.undoing].map { InterruptedCommand(host: first, words: $0, loop: game.loop) }
+    let enabling = InterruptedCommand(host: first, words: homes.enabling, loop: game.loop)
+    let undoing = InterruptedCommand(host: first, words: homes.undoing, loop: game.loop)
+    let (disturbed, other) = change == .enable ? (enabling, undoing) : (undoing, enabling)
     // For example, `--only home-changes/kill.closing`.
-    for command in commands { command.wants = { game.wants("\(interruption).\($0.replacing(" ", with: "-"))") } }
-    var (completed, count): (Set<Int>, Int) = ([], 0)
-    while completed.count < commands.count {
-      let index = hasFailover ? 1 : 0
-      let step = try commands[index].runToNextStep { try interrupt($0, by: interruption) }
-      Report.note("\(["enable", "undo"][index]): \(step.map { "\(interruption) at `\($0)`" } ?? "completed")")
-      if step == nil { completed.insert(index) } else { count += 1 }
+    disturbed.wants = { game.wants("\(interruption).\($0.replacing(" ", with: "-"))") }
+    other.wants = { _ in false }
+    var (completed, count): (Set<Change>, Int) = ([], 0)
+    while completed.count < Change.allCases.count {
+      let next: Change = hasFailover ? .undo : .enable
+      let step = try (next == change ? disturbed : other).runToNextStep { try interrupt($0, by: interruption) }
+      Report.note("\(next): \(step.map { "\(interruption) at `\($0)`" } ?? "completed")")
+      if step == nil { completed.insert(next) } else { count += 1 }
       try homes.awaitRecovery(at: first, from: step ?? "")
       if hasFailover { try homes.adopt() } else { homes.forget() }
       if game.mesh.home !== first { try homes.move(to: first) }
       try check()
     }
-    Report.write("figure: \(count) interruptions by \(interruption)")
+    Report.write("figure: \(count) interruptions of `home \(change)` by \(interruption)")
   }
 
   private func interrupt(_ group: pid_t, by interruption: Interruption) throws {

@@ -43,7 +43,7 @@ final class RandomPlayRun {
       "actions", problems: missing.map { "no \($0.rawValue) has succeeded: \(failures[$0] ?? "no chance for it")" })
   }
 
-  private static var chosenLength: String? { getenv("MESH_RANDOM_PLAY_SECONDS").map { String(cString: $0) } }
+  static var chosenLength: String? { getenv("MESH_RANDOM_PLAY_SECONDS").map { String(cString: $0) } }
 
   /// In seconds.
   private static func fullLength() throws -> Double {

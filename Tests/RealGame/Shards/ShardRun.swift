@@ -2,16 +2,21 @@ import MeshLab
 
 /// Plays each row of some scenes on the single map-server and then on the mesh.
 final class ShardRun {
+  /// The parts of the suite `shards`.
+  enum Subject: String, CaseIterable {
+    case outages, commands, scripts, players
+  }
+
   /// For `ShardLayout.towns`. Scenes that reload or kill map-servers come after the others.
-  static var townScenes: [any ShardScene.Type] {
+  static var townScenes: [(scene: any ShardScene.Type, subject: Subject)] {
     [
-      CrossingScene.self, CarriedScene.self, SocialScene.self, CallScene.self, VariableScene.self, LockScene.self,
-      DatabaseScene.self, CompanionCrossingScene.self, RequestScene.self,
-      DuplicateScene.self, ReachScene.self,
-      InstanceScene.self, SettingsScene.self, LookUpScene.self,
-      CommandScene.self, GuildStorageScene.self, NoticeScene.self, OutageScene.self, LockMoveScene.self,
-      DepartureScene.self,
-      KeptAnswerScene.self,
+      (CrossingScene.self, .players), (CarriedScene.self, .players), (SocialScene.self, .players),
+      (CallScene.self, .scripts), (VariableScene.self, .scripts), (LockScene.self, .scripts),
+      (DatabaseScene.self, .scripts), (CompanionCrossingScene.self, .players), (RequestScene.self, .scripts),
+      (DuplicateScene.self, .scripts), (ReachScene.self, .scripts), (InstanceScene.self, .commands),
+      (SettingsScene.self, .commands), (LookUpScene.self, .commands), (CommandScene.self, .commands),
+      (GuildStorageScene.self, .players), (NoticeScene.self, .players), (OutageScene.self, .outages),
+      (LockMoveScene.self, .outages), (DepartureScene.self, .outages), (KeptAnswerScene.self, .outages),
     ]
   }
 
