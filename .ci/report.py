@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import resource
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -15,6 +16,8 @@ MACHINE_LIMITS: str = (
     "no IPv6|no network namespaces|no file system can be mounted|only root can|forbids core dumps|no /dev/full"
     "|no Landlock|for another processor"
 )
+# The steps that build the present Swift sources.
+BUILDS: tuple[str, ...] = ("build-harness", "build")
 
 
 @dataclass
@@ -89,8 +92,8 @@ def read_step(logs: Path, step: str, status: int) -> Results:
         # An expected failure is a known difference, and so no pass.
         if step in ("package", "real-game"):
             results.skipped = [line for line in lines if line.startswith(("skipped: ", "expected: "))]
-    elif step == "build":
-        results.failed = new_warnings((logs / "build.log").read_text(errors="replace"), baseline.old_files)
+    elif step in BUILDS:
+        results.failed = new_warnings((logs / f"{step}.log").read_text(errors="replace"), baseline.old_files)
     if status != 0 and not results.failed:
         results.failed.append(f"{step} exited with status {status}; see {logs}/{step}.log")
     return results
@@ -103,15 +106,21 @@ def print_compile_times(log: Path) -> None:
 
 
 def print_suite_times(log: Path) -> None:
-    for suite, seconds in re.findall(r"^time: (\S+) (\S+) s$", log.read_text(errors="replace"), re.MULTILINE):
-        print(f"  {suite:<25} {seconds:>5} s")
+    text = log.read_text(errors="replace")
+    limits = dict(re.findall(r"^result: (\S+) .* of (\d+) s$", text, re.MULTILINE))
+    for suite, seconds in re.findall(r"^time: (\S+) (\d+) s$", text, re.MULTILINE):
+        is_over = suite in limits and int(seconds) > int(limits[suite])
+        print(f"  {suite:<25} {seconds:>5} s" + (f"  OVER ITS LIMIT of {limits[suite]} s" if is_over else ""))
 
 
 def main(logs: Path, seconds: str) -> int:
     total = Results()
-    if (logs / "build.log").exists():
-        print_compile_times(logs / "build.log")
-    print(f"== summary after {seconds} s")
+    for build in BUILDS:
+        if (logs / f"{build}.log").exists():
+            print_compile_times(logs / f"{build}.log")
+    # bootstrap/test runs this with exec, so its children are those of this process.
+    usage = resource.getrusage(resource.RUSAGE_CHILDREN)
+    print(f"== summary after {seconds} s, with {usage.ru_utime + usage.ru_stime:.0f} s of CPU time (user + system)")
     for line in (logs / "steps").read_text().splitlines():
         step, status, elapsed, cpu = line.split()
         results = read_step(logs, step, int(status))

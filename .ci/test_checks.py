@@ -81,5 +81,17 @@ class Report(unittest.TestCase):
         self.assertEqual(self.report([{"kind": "testSkipped", "messages": []}]), failure)
 
 
+class ModuleTimes(unittest.TestCase):
+    def test_adds_a_descendant_to_the_earlier_times(self) -> None:
+        work = "import time\nwhile time.process_time() < 0.3: pass\ntime.sleep(1)"
+        script = Path(__file__).resolve().with_name("module_times.py")
+        with tempfile.TemporaryDirectory() as folder:
+            file = Path(folder, "times")
+            file.write_text("100.1 s  Gossip\n100.0 s  Wire\n")
+            build = ["sh", "-c", '"$1" -c "$2" -module-name Wire; exit 3', "sh", sys.executable, work]
+            status = subprocess.run([sys.executable, script, file, *build], check=False).returncode
+            self.assertEqual((status, file.read_text().split()[2::3]), (3, ["Wire", "Gossip", "(other)"]))
+
+
 if __name__ == "__main__":
     unittest.main()
