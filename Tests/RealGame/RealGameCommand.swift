@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import MeshLab
+import WorldData
 
 @main
 struct RealGameCommand: ParsableCommand {
