@@ -9,7 +9,7 @@ final class Complaints {
   private static let mostShown: Int = 8
 
   private var meshes: [Mesh]
-  private let single: Rathena
+  private let single: Rathena?
   /// These are neither expected nor tolerated.
   private let absent: [KnownLine]
   private var consoles: Consoles = Consoles()
@@ -18,11 +18,17 @@ final class Complaints {
   /// The mesh's lines since the last test, by pattern.
   private var recent: [String: Consoles.Line] = [:]
 
-  init(of mesh: Mesh, beside single: Rathena, absent: [KnownLine]) {
+  init(of mesh: Mesh, beside single: Rathena?, absent: [KnownLine]) {
     (meshes, self.single, self.absent) = ([mesh], single, absent)
   }
 
   func watch(_ mesh: Mesh) { meshes.append(mesh) }
+
+  /// The mesh may also print the errors that these plain servers have printed so far.
+  func learn(from plain: Rathena) { ordinary.formUnion(newLines(of: plain).map(\.pattern)) }
+
+  /// Skips what these servers have printed so far, and learns nothing from it.
+  func skipOutput(of plain: Rathena) { _ = newLines(of: plain) }
 
   var unknownErrors: [String] {
     read()
@@ -61,8 +67,12 @@ final class Complaints {
     }.sorted { ($0.file, $0.text) < ($1.file, $1.text) }
   }
 
+  private func newLines(of rathena: Rathena) -> [Consoles.Line] {
+    consoles.read(Rathena.Server.allCases.map(rathena.log))
+  }
+
   private func read() {
-    ordinary.formUnion(consoles.read(Rathena.Server.allCases.map(single.log)).map(\.pattern))
+    if let single { learn(from: single) }
     for mesh in meshes {
       let files = Rathena.Server.allCases.map(mesh.rathena.log) + mesh.hosts.flatMap { $0.consoles + $0.homeConsoles }
       for line in consoles.read(files) { recent[line.pattern] = line }

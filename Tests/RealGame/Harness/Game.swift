@@ -12,16 +12,16 @@ final class Game {
   let mesh: Mesh
   /// Players on the mesh.
   let meshed: Stage
-  /// Players on the single map-server, which is never disturbed.
-  let single: Stage
   let coverage: CoverageRecorder
   let verdicts: VerdictWatch
   /// Of the suite that is playing.
   var report: Report
   private let plan: GamePlan
   private let complaints: Complaints
+  /// `nil` if the plan has no single map-server.
+  private let reference: Stage?
 
-  /// Installs both servers, but starts none.
+  /// Installs the servers, but starts none.
   init(_ plan: GamePlan, options: RunOptions, report: Report, folder: String) throws {
     (self.plan, self.options, self.report) = (plan, options, report)
     let profile = try options.measureTree()
@@ -37,29 +37,57 @@ final class Game {
     }
     let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try cache())
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
-    let reference = try install(on: network.addMachine("single"), sources: .none, loop: loop)
+    let plain = plan.hasSingle ? try install(on: network.addMachine("single"), sources: .none, loop: loop) : nil
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
     verdicts = VerdictWatch(mesh)
-    complaints = Complaints(of: mesh, beside: reference, absent: KnownLine.absent(from: options.tree))
+    complaints = Complaints(of: mesh, beside: plain, absent: KnownLine.absent(from: options.tree))
     if !plan.buildsExtension { try mesh.home.copyMeasurements() }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
-    single = Stage(reference, mesh: nil, packets: profile.toClient, loop: loop)
+    reference = plain.map { [loop] in Stage($0, mesh: nil, packets: profile.toClient, loop: loop) }
     coverage = try CoverageRecorder(
       mesh, sentPackets: meshed.sentPackets, clientDate: profile.clientDate, folder: folder)
+  }
+
+  var hasSingle: Bool { reference != nil }
+
+  /// Players on the single map-server, which is never disturbed.
+  var single: Stage {
+    guard let reference else { preconditionFailure("this suite's plan has no single map-server") }
+    return reference
   }
 
   /// The single map-server's side comes first.
   var stages: [Stage] { [single, meshed] }
 
   func start() throws {
-    if plan.startsSingle { try single.rathena.start() }
+    if !hasSingle {
+      try learnOrdinaryErrors()
+    } else if plan.startsSingle {
+      try single.rathena.start()
+    }
     guard plan.hasMesh else { return }
     if plan.startsPlain { try mesh.rathena.start() } else { try startMesh() }
   }
 
+  /// A small world has errors of its own. Home's tree runs once without the extension, to show which these are.
+  private func learnOrdinaryErrors() throws {
+    let (rathena, folder) = (mesh.rathena, mesh.home.machine.folder)
+    let (program, kept) = (rathena.tree.root + "/map-server", folder + "/map-server")
+    try Command.demand(["mv", program, kept], folder: folder)
+    try Command.demand(["cp", options.tree + "/map-server", program], folder: folder)
+    try rathena.start()
+    try meshed.newPlayer(.poor(at: .prontera)).ask("zeny")
+    complaints.learn(from: rathena)
+    meshed.dismissAll()
+    for server in Rathena.Server.allCases.reversed() { try rathena.stop(server) }
+    // The links that these stops have closed must not excuse one that the mesh loses.
+    complaints.skipOutput(of: rathena)
+    try Command.demand(["mv", kept, program], folder: folder)
+  }
+
   /// The quickstart's commands.
   func startMesh() throws {
-    Report.note("the single map-server runs")
+    Report.note("`setup` begins")
     try mesh.setUp()
     Report.note("home runs on the mesh")
     for trustClass in plan.hosts {
@@ -129,7 +157,7 @@ final class Game {
   func skip(_ name: String, because cause: String) {
     let problems = sideEffects(expecting: [], tolerating: [])
     guard problems.isEmpty else { return report.record(name, problems: [cause] + problems) }
-    report.skip(name, because: cause, rejectedScripts: single.rathena.rejectedScripts())
+    report.skip(name, because: cause, rejectedScripts: (reference ?? meshed).rathena.rejectedScripts())
   }
 
   func awaitLine(_ line: KnownLine) throws { try awaitLines([line]) }

@@ -23,6 +23,10 @@ struct GamePlan {
   var buildsExtension: Bool = false
   /// The hosts begin with this release and its extension, instead of the one under test.
   var release: String?
+  /// If false, no single map-server is installed, and the suite must not use `Game.single`.
+  var hasSingle: Bool = true
+  /// If false, `Mesh.setUp` skips the rehearsal of the shards, and `Mesh.deploy` also the trial on a standby.
+  var rehearses: Bool = false
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"
 

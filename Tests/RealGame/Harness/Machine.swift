@@ -56,6 +56,13 @@ final class Machine {
   func cut() throws { if let site { site.cut() } else { try setPort(["nomaster"]) } }
   func reconnect() throws { if let site { site.reconnect() } else { try setPort(["master", GameNetwork.switchName]) } }
 
+  /// Stops every process until the result is called.
+  func freeze() -> () -> Void {
+    let stopped = processes()
+    for process in stopped { kill(process, SIGSTOP) }
+    return { for process in stopped { kill(process, SIGCONT) } }
+  }
+
   /// No peer sees a connection close. Data that the kernel has not written yet is kept.
   func powerOff() throws {
     try cut()

@@ -46,6 +46,8 @@ final class Mesh {
       try Files.replace(home.directory + "/shards.txt", with: rules)
       options += ["--shards", home.directory + "/shards.txt"]
     }
+    // The `setup` of earlier releases has neither a rehearsal nor this flag.
+    if plan.release == nil { options = skippingTrial(options) }
     try home.control(["setup", rathena.tree.root, "--extension", "--yes"] + options + passphrase + settings)
   }
 
@@ -80,7 +82,11 @@ final class Mesh {
 
   /// Returns how the command ended, because some deploys must fail.
   func deploy(_ options: [String] = []) throws -> Command.Output {
-    try home.run(["deploy", "--yes"] + options + passphrase)
+    try home.run(["deploy", "--yes"] + skippingTrial(options) + passphrase)
+  }
+
+  private func skippingTrial(_ options: [String]) -> [String] {
+    plan.rehearses || options.contains("--no-trial") ? options : options + ["--no-trial"]
   }
 
   /// Runs a command that only the steward accepts.

@@ -1,5 +1,4 @@
 import Control
-import Glibc
 import MeshLab
 import RathenaProtocol
 
@@ -117,9 +116,8 @@ final class ThreeHomes {
       try old.machine.cut()
       return { try self.rejoin(old.machine.reconnect) }
     case .freeze:
-      let processes = old.machine.processes()
-      for process in processes { kill(process, SIGSTOP) }
-      return { self.rejoin { for process in processes { kill(process, SIGCONT) } } }
+      let resume = old.machine.freeze()
+      return { self.rejoin(resume) }
     case .power:
       for host in mesh.hosts { try host.machine.cut() }
       for host in mesh.hosts { try host.machine.powerOff() }

@@ -22,7 +22,8 @@ struct RehearsalTests {
 
   static var plan: GamePlan {
     GamePlan(
-      hosts: [], shards: shards, contents: [SceneContent(maps: ["geffen"], script: script)], startsPlain: true)
+      hosts: [], shards: shards, contents: [SceneContent(maps: ["geffen"], script: script)], startsPlain: true,
+      rehearses: true)
   }
 
   let game: Game

@@ -13,7 +13,7 @@ struct UpgradeTests {
   static func plan(_ options: RunOptions) -> GamePlan {
     GamePlan(
       shards: ShardLayout.single, contents: [content], hasWholeWorld: true, startsPlain: true, buildsExtension: true,
-      release: options.earlierRelease)
+      release: options.earlierRelease, rehearses: true)
   }
 
   let game: Game

@@ -20,7 +20,9 @@ struct WorkspaceTests {
   ])
   /// Three towns and the rest make four shards.
   static func plan(hasWholeWorld: Bool) -> GamePlan {
-    GamePlan(shards: ShardLayout.towns, contents: [content, DeployTests.content], hasWholeWorld: hasWholeWorld)
+    GamePlan(
+      shards: ShardLayout.towns, contents: [content, DeployTests.content], hasWholeWorld: hasWholeWorld, rehearses: true
+    )
   }
 
   private let game: Game

@@ -38,19 +38,21 @@ struct BackupRun {
       try crowd.awaitActions(3, on: game.loop)
       let replies: [BackupReply] = try (0..<(game.options.isFull ? BackupRun.backups.full : BackupRun.backups.quick))
         .map { _ in try mesh.home.control(json: ["backup", folder]) }
-      chosen = try replies.max { try attachments(in: $0.path).count < attachments(in: $1.path).count }
+      chosen = try replies.max { try BackupContents($0).attachments.count < BackupContents($1).attachments.count }
       func span(_ values: [Double]) -> String { "\((values.min() ?? 0).shown) to \((values.max() ?? 0).shown) s" }
       Report.write(
         "figure: in \(replies.count) backups, saves waited \(span(replies.compactMap(\.holdSeconds))), and tables were "
           + "locked for \(span(replies.compactMap(\.lockSeconds)))")
-      for reply in replies { try require(count(in: reply.path), "the backup \(reply.path)") }
+      for reply in replies {
+        try require(BackupContents(reply).count(using: game.single.rathena), "the backup \(reply.path)")
+      }
     }
     guard let chosen, game.wants("restore") else { return false }
     game.test("restore") {
       let start = LabClock.now
       try mesh.restore(chosen.path)
       Report.write("figure: the game was restored in \(Int(LabClock.now - start)) s")
-      try collect(attachments(in: chosen.path))
+      try collect(BackupContents(chosen).attachments)
       try require(economy.count(expecting: expected), "the restored game")
       try withWitness { witness in
         let (variables, monster) = try (witness.ask("backup_recall"), witness.ask("find prontera \(BackupRun.monster)"))
@@ -62,15 +64,6 @@ struct BackupRun {
       try mesh.settle()
     }
     return true
-  }
-
-  private func savedGame(in backup: String) throws -> SavedGame {
-    try Files.bytes(backup + "/map-state").withUnsafeBytes { try SavedGame($0) }
-  }
-
-  /// Those that have left their mails, and that a restored game gives at their players' next login.
-  private func attachments(in backup: String) throws -> [KeptAnswer] {
-    try savedGame(in: backup).answers.filter { $0.command == RathenaProtocol.Command.attachment }
   }
 
   private func collect(_ attachments: [KeptAnswer]) throws {
@@ -92,26 +85,5 @@ struct BackupRun {
   private func require(_ count: Economy.Count, _ subject: String) throws {
     let wrong = count.differences(from: expected)
     guard wrong.isEmpty else { throw LabError("\(subject) has \(wrong.prefix(5).joined(separator: "; "))") }
-  }
-
-  /// Loads the dump into a spare database, and reads the ground items and the kept attachments from the map state.
-  private func count(in backup: String) throws -> Economy.Count {
-    let (rathena, dump) = (game.single.rathena, game.single.rathena.machine.folder + "/audit.sql")
-    let script = #"gzip -dc "$1/database-1.sql.gz" | sed '/^USE /d; /^CREATE DATABASE /d' >"$2""#
-    try Command.demand(["sh", "-c", script, "sh", backup, dump], folder: rathena.machine.folder)
-    try rathena.query("CREATE OR REPLACE DATABASE audit")
-    try rathena.query("source \(dump)", in: "audit")
-    var count = try Economy.Count { try rathena.query($0, in: "audit") }
-    // These players attach at most one stack.
-    for answer in try attachments(in: backup).map({ GamePacket(bytes: $0.frame) }) {
-      count.places["kept answers", default: [:]][Economy.zeny, default: 0] += answer.u32(at: 12)
-      count.places["kept answers", default: [:]][answer.u32(at: 20), default: 0] += answer.u16(at: 24)
-    }
-    for record in try savedGame(in: backup).shards.flatMap(\.records) where record.key.type == .groundItem {
-      let item = try RecordFields(bytes: record.value ?? []).message(1).numbers
-      let (kind, amount) = (Int(item[1] ?? 0), Int(item[2] ?? 0))
-      if Economy.kinds.contains(kind) { count.places["the ground", default: [:]][kind, default: 0] += amount }
-    }
-    return count
   }
 }

@@ -11,6 +11,16 @@ final class Couple {
     case guildStorage = "guild storage"
   }
 
+  enum Routine {
+    /// All actions are equally likely.
+    case even
+    /// Trades and mails more often, and sets out whenever it may. Couples with different phases, from 0 to 1, take turns.
+    case busy(phase: Double)
+  }
+
+  /// What a busy couple chooses from between its journeys.
+  private static let busyActions: [Action] =
+    Action.allCases.filter { $0 != .warp && $0 != .relog } + [.trade, .trade, .sendMail, .sendMail, .collectMail]
   /// Seconds until an action is given up. A fault ends trades and closes windows without a word.
   private static let patience: Double = 6
   /// Seconds between two warps or logins. A door allows 8 changes of map-server a minute, and faults need some of them.
@@ -28,23 +38,29 @@ final class Couple {
   private let failuresBeforeLogin: Int
   /// The mean of the seconds between two actions.
   private let pause: Double
+  private let routine: Routine
   private var chance: Chance
   private var lastJourney: Double = -.infinity
   private var lastMail: Double = -.infinity
   private var failuresInARow: Int = 0
 
-  init(users: [String], server: GameServer, towns: [Stage.Place], everyone: [String], pause: Double, seed: UInt64) {
+  init(
+    users: [String], server: GameServer, towns: [Stage.Place], everyone: [String], pause: Double, routine: Routine,
+    seed: UInt64
+  ) {
+    self.routine = routine
     (self.towns, self.everyone, self.pause, chance) = (towns, everyone, pause, Chance(seed: seed))
     players = users.map { [loop] in loop.addClient(user: $0, server: server) }
     failuresBeforeLogin = server.failuresBeforeLogin
     loop.patience = Couple.patience
+    if case .busy(let phase) = routine { lastJourney = LabClock.now - Couple.journeyPause * (1 - phase) }
   }
 
   func leave() { players.forEach(loop.remove) }
 
   /// Returns the action if the players saw it succeed.
   func act() -> Action? {
-    let action = Action.allCases[chance.below(Action.allCases.count)]
+    let action = nextAction()
     let first = chance.below(2)
     do {
       try loop.run(for: pause * (0.25 + 1.5 * chance.unit()))
@@ -57,6 +73,16 @@ final class Couple {
       failures[action] = "\(error)"
       recover()
       return nil
+    }
+  }
+
+  private var mayTravel: Bool { LabClock.now > lastJourney + Couple.journeyPause }
+
+  private func nextAction() -> Action {
+    switch routine {
+    case .even: Action.allCases[chance.below(Action.allCases.count)]
+    case .busy where mayTravel: chance.happens(0.2) ? .relog : .warp
+    case .busy: Couple.busyActions[chance.below(Couple.busyActions.count)]
     }
   }
 
@@ -99,9 +125,10 @@ final class Couple {
     case .sendMail: return try sendMail(from: player)
     case .collectMail: return try collectMail(by: player)
     case .warp, .relog:
-      guard LabClock.now > lastJourney + Couple.journeyPause else { return false }
+      guard mayTravel else { return false }
       lastJourney = LabClock.now
-      if action == .relog { try relog(player) } else { try travel() }
+      guard action == .relog else { return try travel() }
+      try relog(player)
     }
     return true
   }
@@ -112,10 +139,12 @@ final class Couple {
     try player.awaitMap { player.say("@parity warp warp \(town.words)") }
   }
 
-  private func travel() throws {
+  /// Returns whether both are in another shard now. A re-entry after a fault also loads a map, but the same one.
+  private func travel() throws -> Bool {
     let others = towns.filter { $0.map != players[0].map }
     let town = others[chance.below(others.count)]
     for player in players { try warp(player, to: town) }
+    return players.allSatisfy { $0.map == town.map }
   }
 
   /// A fault may have left one of them behind.

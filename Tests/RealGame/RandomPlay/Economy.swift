@@ -9,7 +9,6 @@ struct Economy {
   typealias Holdings = [Int: Int]
 
   static let zeny: Int = 0
-  static let playerCount: Int = 50
   /// With many kinds, a duplicate and a loss hardly ever cancel out.
   static let kinds: Range<Int> = 39_000..<39_200
   private static let amountOfEachKind: Int = 6
@@ -19,10 +18,11 @@ struct Economy {
   private static let (pushcart, vending, guildStorage): (Int, Int, Int) = (39, 41, 10_016)
   /// `GSTORAGE_NO_STORAGE`
   static let noGuildStorage: String = "4"
-  private static let townNames: [String] = ShardLayout.townNames + ["morocc"]
+  /// A cell in each town that a shard may have.
+  private static let entrances: [Stage.Place] = [.prontera, .geffen, .payon, Stage.Place("morocc", 156, 93)]
 
   static let content: SceneContent = SceneContent(
-    maps: townNames,
+    maps: entrances.map(\.map),
     verbs: [
       // WHERE N: the first kind from the Nth on that the inventory or the cart holds, and its amount.
       "random_goods": """
@@ -63,19 +63,24 @@ struct Economy {
   /// One in each shard that has a town.
   let towns: [(shard: String, place: Stage.Place)]
   let users: [String]
-  /// Whether it opens on the single map-server. A pre-renewal build may lack the guild skill.
+  /// Whether it opens, on the single map-server if there is one. A pre-renewal build may lack the guild skill.
   let hasGuildStorage: Bool
   private let game: Game
   /// Looks at the ground, and owns nothing.
   private let auditors: [String]
 
-  init(_ game: Game) throws {
+  /// - Parameter playerCount: an even number.
+  init(_ game: Game, playerCount: Int = 50) throws {
     self.game = game
-    let scout = try game.single.newPlayer(.init(place: .prontera, statements: { Economy.membership(of: 0, id: $0) }))
-    defer { game.single.dismiss(scout) }
+    // The scout is the master of a guild that no player is in.
+    let (stage, number) = (game.hasSingle ? game.single : game.meshed, playerCount * Economy.guildSize)
+    let scout = try stage.newPlayer(.init(place: .prontera, statements: { Economy.membership(of: number, id: $0) }))
+    defer { stage.dismiss(scout) }
     let towns = try game.mesh.shards().compactMap { shard -> (shard: String, place: Stage.Place)? in
-      for town in Economy.townNames where shard.maps.contains(town) {
-        let cell = try scout.ask("random_clearing \(town)").split(separator: " ").compactMap { Int($0) }
+      for entrance in Economy.entrances where shard.maps.contains(entrance.map) {
+        let town = entrance.map
+        if scout.map != town { try stage.warp(scout, to: entrance) }
+        let cell = try scout.insist("random_clearing \(town)").split(separator: " ").compactMap { Int($0) }
         if cell.count == 2 { return (shard.name, Stage.Place(town, cell[0], cell[1])) }
       }
       return nil
@@ -84,8 +89,8 @@ struct Economy {
     self.towns = towns
     try game.loop.wait(for: "the scout's guild", every: 0.1) { try scout.ask("random_guild") != "null" }
     hasGuildStorage = try scout.ask("random_guildstorage") != Economy.noGuildStorage
-    users = try (0..<Economy.playerCount).map { player in
-      let own = Economy.kinds.filter { $0 % Economy.playerCount == player }.map { ($0, Economy.amountOfEachKind) }
+    users = try (0..<playerCount).map { player in
+      let own = Economy.kinds.filter { $0 % playerCount == player }.map { ($0, Economy.amountOfEachKind) }
       return try game.meshed.newAccount(
         .init(
           place: towns[player / 2 % towns.count].place, skills: [Economy.pushcart, Economy.vending],
@@ -114,8 +119,10 @@ struct Economy {
 
   /// The characters' names, in the order of `users`.
   func names() throws -> [String] {
-    try game.mesh.rathena.query("SELECT name FROM `char` ORDER BY char_id LIMIT \(Economy.playerCount)").map(
-      String.init)
+    let list = users.map { "'\($0)'" }.joined(separator: ", ")
+    return try game.mesh.rathena.query(
+      "SELECT name FROM `char` JOIN login USING (account_id) WHERE userid IN (\(list)) ORDER BY char_id"
+    ).map(String.init)
   }
 
   /// Repeats the login until the mesh accepts it. The player leaves after `body`.

@@ -1,0 +1,57 @@
+import Control
+import MeshLab
+
+/// Stops all processes of some hosts for a while, and checks that the mesh has noticed.
+///
+/// `Mesh.wait` is of no use meanwhile, because it asks every host.
+struct Freezer {
+  /// In seconds. Both are well beyond a lease, and below the 10 s after which a silent map-server is killed.
+  private static let (shortStall, longStall): (Double, Double) = (3, 5)
+
+  let game: Game
+  private var mesh: Mesh { game.mesh }
+
+  /// The host stays frozen at least until another one serves the shard.
+  func freezeOwner(of shard: String) throws {
+    guard let owner = mesh.serving(shard), owner !== mesh.home else { throw LabError("no other host serves \(shard)") }
+    try freeze([owner], atLeast: Freezer.longStall) {
+      try game.loop.wait(for: "a successor for \(shard)", upTo: 120, every: 0.2) {
+        mesh.serving(shard).map { $0 !== owner } ?? false
+      }
+    }
+  }
+
+  /// The bridge finds its leases expired when it wakes.
+  func freezeHome() throws {
+    let known = try lastPause()
+    try freeze([mesh.home], atLeast: Freezer.shortStall) {}
+    try awaitPause(after: known)
+  }
+
+  /// The bridge gets no leases, while its char-server goes on answering.
+  func freezeAllButHome() throws {
+    let known = try lastPause()
+    try freeze(mesh.hosts.filter { $0 !== mesh.home }, atLeast: Freezer.shortStall) { try awaitPause(after: known) }
+  }
+
+  private func freeze(_ hosts: [Host], atLeast seconds: Double, meanwhile: () throws -> Void) throws {
+    let resumptions = hosts.map { $0.machine.freeze() }
+    defer { for resume in resumptions { resume() } }
+    let end = LabClock.now + seconds
+    try meanwhile()
+    try game.loop.run(for: end - LabClock.now)
+  }
+
+  private func awaitPause(after known: UInt64) throws {
+    try game.loop.wait(for: "a pause of the bridge", every: 0.2) { try lastPause() > known }
+  }
+
+  /// The number of the event with which home has last reported a pause of the bridge, or 0.
+  private func lastPause() throws -> UInt64 {
+    let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
+    let pause = reply.events.last {
+      $0.origin == nil && $0.name.rawValue == "shard.held" && $0.text.hasPrefix("@bridge ")
+    }
+    return pause?.sequence ?? 0
+  }
+}

@@ -1,0 +1,76 @@
+import MeshLab
+import Wire
+
+/// Plays each step of the smoke game as one test: the players log in, play through the step and leave, and everything is
+/// counted.
+final class SmokeRounds {
+  /// Each of these must succeed just before a disturbance, and again after it. A warp always leads to another shard.
+  private static let essentials: [Couple.Action] = [.trade, .sendMail, .collectMail, .warp]
+  /// Seconds between a couple's actions.
+  private static let pause: Double = 0.5
+
+  /// What the players owned at the last count.
+  private(set) var expected: Economy.Holdings
+  private let game: Game
+  private let economy: Economy
+  private let server: GameServer
+  private var chance: Chance
+
+  init(_ game: Game, economy: Economy, doors: LoginDoors) throws {
+    var server = game.meshed.server
+    // A connection to a host that is cut off never closes, so a player soon tries a new login.
+    (server.doors, server.failuresBeforeLogin) = (doors, 2)
+    (self.game, self.economy, self.server, chance) = (game, economy, server, Chance(seed: game.options.seed))
+    expected = try economy.count().total
+  }
+
+  /// Throws if the game has not recovered, because later steps would only wait for their limits.
+  ///
+  /// - Parameters:
+  ///   - disturb: returns once the mesh has settled again.
+  ///   - inspect: returns further problems. The players have left, and `expected` is still that from before the step.
+  func play(
+    _ name: String, expecting lines: [KnownLine] = [], tolerating tolerated: [KnownLine] = [],
+    disturb: (Crowd) throws -> Void, inspect: () throws -> [String] = { [] }
+  ) throws {
+    var problems: [String] = []
+    do {
+      try playThrough(name, disturb)
+      let count = try economy.count(expecting: expected)
+      problems = count.differences(from: expected)
+      problems += try inspect()
+      // Each step is blamed only for its own damage.
+      expected = count.total
+    } catch {
+      game.record(name, problems: problems + ["seed \(game.options.seed): \(error)"], tolerating: lines + tolerated)
+      throw LabError("the game cannot go on after `\(name)`")
+    }
+    game.record(name, problems: problems, expecting: lines, tolerating: tolerated)
+  }
+
+  /// Waits until every couple has played on, and the crowd has traded, mailed and crossed shards.
+  func awaitPlay(of crowd: Crowd, actionsPerCouple count: Int) throws {
+    let earlier = crowd.actions
+    try crowd.awaitActions(count, on: game.loop)
+    try crowd.awaitEach(of: SmokeRounds.essentials, since: earlier, on: game.loop)
+  }
+
+  private func playThrough(_ name: String, _ disturb: (Crowd) throws -> Void) throws {
+    try game.mesh.settle()
+    let crowd = try Crowd(economy, server: server, pause: SmokeRounds.pause, isBusy: true, chance: &chance)
+    do {
+      try awaitPlay(of: crowd, actionsPerCouple: 1)
+      let (start, before) = (LabClock.now, crowd.actions)
+      Report.note("\(name) begins")
+      try disturb(crowd)
+      let after = crowd.actions
+      let counts = SmokeRounds.essentials.map { "\($0.rawValue) \(after[$0, default: 0] - before[$0, default: 0])" }
+      Report.note("\(name) is over after \((LabClock.now - start).shown) s, with \(counts.joined(separator: ", "))")
+      try awaitPlay(of: crowd, actionsPerCouple: 3)
+    } catch {
+      for (action, failure) in try crowd.dismiss().failures { Report.note("\(action.rawValue) has failed: \(failure)") }
+      throw error
+    }
+    _ = try crowd.dismiss()
+  }
+}
