@@ -173,8 +173,16 @@ let package = Package(
     room("HostReports", ["Control"]),
     shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     room(
+      "NodeRuntime",
+      [
+        "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
+        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+        "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
+      ]),
+    shell(
       "MeshNode",
       [
+        "NodeRuntime",
         "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -211,7 +219,7 @@ let package = Package(
 
     program("mesh-standin", ["StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
     .executableTarget(name: "mesh-sandbox"),
-    program("mesh-node", ["MeshNode", "Configuration", "Control", "KeyStore"]),
+    program("mesh-node", ["MeshNode", "NodeRuntime", "Configuration", "Control", "KeyStore"]),
     program(
       "mesh-ctl",
       [
@@ -315,7 +323,7 @@ let package = Package(
       "MeshNodeTests",
       [
         "MeshNode", "MeshLab", "Control", "Configuration", "KeyStore", "EventLoop", "NodeCore", "SecureChannel",
-        "Gossip",
+        "NodeRuntime", "Gossip",
         "MapShard", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "WorldData",
         "Hashing", "Wire",

@@ -58,7 +58,13 @@ private let allowedImports: [String: Set<String>] = [
     "ArgumentParser", "GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire", "Glibc", "Synchronization",
   ],
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc"],
+  "NodeRuntime": [
+    "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
+    "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+    "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "Glibc", "Synchronization",
+  ],
   "MeshNode": [
+    "NodeRuntime",
     "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -78,7 +84,10 @@ private let allowedImports: [String: Set<String>] = [
     "RathenaMapHost", "RathenaBridge", "NodeCore", "ShardSim",
     "StandIn",
   ],
-  "mesh-node": ["ArgumentParser", "MeshNode", "Configuration", "Control", "KeyStore", "Glibc", "FoundationEssentials"],
+  "mesh-node": [
+    "ArgumentParser", "MeshNode", "NodeRuntime", "Configuration", "Control", "KeyStore", "Glibc",
+    "FoundationEssentials",
+  ],
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
@@ -222,8 +231,8 @@ struct ArchitectureTests {
     for source in try sources(of: "MeshNode/Services") {
       #expect(!source.lines.contains { $0.contains(/^extension Shell\b/) }, "\(source.path)")
     }
-    let shell = try #require(try sources(of: "MeshNode/Runtime").first { $0.path.hasSuffix("/Shell.swift") })
-    let body = shell.lines.drop { !$0.hasPrefix("final class Shell") }.prefix { $0 != "}" }
+    let shell = try #require(try sources(of: "NodeRuntime").first { $0.path.hasSuffix("/Shell.swift") })
+    let body = shell.lines.drop { !$0.hasPrefix("package final class Shell") }.prefix { $0 != "}" }
     #expect((10..<25).contains(body.count { $0.contains(/^  ([a-z()]+ )*(let|var)\s/) }))
   }
 

@@ -1,4 +1,4 @@
-import MeshNode
+import NodeRuntime
 import Testing
 import Wire
 

@@ -3,7 +3,7 @@ import EventLoop
 import Glibc
 import KeyStore
 import MeshLab
-import MeshNode
+import NodeRuntime
 import Synchronization
 import Testing
 import Wire

@@ -1,6 +1,7 @@
 import Control
 import MeshNode
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaDoor
 import RathenaMapHost

@@ -3,7 +3,7 @@ import Control
 import EventLoop
 import Glibc
 import MeshLab
-import MeshNode
+import NodeRuntime
 import Synchronization
 import Testing
 import Wire

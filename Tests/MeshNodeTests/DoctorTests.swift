@@ -1,6 +1,7 @@
 import Control
 import EventLoop
 import MeshNode
+import NodeRuntime
 import Testing
 import Wire
 

@@ -1,5 +1,5 @@
 import Control
-import MeshNode
+import NodeRuntime
 import Testing
 
 @Suite("Event log")

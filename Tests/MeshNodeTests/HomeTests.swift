@@ -1,6 +1,7 @@
 import EventLoop
 import MeshLab
 import MeshNode
+import NodeRuntime
 import RathenaTree
 import Testing
 import Wire

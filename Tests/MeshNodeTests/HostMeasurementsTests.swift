@@ -1,5 +1,6 @@
 import Gossip
 import MeshNode
+import NodeRuntime
 import Testing
 
 @Suite("Host measurements")

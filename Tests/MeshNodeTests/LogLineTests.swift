@@ -2,7 +2,7 @@ import Configuration
 import Control
 import Glibc
 import Logging
-import MeshNode
+import NodeRuntime
 import Testing
 
 @Suite("Log lines")

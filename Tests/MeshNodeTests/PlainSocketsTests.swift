@@ -1,7 +1,7 @@
 import EventLoop
 import MeshLab
-import MeshNode
 import NodeCore
+import NodeRuntime
 import RathenaProtocol
 import Testing
 import Wire

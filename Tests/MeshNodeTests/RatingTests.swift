@@ -1,5 +1,6 @@
 import Control
 import MeshNode
+import NodeRuntime
 import Testing
 import Wire
 

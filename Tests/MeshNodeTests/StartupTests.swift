@@ -4,7 +4,7 @@ import EventLoop
 import Glibc
 import KeyStore
 import MeshLab
-import MeshNode
+import NodeRuntime
 import SecureChannel
 import Testing
 import Wire

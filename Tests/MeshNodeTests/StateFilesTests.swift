@@ -2,8 +2,8 @@ import Control
 import EventLoop
 import Glibc
 import MeshLab
-import MeshNode
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Testing
 import Wire

@@ -3,6 +3,7 @@ import Glibc
 import KeyStore
 import MapShard
 import MeshNode
+import NodeRuntime
 import SecureChannel
 import Testing
 import Wire

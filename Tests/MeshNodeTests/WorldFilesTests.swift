@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import Hashing
 import MeshNode
+import NodeRuntime
 import Testing
 import Wire
 import WorldData

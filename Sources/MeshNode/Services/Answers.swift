@@ -5,6 +5,7 @@ import Gossip
 import KeyStore
 import Logging
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 

@@ -1,6 +1,7 @@
 import Control
 import EventLoop
 import NodeCore
+import NodeRuntime
 import Wire
 
 /// A client that waits for something that comes by itself; looked at once a second.

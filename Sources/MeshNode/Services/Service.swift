@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import Gossip
 import NodeCore
+import NodeRuntime
 import Wire
 import WorldData
 
@@ -52,4 +53,11 @@ extension Service {
   func hostName(_ host: HostID) -> HostName { shell.hostName(host) }
   func memberState(of host: HostID) -> MemberState { shell.memberState(of: host) }
   func activeWorld() -> (world: World, names: ShardNames)? { shell.activeWorld() }
+
+  /// A shard may be called like one of its maps: then the map is meant.
+  func place(_ name: String) throws(Fault) -> BridgeReporter.Place {
+    guard let (world, names) = activeWorld() else { throw Fault(.noWorld) }
+    let isMap = MapName(name).flatMap(world.index(of:)) != nil
+    return BridgeReporter.Place(shard: try names.find(name).id, map: isMap ? name : nil)
+  }
 }

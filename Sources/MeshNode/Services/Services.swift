@@ -3,16 +3,18 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
+import RathenaMapHost
+import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData
 
 /// Creates the node's services, hands each the others that it needs, and passes on what the shell has for them.
-final class Services {
+final class Services: ShellServices {
   let control: ControlDesk
-  /// The shell carries out the rAthena roles' effects on map-servers through it.
-  let mapServers: MapServerService
   let home: HomeService
+  private let mapServers: MapServerService
   private let all: [any Service]
   private let routes: ControlDesk.Routes
   private let orders: OrderFile
@@ -112,4 +114,13 @@ final class Services {
 
   func measured(_ bytes: UInt64, in span: UInt64) { machine.measured(bytes, in: span) }
   func doctorIsDue(now: Now) { routes.doctor.doctorIsDue(now: now) }
+  func prepareHomeMove(whenDone done: @escaping () -> Void) { home.prepareMove(then: done) }
+
+  var runsMapServers: Bool { mapServers.runsAny }
+  func mapServer(with login: UnsafeRawBufferPointer) -> MapServer? { mapServers.server(with: login) }
+  func note(_ news: MapServerNews, of server: MapServer) { mapServers.note(news, of: server) }
+  func killMapServer(of shard: ShardID) { mapServers.kill(shard) }
+  func stopMapServer(of shard: ShardID) { mapServers.stop(shard) }
+  func stopMapServers(whenDone done: @escaping () -> Void) { mapServers.stopAll(whenDone: done) }
+  func supervisorIsDue(_ timer: Wire.Timer, now: Now) { mapServers.due(timer, now: now) }
 }

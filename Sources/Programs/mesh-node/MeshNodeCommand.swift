@@ -4,6 +4,7 @@ import Control
 import Glibc
 import KeyStore
 import MeshNode
+import NodeRuntime
 
 @main
 struct MeshNodeCommand: ParsableCommand {

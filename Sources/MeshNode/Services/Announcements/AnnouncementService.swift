@@ -4,6 +4,7 @@ import EventLoop
 import Gossip
 import Logging
 import NodeCore
+import NodeRuntime
 import Wire
 import WorldData
 
@@ -35,7 +36,7 @@ final class AnnouncementService: Service {
     if case .world(.waits(let mark, .tree)) = event, deploy.expectsFiles(ofWorld: mark.version) { return }
     let announcer = Announcer(
       own: identity.host, names: { self.name(of: $0) }, shards: { self.name(of: $0) },
-      silence: { self.shell.node.membership.member($0)?.silence })
+      silence: { self.shell.membership.member($0)?.silence })
     if let announcement = announcer.announcement(of: event) { tell(announcement) }
   }
 

@@ -1,5 +1,6 @@
 import Control
 import Logging
+import NodeRuntime
 import RathenaMapHost
 import RathenaProtocol
 import Wire

@@ -1,6 +1,7 @@
 import Control
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaDoor
 import RathenaMapHost
@@ -11,7 +12,6 @@ extension EventName {
   static let bridgeActive = EventName(rawValue: "bridge.active")
   static let bridgeStandby = EventName(rawValue: "bridge.standby")
   static let bridgeRefused = EventName(rawValue: "bridge.frame.refused")
-  static let bridgeLimit = EventName(rawValue: "bridge.limit")
   static let charServerLinked = EventName(rawValue: "char-server.linked")
   static let charServerLost = EventName(rawValue: "char-server.lost")
   static let mapServerServing = EventName(rawValue: "map-server.serving")
@@ -19,9 +19,7 @@ extension EventName {
   static let playerLimbo = EventName(rawValue: "player.limbo")
   static let playerReentered = EventName(rawValue: "player.reentered")
   static let playerRedirected: EventName = EventName(rawValue: "player.redirected")
-  static let playerLost = EventName(rawValue: "player.lost")
   static let drill = EventName(rawValue: "drill")
-  static let doorRefused = EventName(rawValue: "door.refused")
   static let roleRefused: EventName = EventName(rawValue: "role.refused")
   static let doorPort = EventName(rawValue: "door.port")
 }
@@ -237,22 +235,6 @@ struct RathenaAnnouncer {
       Announcement(
         name: .playerLost, level: .notice, subject: own, text: "account \(account) was disconnected: \(end.words)")
     }
-  }
-}
-
-extension Announcement {
-  /// Of all since the node began.
-  init(_ turnedAway: PlainSockets.TurnedAway, own: HostID) {
-    let seconds = PlainSockets.greetingLimit / 1_000_000_000
-    let parts = [
-      (turnedAway.silent, "did not say within \(seconds) s who they are"),
-      (turnedAway.crowded, "came in a crowd of strangers from one address"),
-      (turnedAway.withoutRoom, "found no room"), (turnedAway.overfull, "did not read what they were sent"),
-      (turnedAway.strangers, "came to the port of map-servers and are none of this host's"),
-    ].filter { $0.0 > 0 }.map { "\($0.0) \($0.1)" }
-    self.init(
-      name: .doorRefused, level: .warning, health: turnedAway.withoutRoom > 0 ? .degraded : .ok, subject: own,
-      text: "connections that were turned away since the node began: " + parts.joined(separator: ", "))
   }
 }
 

@@ -2,6 +2,7 @@ import Control
 import Logging
 import MapShard
 import NodeCore
+import NodeRuntime
 import Wire
 import WorldData
 

@@ -4,6 +4,7 @@ import EventLoop
 import KeyStore
 import Logging
 import NodeCore
+import NodeRuntime
 import Wire
 
 /// Starts `mesh-ctl backup` every day, remembers how backups have ended, and warns of an operator key without one.

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import Wire
@@ -29,7 +30,7 @@ final class CutService: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     switch (request, phase) {
     case (is BeginCutRequest, nil):
-      guard shell.node.rathena.isActive else { throw CutFailure.unlinked.fault }
+      guard shell.isActiveBridge else { throw CutFailure.unlinked.fault }
       (cut, phase) = (max(cut + 1, loop.now.wall / 1_000_000), .beginning(connection))
       gather(.rathena(.beginCut(cut)))
     case (is BeginCutRequest, _): throw CutFailure.underWay.fault

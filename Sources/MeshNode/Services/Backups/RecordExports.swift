@@ -1,4 +1,5 @@
 import NodeCore
+import NodeRuntime
 import RathenaMapHost
 import RathenaProtocol
 import Wire

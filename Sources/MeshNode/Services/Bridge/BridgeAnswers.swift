@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import Wire
@@ -41,7 +42,7 @@ final class BridgeService: Service {
 
   /// The serving bridge's other troubles are part of `GameHealth`, and a standby home's are part of `HomeStatus`.
   var warnings: [Warning] {
-    let roles = shell.node.rathena
+    let roles = shell.roles
     if roles.isActive, let refusals = roles.multiplexer?.repeatedRefusals(at: loop.now.monotonic) {
       // A lost character has many kinds of frames.
       return refusals.suffix(4).map { bridgeReporter.warning($0) }
@@ -58,14 +59,14 @@ final class BridgeService: Service {
       case .frames: return .line(bridgeReporter.frames.line())
       case .queue: return .line(bridgeReporter.queue.line())
       case .players(let map, let account):
-        let place = try map.map { map throws(Fault) in try shell.place(map) }
-        let guests = shell.node.rathena.isActive ? [] : shell.node.rathena.guests
+        let place = try map.map { map throws(Fault) in try self.place(map) }
+        let guests = shell.isActiveBridge ? [] : shell.roles.guests
         return .line(
           bridgeReporter.players(at: place, after: account, limit: BridgeRequest.playersLimit, guests: guests).line())
       case .player(let name):
         let reporter = bridgeReporter
-        guard let reply = reporter.player(name, guests: shell.node.rathena.guests) else {
-          let whoKnows = shell.node.rathena.isActive ? [] : [reporter.view.whoKnows]
+        guard let reply = reporter.player(name, guests: shell.roles.guests) else {
+          let whoKnows = shell.isActiveBridge ? [] : [reporter.view.whoKnows]
           throw Fault(.playerUnknown, ["name": name.printable(limit: 32)], notes: whoKnows)
         }
         return .line(reply.line())
@@ -89,7 +90,7 @@ final class BridgeService: Service {
     ) { first, _ in first }
     let charServer = shell.rathena?.charServer ?? settings.bridge.charServer
     var reporter = BridgeReporter(
-      now: SystemClock.now, own: identity.host, sight: shell.node.rathena.sight,
+      now: SystemClock.now, own: identity.host, sight: shell.roles.sight,
       notes: shell.rathena?.notes ?? BridgeNotes(at: shell.life.startedAt.wall),
       charServer: "\(charServer.host):\(charServer.port)",
       hosts: { self.hostName($0) },

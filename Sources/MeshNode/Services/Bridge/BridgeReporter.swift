@@ -1,5 +1,6 @@
 package import Control
 package import NodeCore
+package import NodeRuntime
 import RathenaBridge
 import RathenaMapHost
 import RathenaProtocol

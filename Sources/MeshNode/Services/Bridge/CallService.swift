@@ -1,6 +1,7 @@
 import Control
 import EventLoop
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import Wire
@@ -22,7 +23,7 @@ final class CallService: Service {
 
   private func callsReply(_ view: BridgeView) -> CallsReply {
     let now = Timestamp(nanoseconds: SystemClock.now.wall)
-    guard let sight = shell.node.rathena.relay else { return CallsReply(at: now, view: view) }
+    guard let sight = shell.roles.relay else { return CallsReply(at: now, view: view) }
     let world = activeWorld()?.world
     func text(_ bytes: [UInt8]) -> String { String(decoding: bytes, as: UTF8.self) }
     let misses = sight.misses.map { miss, count in
@@ -44,8 +45,8 @@ final class CallService: Service {
   }
 
   var warnings: [Warning] {
-    let missed = shell.node.rathena.relay.map { $0.misses.values.reduce($0.otherMisses, &+) } ?? 0
-    let unchecked = shell.node.rathena.relay?.lacksPermits == true ? [Warning(.permitsMissing, [:])] : []
+    let missed = shell.roles.relay.map { $0.misses.values.reduce($0.otherMisses, &+) } ?? 0
+    let unchecked = shell.roles.relay?.lacksPermits == true ? [Warning(.permitsMissing, [:])] : []
     return missed == 0
       ? unchecked : unchecked + [Warning(.callsMissed, ["calls": Plural.of(Int(clamping: missed), "call")])]
   }

@@ -5,6 +5,7 @@ import GameLogs
 import KeyStore
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import Wire
@@ -59,7 +60,7 @@ final class DatabaseService: Service {
 
   func follow(_ event: NodeEvent) {
     guard case .rathena(.bridge(.databaseCheck)) = event else { return }
-    guard knownAddress != nil, shell.node.rathena.multiplexer?.isLinked == false else { return check() }
+    guard knownAddress != nil, shell.isCharServerLinked == false else { return check() }
     // The gate holds the char-server's welcome until this check, so the last read comes after the previous link's end.
     helper?.ask(WriteCheck.mailRequest) { [unowned self] result in
       let mail = (try? result.get()).flatMap(WriteCheck.mail)

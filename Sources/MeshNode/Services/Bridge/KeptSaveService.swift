@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import Wire
@@ -17,7 +18,7 @@ final class KeptSaveService: Service {
 
   init(_ shell: Shell, bridge: BridgeService) { (self.shell, self.bridge) = (shell, bridge) }
 
-  private var kept: [KeptSaveSight] { shell.node.rathena.multiplexer?.keptSaves ?? [] }
+  private var kept: [KeptSaveSight] { shell.roles.multiplexer?.keptSaves ?? [] }
 
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     if let request = request as? SettleSavesRequest {
@@ -31,7 +32,7 @@ final class KeptSaveService: Service {
         saves: $0.count, since: Timestamp(nanoseconds: $0.since), rejection: $0.failure?.text)
     }
     let now = Timestamp(nanoseconds: SystemClock.wall)
-    let owed = shell.node.rathena.multiplexer?.owedCharacters ?? []
+    let owed = shell.roles.multiplexer?.owedCharacters ?? []
     return .line(KeptSavesReply(at: now, view: bridge.bridgeReporter.view, entries: entries, owed: owed).line())
   }
 
@@ -57,7 +58,7 @@ final class KeptSaveService: Service {
   }
 
   var warnings: [Warning] {
-    guard shell.node.rathena.isActive, let multiplexer = shell.node.rathena.multiplexer else { return [] }
+    guard shell.isActiveBridge, let multiplexer = shell.roles.multiplexer else { return [] }
     // A message can differ for each row.
     let groups = Dictionary(grouping: multiplexer.keptSaves) { $0.failure.map { "\($0.table) \($0.number)" } ?? "" }
     var warnings = groups.sorted { $0.key < $1.key }.prefix(KeptSaveService.reasonLimit).map { _, saves in

@@ -1,5 +1,6 @@
 package import Control
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 package import RathenaDoor
 import RathenaProtocol

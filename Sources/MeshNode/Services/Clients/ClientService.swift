@@ -1,6 +1,7 @@
 import Control
 import EventLoop
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaDoor
 import RathenaProtocol
@@ -31,7 +32,7 @@ final class ClientService: Service {
     let (subject, now) = (try text.map(ClientService.subject), SystemClock.now)
     var reply = ClientsReply(at: Timestamp(nanoseconds: now.wall), view: view)
     reply.subject = subject?.description
-    guard let ledger = shell.node.rathena.clients else { return reply }
+    guard let ledger = shell.roles.clients else { return reply }
     ClientsReporter(ledger: ledger, now: now, subject: subject, names: hostName).fill(&reply)
     return reply
   }
@@ -40,7 +41,7 @@ final class ClientService: Service {
   private func obeyBlock(of text: String, seconds: Int?, _ view: BridgeView) throws(Fault) -> ClientsReply {
     let subject = try ClientService.subject(text)
     let order: BlockOrder = seconds.map { .add(subject, seconds: UInt32($0)) } ?? .lift(subject)
-    guard var trial = shell.node.rathena.clients else { throw Fault(.clientBlockRefused, ["reason": view.whoKnows]) }
+    guard var trial = shell.roles.clients else { throw Fault(.clientBlockRefused, ["reason": view.whoKnows]) }
     guard trial.obey(order, at: loop.now.monotonic) else {
       let reason = seconds == nil ? "\(subject) is not blocked" : "the table of blocks is full"
       throw Fault(.clientBlockRefused, ["reason": reason])

@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import Logging
+import NodeRuntime
 import RathenaDoor
 import RathenaProtocol
 import Wire

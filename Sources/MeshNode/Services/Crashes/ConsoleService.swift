@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import HostReports
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import SecureChannel
 import Wire
@@ -30,11 +31,11 @@ final class ConsoleService: Service {
   }
 
   private var now: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
-  private var isBridge: Bool { shell.node.rathena.isActive }
+  private var isBridge: Bool { shell.isActiveBridge }
   /// The bridge takes requests only from a host with this role.
   private var uploads: Bool { identity.certificate.roles.contains(.host) && !isBridge }
   private var canSend: Bool {
-    uploads && shell.ending.phase != .closing && shell.node.rathena.bridge != identity.host && shell.canSendRequest
+    uploads && shell.ending.phase != .closing && shell.roles.bridge != identity.host && shell.canSendRequest
   }
 
   var warnings: [Warning] { alarms.warnings }

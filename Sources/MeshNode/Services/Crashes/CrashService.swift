@@ -5,6 +5,7 @@ import Glibc
 import HostReports
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaFirewall
 import RathenaProtocol
@@ -38,7 +39,7 @@ final class CrashService: Service {
   }
 
   private var now: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
-  private var isBridge: Bool { shell.node.rathena.isActive }
+  private var isBridge: Bool { shell.isActiveBridge }
 
   func start() {
     do throws(Fault) {
@@ -80,7 +81,7 @@ final class CrashService: Service {
   }
 
   private func noteOwners() {
-    let (time, bridge) = (loop.now.monotonic, shell.node.rathena.multiplexer)
+    let (time, bridge) = (loop.now.monotonic, shell.roles.multiplexer)
     tenures = tenures.filter { time &- $0.value < Self.ownerGrace }
     for shard in activeWorld()?.world.shards ?? [] {
       if let owner = bridge?.owner(of: shard.id) { tenures[Tenure(host: owner.host, shard: shard.id)] = time }
@@ -88,7 +89,7 @@ final class CrashService: Service {
   }
 
   private func isBelieved(_ host: HostID) -> Bool {
-    !identity.roster.isRevoked(host) && shell.node.rathena.multiplexer?.firewall.quarantined[host] == nil
+    !identity.roster.isRevoked(host) && shell.roles.multiplexer?.firewall.quarantined[host] == nil
   }
 
   private func evidence(for crash: CrashReport, of host: HostID) -> CrashBook.Evidence {
@@ -98,7 +99,7 @@ final class CrashService: Service {
     let ids = crash.player.map { PlayerIDs(account: $0.account, character: $0.character) }
     return CrashBook.Evidence(
       isOwner: tenures[Tenure(host: host, shard: shard)] != nil,
-      hasPlayer: ids.flatMap { shell.node.rathena.multiplexer?.isVisitor($0, of: shard, now: loop.now) } ?? false)
+      hasPlayer: ids.flatMap { shell.roles.multiplexer?.isVisitor($0, of: shard, now: loop.now) } ?? false)
   }
 
   /// A new list leaves in this turn, so it is on the successor's link before the first player's entry.

@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import Glibc
 import HostReports
+import NodeRuntime
 import RathenaMapHost
 import RathenaProtocol
 import Wire

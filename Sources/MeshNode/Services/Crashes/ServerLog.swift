@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import HostReports
+import NodeRuntime
 import RathenaTree
 
 /// Follows the file to which one of home's servers prints if the mesh has started it.

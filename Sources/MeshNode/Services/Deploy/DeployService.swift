@@ -4,6 +4,7 @@ import EventLoop
 import GameFiles
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import SecureChannel
@@ -84,7 +85,7 @@ final class DeployService: Service {
 
   /// About this host, and at the serving bridge about all hosts.
   var warnings: [Warning] {
-    guard let version = shell.node.worlds.store.newestWhole?.mark.version else { return [] }
+    guard let version = shell.worlds.store.newestWhole?.mark.version else { return [] }
     let warnings = fileEntries { !$0.problem.isEmpty }.compactMap { entry in
       entry.problem.map {
         let reason = "\(entry.host.shown) cannot follow: \($0)"
@@ -111,13 +112,13 @@ final class DeployService: Service {
   private func advance() {
     guard let supervisor, !shell.ending.hasBegun else { return }
     prepareTree(rereadsSettings: false)
-    if let world = shell.node.worlds.store.newestWhole?.world, world.tree?.rules != nil, !isCopying {
+    if let world = shell.worlds.store.newestWhole?.world, world.tree?.rules != nil, !isCopying {
       let mismatch = supervisor.mismatch(with: world)
       let difference: DeployMachine.Tree? = mismatch.map { $0.isOfBuild ? .otherBuild : .otherFiles }
       let tree = supervisor.toldTree == nil ? .unread : difference ?? .matching
       handle(.compared(world: world.version, tree, hasAllFiles: machine.isTreeReady || hasAllFiles))
     }
-    handle(.active(world: shell.node.worlds.store.state.active?.version ?? 0))
+    handle(.active(world: shell.worlds.store.state.active?.version ?? 0))
     sender.report(fileProgress, now: loop.now.monotonic, send: askBridge)
   }
 
@@ -125,7 +126,7 @@ final class DeployService: Service {
     for action in machine.handle(input) {
       switch action {
       case .fetch(let treeDiffers):
-        guard let world = shell.node.worlds.store.newestWhole?.world, let rules = world.tree?.rules else { continue }
+        guard let world = shell.worlds.store.newestWhole?.world, let rules = world.tree?.rules else { continue }
         receiver?.follow(world: world.version, rules: rules, treeDiffers: treeDiffers)
       case .announceReady: becameReady()
       case .readTree: supervisor?.readTree()
@@ -154,19 +155,19 @@ final class DeployService: Service {
   // MARK: Reports
 
   private var reply: GameFilesReply {
-    GameFilesReply(isSource: shell.node.rathena.isActive, hosts: fileEntries { _ in true })
+    GameFilesReply(isSource: shell.isActiveBridge, hosts: fileEntries { _ in true })
   }
 
   private var cost: DeployCostReply {
-    let states = shell.node.stewardship.games.extensionStates(now: loop.now)
-    let isAtWar = shell.node.rathena.sharedVariables(after: 0).contains(where: \.isRunningWar)
+    let states = shell.stewardship.games.extensionStates(now: loop.now)
+    let isAtWar = shell.roles.sharedVariables(after: 0).contains(where: \.isRunningWar)
     return DeployCostReply(
       isAtWar: states.values.contains(.active) ? isAtWar : nil,
       hostsWithoutExtension: states.filter { $0.value != .active }.keys.sorted().map { hostName($0) })
   }
 
   private var fileProgress: FileProgress {
-    let worlds = shell.node.worlds.store
+    let worlds = shell.worlds.store
     var progress = FileProgress(receives: receiver != nil)
     progress.world = worlds.state.active?.version ?? 0
     progress.outdatedServers = UInt16(clamping: supervisor?.outdatedCount ?? 0)
@@ -199,7 +200,7 @@ extension DeployService: TreeKeeper {
   var isTreeReady: Bool { machine.isTreeReady }
 
   var awaitsFiles: Bool {
-    let worlds = shell.node.worlds
+    let worlds = shell.worlds
     let newest = max(worlds.newestOffered ?? 0, worlds.store.newestWhole?.mark.version ?? 0)
     return newest > worlds.store.state.active?.version ?? 0 || isInstalling || supervisor?.isCheckingProgram == true
   }
@@ -207,13 +208,13 @@ extension DeployService: TreeKeeper {
   var isInstalling: Bool { isCopying || receiver.map { !$0.isSettled && $0.problem == nil } == true }
 
   func prepareTree(rereadsSettings: Bool) {
-    guard let world = shell.node.worlds.store.newestWhole?.world else { return }
+    guard let world = shell.worlds.store.newestWhole?.world else { return }
     copy?.follow(world, rereadsSettings: rereadsSettings, now: loop.now.monotonic)
   }
 
   /// A host that receives files needs an active world to find the bridge, so its first world ignores the tree.
   func treeWasRead() {
-    guard let tree = supervisor?.toldTree, receiver == nil || shell.node.worlds.store.active != nil else { return }
+    guard let tree = supervisor?.toldTree, receiver == nil || shell.worlds.store.active != nil else { return }
     gather(.world(.tree(tree)))
   }
 

@@ -1,6 +1,7 @@
 import Control
 import EventLoop
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 

@@ -5,6 +5,7 @@ import Glibc
 import Gossip
 import HostSetup
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 
@@ -65,7 +66,7 @@ final class DoctorService: Service {
   }
 
   private func anySession(_ run: DoctorRun) -> Bool {
-    shell.node.channel.sessionCount > 0 && run.peers.contains { shell.node.channel.hasSession(with: $0.known.host) }
+    shell.channel.sessionCount > 0 && run.peers.contains { shell.channel.hasSession(with: $0.known.host) }
   }
 
   func doctorIsDue(now: Now) {
@@ -109,7 +110,7 @@ final class DoctorService: Service {
       let entry = shell.addresses.hellos[peer.known.endpoint]
       found.hellos = entry.sent - min(entry.sent, peer.before.sent)
       found.answers = entry.answered - min(entry.answered, peer.before.answered)
-      found.hasSession = shell.node.channel.hasSession(with: peer.known.host)
+      found.hasSession = shell.channel.hasSession(with: peer.known.host)
       found.sendError = failures.first { $0.to == peer.known.endpoint && $0.last >= run.startedAt }?.error
       found.tcp = peer.tcp
       return found
@@ -118,7 +119,7 @@ final class DoctorService: Service {
       evidence.droppedAfterArrival = after.dropped(since: before)
     }
     // One that only a peer believes in proves nothing about what leaves this machine.
-    evidence.sessions = shell.node.channel.confirmedSessionCount
+    evidence.sessions = shell.channel.confirmedSessionCount
     evidence.sessionsFromOutside = shell.addresses.sightings.sessionsFromOutside
     evidence.connectionsFromOutside = shell.links.counters.accepted
     evidence.surveys = run.surveys.map(\.evidence)
@@ -127,8 +128,8 @@ final class DoctorService: Service {
     evidence.ownAddresses = HostAddresses.all()
     evidence.advertised = shell.ownAddress
     evidence.expectsForwarding = settings.network.advertised != nil
-    evidence.isReachable = shell.node.channel.acceptsConnections
-    evidence.relays = shell.node.channel.relays(now: loop.now).map { name(of: $0) }
+    evidence.isReachable = shell.channel.acceptsConnections
+    evidence.relays = shell.channel.relays(now: loop.now).map { name(of: $0) }
     evidence.hasUFW = access("/usr/sbin/ufw", X_OK) == 0
     return evidence
   }
@@ -136,7 +137,7 @@ final class DoctorService: Service {
   /// Living hosts with whom a session stands.
   private func doctorSurveys() -> [DoctorRun.Survey] {
     let reached = memberViews.filter { view in
-      view.host != self.identity.host && view.status.isLive && shell.node.channel.hasSession(with: view.host)
+      view.host != self.identity.host && view.status.isLive && shell.channel.hasSession(with: view.host)
     }
     return reached.prefix(DoctorRun.peerLimit).map {
       DoctorRun.Survey(host: $0.host, evidence: SurveyEvidence(name: name(of: $0.host), endpoint: $0.endpoint))
@@ -156,7 +157,7 @@ final class DoctorService: Service {
         isOver = false
         command(.survey(survey.host))
       } else {
-        let silence = shell.node.membership.member(survey.host)?.silence ?? .max
+        let silence = shell.membership.member(survey.host)?.silence ?? .max
         run.surveys[index].evidence.isHeard = silence < now.monotonic &- run.startedAt
         if !run.surveys[index].evidence.isHeard, now.monotonic < run.startedAt &+ DoctorRun.hearingLimit {
           isOver = false

@@ -4,6 +4,7 @@ import EventLoop
 import Glibc
 import KeyStore
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 

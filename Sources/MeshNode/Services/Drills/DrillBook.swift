@@ -1,5 +1,6 @@
 package import Control
 package import EventLoop
+import NodeRuntime
 
 /// How the drills of this bridge went: `drills.log` in its data folder, JSON lines.
 package final class DrillBook {

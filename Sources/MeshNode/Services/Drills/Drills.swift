@@ -4,6 +4,7 @@ import EventLoop
 import Glibc
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import Wire
@@ -68,7 +69,7 @@ final class DrillService: Service {
   }
 
   private func beginDrill(_ name: String?, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
-    let shard = try name.map { name throws(Fault) in try shell.place(name).shard }
+    let shard = try name.map { name throws(Fault) in try place(name).shard }
     try beginDrill(shard)
     let began = at
     return waits.wait(connection, Drill.limit &+ 2_000_000_000) { [weak self] isLast in
@@ -79,7 +80,7 @@ final class DrillService: Service {
 
   private func beginDrill(_ shard: ShardID?) throws(Fault) {
     do throws(Drill.Refusal) {
-      gather(.rathena(.drill(try shell.node.rathena.drillTarget(shard))))
+      gather(.rathena(.drill(try shell.roles.drillTarget(shard))))
     } catch {
       throw Fault(.drillRefused, ["reason": error.words])
     }
@@ -93,7 +94,7 @@ final class DrillService: Service {
 
   /// Once a second: the day's drill when its minute has come.
   func tick(_ count: UInt64) {
-    guard drillClock.isDue(orders.book.drillMinute, at: DrillClock.localMinute), shell.node.rathena.isActive else {
+    guard drillClock.isDue(orders.book.drillMinute, at: DrillClock.localMinute), shell.isActiveBridge else {
       return
     }
     do throws(Fault) {

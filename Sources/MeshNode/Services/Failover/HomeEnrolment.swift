@@ -8,6 +8,7 @@ import HostSetup
 import KeyStore
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaProtocol
 import SecureChannel
 import Wire
@@ -178,7 +179,7 @@ final class HomeEnrolment: Service {
   }
 
   private func otherAddresses(in charter: HomeCharter) -> [Endpoint] {
-    charter.hostIDs.filter { $0 != identity.host }.compactMap { shell.node.membership.member($0)?.endpoint }
+    charter.hostIDs.filter { $0 != identity.host }.compactMap { shell.membership.member($0)?.endpoint }
   }
 
   private func restart(because reason: String) {

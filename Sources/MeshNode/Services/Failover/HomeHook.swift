@@ -4,6 +4,7 @@ import EventLoop
 import Glibc
 import Gossip
 import Logging
+import NodeRuntime
 import Wire
 
 /// At home, runs the program of `home.hook` whenever home or the living login doors have changed.

@@ -8,6 +8,7 @@ import KeyStore
 import Logging
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import SecureChannel
@@ -51,7 +52,7 @@ final class HomeService: Service {
   }
 
   /// This host is home, and its bridge is linked to the char-server.
-  var isServing: Bool { shell.rathena?.homeRole == .serving && shell.node.rathena.multiplexer?.isLinked == true }
+  var isServing: Bool { shell.rathena?.homeRole == .serving && shell.isCharServerLinked == true }
   var ownsBridge: Bool { ownedEpoch != nil }
   /// Nil unless this host takes part.
   var status: HomeStatus? { takesPart ? processStatus : nil }
@@ -98,7 +99,7 @@ final class HomeService: Service {
     }
     if let move = waitingMove.take() {
       prepareMove(within: move.secondsLeft - 1, then: move.release)
-    } else if shell.node.stewardship.heldHomeMove != nil, !isMoving {
+    } else if shell.stewardship.heldHomeMove != nil, !isMoving {
       prepareMove { [unowned self] in gather(.command(.steward(.releaseHomeMove))) }
     }
     if shell.rathena?.homeRole == .serving, let status { hook.report(status) }
@@ -171,7 +172,7 @@ final class HomeService: Service {
     // Also without a successor: the other hosts then keep their scripts until this node is back.
     guard ownsBridge else { return release() }
     // The drain comes last, because it holds up the game. A node that stops has waited for its players already.
-    guard seconds > 0, !shell.ending.hasBegun, shell.node.rathena.pendingTransfers > 0 else {
+    guard seconds > 0, !shell.ending.hasBegun, shell.roles.pendingTransfers > 0 else {
       return sql.drain(then: release)
     }
     waitingMove = (seconds, release)
@@ -181,7 +182,7 @@ final class HomeService: Service {
 
   /// The other home hosts that could take `@bridge` now.
   private var otherMembers: [HostID] {
-    let members = shell.node.shards.newestRecord(of: .bridge)?.members.map(\.host) ?? []
+    let members = shell.shards.newestRecord(of: .bridge)?.members.map(\.host) ?? []
     return (charter?.hostIDs ?? []).filter {
       $0 != identity.host && members.contains($0) && memberState(of: $0) == .alive
     }

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaFirewall
 import SecureChannel
@@ -59,7 +60,7 @@ final class FirewallService: Service {
     if let desk, shell.rathena?.homeRole != .replica {
       desk.answer(request, done: finish)
     } else {
-      let bridge = shell.node.rathena.bridge.map { "; run the command on \(name(of: $0))" } ?? ""
+      let bridge = shell.roles.bridge.map { "; run the command on \(name(of: $0))" } ?? ""
       finish(
         .failure(Fault(.firewallRefused, ["reason": "this host is not \(desk == nil ? "a bridge" : "home")" + bridge])))
     }
@@ -70,7 +71,7 @@ final class FirewallService: Service {
 
 extension FirewallService: FirewallDeskClient {
   var firewallSight: (firewall: Firewall, isActive: Bool)? {
-    shell.node.rathena.multiplexer.map { ($0.firewall, shell.node.rathena.isActive) }
+    shell.roles.multiplexer.map { ($0.firewall, shell.isActiveBridge) }
   }
 
   func tellFirewall(_ input: FirewallInput) { gather(.rathena(.firewall(input))) }

@@ -1,5 +1,6 @@
 import Control
 import EventLoop
+import NodeRuntime
 import RathenaFirewall
 import RathenaProtocol
 import Wire

@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import Wire
 import WorldData
@@ -41,7 +42,7 @@ final class GameLogService: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     guard request is GameLogsRequest else { return nil }
     var owners: [HostID] = []
-    if shell.node.rathena.isActive, let (world, _) = activeWorld() {
+    if shell.isActiveBridge, let (world, _) = activeWorld() {
       owners = world.shards.compactMap { placement.sight(of: $0.id).entry.owner }
     }
     let reply =

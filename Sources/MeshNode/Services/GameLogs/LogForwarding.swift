@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import GameLogs
 import Logging
+import NodeRuntime
 import Wire
 
 /// What log forwarding needs from its node.

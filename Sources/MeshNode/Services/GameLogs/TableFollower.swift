@@ -2,6 +2,7 @@ import Configuration
 import Control
 import GameLogs
 import NodeCore
+import NodeRuntime
 import Wire
 import WorldData
 

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import GameLogs
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import SecureChannel
 import Wire
@@ -35,7 +36,7 @@ final class TablePublisher: Service {
     guard let helper else { return }
     second = count
     hosts = hosts.filter { count - $0.value.heardAt < TablePublisher.silenceLimit }
-    guard shell.node.rathena.isActive, shell.rathena?.isDatabaseWritable == true else {
+    guard shell.isActiveBridge, shell.rathena?.isDatabaseWritable == true else {
       published = []
       return helper.reset()
     }

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import Logging
+import NodeRuntime
 import RathenaProtocol
 import SecureChannel
 import Wire

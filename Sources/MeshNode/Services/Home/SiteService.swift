@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaDoor
 import RathenaProtocol
@@ -40,11 +41,11 @@ final class SiteService: Service {
     guard let rathena = shell.rathena, shell.ending.phase != .closing else { return }
     let now = loop.now
     if !shell.ending.hasBegun {
-      let linked = shell.node.rathena.isActive ? shell.linkedHosts : []
+      let linked = shell.isActiveBridge ? shell.linkedHosts : []
       home?.tick(at: now.monotonic, linked: linked) { host, bytes in
         gather(.rathena(.reply(topic: HomeSettingsHost.topic, to: host, bytes)))
       }
-      let isServed = shell.node.rathena.isGameServed
+      let isServed = shell.roles.isGameServed
       if let failure = rathena.stockPort?.keep(isServed: isServed, at: now.monotonic, rathena.sockets) {
         tell(Announcement(name: .doorPort, level: .warning, subject: identity.host, text: failure, code: .portInUse))
       }
@@ -52,7 +53,7 @@ final class SiteService: Service {
     var site = survey.site(shell.settings.network, at: now.monotonic)
     (site.stockPort, site.home) = (rathena.stockPort?.publicPort, home?.current)
     site.uplink = machine.uplink.bitsPerSecond
-    if shell.node.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.book.drained }
+    if shell.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.book.drained }
     if orders.book.drainsHere { site.drained.insert(identity.host) }
     gather(.rathena(.site(site)))
     doorPorts?.tick(at: now.monotonic, shell.doorsToProbe.map(\.endpoint))

@@ -1,6 +1,7 @@
 import Configuration
 import HostSetup
 import NodeCore
+import NodeRuntime
 import RathenaProtocol
 import Wire
 

@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaMapHost
 import RathenaProtocol
 import Wire
@@ -20,10 +21,10 @@ final class ExtensionReports: Service {
 
   func tick(_ count: UInt64) {
     guard let (world, _) = activeWorld(), !shell.ending.hasBegun else { return }
-    var players = Dictionary(world.shards.filter { shell.node.shards.owns($0.id) }.map { ($0.id, 0) }) { first, _ in
+    var players = Dictionary(world.shards.filter { shell.shards.owns($0.id) }.map { ($0.id, 0) }) { first, _ in
       first
     }
-    for link in shell.node.rathena.links where link.isOwner { players[link.reign.shard]? += link.users }
+    for link in shell.roles.links where link.isOwner { players[link.reign.shard]? += link.users }
     history.note(players: players, monotonic: loop.now.monotonic)
     guard count % StewardReporter.period == 0, let state = mapServers.ownExtension else { return }
     command(.steward(.games(GameReport(extensionState: state, shardsInPlay: history.shardsInPlay))))
@@ -31,7 +32,7 @@ final class ExtensionReports: Service {
 
   /// As far as hosts report to this one.
   private var extensionStates: [HostID: ExtensionState] {
-    var states = shell.node.stewardship.games.extensionStates(now: loop.now)
+    var states = shell.stewardship.games.extensionStates(now: loop.now)
     states[identity.host] = mapServers.ownExtension
     return states
   }
@@ -51,7 +52,7 @@ final class ExtensionReports: Service {
     let states = extensionStates
     var exposed: [HostID: [String]] = [:]
     for shard in activeWorld()?.world.shards ?? [] {
-      guard let entry = shell.node.stewardship.directory[shard.id], entry.owner.flatMap({ states[$0] }) == .active
+      guard let entry = shell.directory[shard.id], entry.owner.flatMap({ states[$0] }) == .active
       else {
         continue
       }

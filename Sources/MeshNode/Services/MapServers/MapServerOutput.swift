@@ -1,6 +1,7 @@
 import Control
 import EventLoop
 import GameFiles
+import NodeRuntime
 
 /// What a map-server prints: in a file of limited size, and its last lines for whoever asks why it has ended.
 final class MapServerOutput: StreamClient {

@@ -4,6 +4,7 @@ import EventLoop
 import Logging
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaMapHost
 import RathenaProtocol
 import RathenaTree
@@ -39,8 +40,6 @@ final class MapServerService: Service {
   private let supervisor: Supervisor?
   private let database: PrivateDatabase?
   private let sql: SQLService
-  /// By their char-links.
-  private var servers: [PlainConnectionID: MapServer] = [:]
   /// Kept for their lists of maps, which are too costly to make every second.
   private var lastWishes: [ShardID: MapServerWish] = [:]
   private var wishedWorld: WorldMark?
@@ -64,10 +63,10 @@ final class MapServerService: Service {
   func tick(_ count: UInt64) {
     if count % StewardReporter.period == 0 {
       if runsAny { lookForStandbys() }
-      if shell.node.worlds.waitsForTree || treeDrift != nil { supervisor?.checkTreeAndBuild() }
+      if shell.worlds.waitsForTree || treeDrift != nil { supervisor?.checkTreeAndBuild() }
       if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.readBuiltExtension() }
     }
-    if count % MapServerService.treePeriod == 0, shell.node.worlds.store.active?.world.tree != nil {
+    if count % MapServerService.treePeriod == 0, shell.worlds.store.active?.world.tree != nil {
       supervisor?.checkTreeAndBuild()
     }
     supervisor?.watchLoading()
@@ -96,7 +95,7 @@ final class MapServerService: Service {
   }
 
   private func lookForStandbys() {
-    let reports = identity.roster.hosts.compactMap { shell.node.stewardship.play.current(of: $0, now: loop.now) }
+    let reports = identity.roster.hosts.compactMap { shell.stewardship.play.current(of: $0, now: loop.now) }
     let shards = reports.flatMap { $0.shards.filter { $0.value.server == .standby }.keys }
     sightings.note(ready: Set(shards), at: loop.now.monotonic)
   }
@@ -109,6 +108,7 @@ final class MapServerService: Service {
     case .rathena(.mapHost(.mapServer(let shard, .serving))):
       // The supervisor stops a map-server that serves another host's shard, so it must hear of the shard first.
       wishMapServers()
+      let servers = shell.rathena?.mapServers ?? [:]
       for server in servers.values where server.shard == shard { supervisor?.note(.serving, of: server) }
     case .rathena(.mapHost(.reloaded(let shard, let answer))): supervisor?.note(answer, of: shard)
     default: break
@@ -145,7 +145,7 @@ final class MapServerService: Service {
       if !world.shards.contains(where: { $0.id == shard }) { ability.clear(shard) }
     }
     treeKeeper?.prepareTree(rereadsSettings: false)
-    if let mark = shell.node.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
+    if let mark = shell.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
     let wishes = world.shards.compactMap { shard in
       seats[shard.id].map { seat in
         var wish = lastWishes[shard.id] ?? MapServerWish(shard, of: world, isOwner: seat.isOwner, isHeld: seat.isHeld)
@@ -155,33 +155,16 @@ final class MapServerService: Service {
         return wish
       }
     }
-    supervisor.wish(wishes, of: world.tree, next: shell.node.worlds.store.newestWhole?.world.tree, maps: world.maps)
+    supervisor.wish(wishes, of: world.tree, next: shell.worlds.store.newestWhole?.world.tree, maps: world.maps)
   }
 
   // MARK: For the shell
 
-  func identify(_ login: UnsafeRawBufferPointer, on connection: PlainConnectionID) -> MapServer? {
-    guard let server = supervisor?.identify(login) else { return nil }
-    servers[connection] = server
-    ability.clear(server.shard)
-    supervisor?.note(.linked, of: server)
-    return server
-  }
-
   func server(with login: UnsafeRawBufferPointer) -> MapServer? { supervisor?.identify(login) }
 
-  func note(_ news: MapServerNews, on connection: PlainConnectionID) {
-    if let server = servers[connection] { supervisor?.note(news, of: server) }
-  }
-
-  /// Returns the map-server if the connection was a char-link. Call `unlinked` once the node knows.
-  func forget(_ connection: PlainConnectionID) -> MapServer? { servers.removeValue(forKey: connection) }
-
-  func unlinked(_ server: MapServer) { supervisor?.note(.unlinked, of: server) }
-
-  /// Where the shard's newest map-server listens for players.
-  func port(of shard: ShardID) -> UInt16? {
-    servers.values.filter { $0.shard == shard }.max { $0.process < $1.process }?.port
+  func note(_ news: MapServerNews, of server: MapServer) {
+    if case .linked = news { ability.clear(server.shard) }
+    supervisor?.note(news, of: server)
   }
 
   func kill(_ shard: ShardID) {
@@ -213,7 +196,7 @@ final class MapServerService: Service {
   /// `nil` if this host runs no map-servers. Running processes count before the program, which may have been rebuilt.
   var ownExtension: ExtensionState? {
     guard canServe else { return nil }
-    let running = shell.node.rathena.links.filter { $0.state != .gone }.map(\.extensionState)
+    let running = shell.roles.links.filter { $0.state != .gone }.map(\.extensionState)
     return running.first { $0 != .active } ?? running.first ?? builtExtension
   }
 
@@ -221,7 +204,7 @@ final class MapServerService: Service {
   var work: [ShardID: MapServerWork] {
     guard let supervisor else { return [:] }
     var work = supervisor.processorTimes.mapValues { MapServerWork(processorTime: $0, players: 0) }
-    for link in shell.node.rathena.links where link.isOwner {
+    for link in shell.roles.links where link.isOwner {
       work[link.reign.shard]?.players = UInt16(clamping: link.users)
     }
     return work

@@ -4,6 +4,7 @@ import GameFiles
 import GameSQL
 import Glibc
 import KeyStore
+import NodeRuntime
 import RathenaMapHost
 import RathenaProtocol
 import RathenaTree

@@ -4,6 +4,7 @@ package import EventLoop
 import GameFiles
 import Glibc
 import Hashing
+import NodeRuntime
 package import RathenaMapHost
 package import RathenaProtocol
 import RathenaTree
@@ -28,7 +29,7 @@ package protocol SupervisorClient: AnyObject {
 /// Runs stock map-servers, one process for a shard: carries out what `MapServerKeeper` decides.
 package final class Supervisor {
   /// Of its timers; none of NodeCore's rooms, nor the shell's own.
-  package static let room: UInt8 = 254
+  package static let room: UInt8 = ShellTimer.supervisorRoom
   /// How long the last words of a process are waited for when somebody else holds its pipes.
   static let outputLimit: UInt64 = 1_000_000_000
   private static let nanosecondsPerTick = 1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK))))

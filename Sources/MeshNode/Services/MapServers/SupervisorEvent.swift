@@ -1,5 +1,6 @@
 package import Control
 import Logging
+import NodeRuntime
 package import RathenaMapHost
 import RathenaProtocol
 import Wire

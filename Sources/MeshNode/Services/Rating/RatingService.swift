@@ -3,6 +3,7 @@ import EventLoop
 import Gossip
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 
@@ -49,7 +50,7 @@ final class RatingService: Service {
     }
     records.look(at: sightings, monotonic: loop.now.monotonic)
     // Only a voter can become the steward.
-    if shell.node.stewardship.voters.contains(identity.host) {
+    if shell.stewardship.voters.contains(identity.host) {
       command(.steward(.grades(ratings(of: others).mapValues { HostGrade(score: $0.score) })))
     }
   }
@@ -61,7 +62,7 @@ final class RatingService: Service {
     for view in views where view.host != identity.host && view.status != .revoked {
       ratings[view.host] = records.rating(
         of: view.host, uptime: uptimes[view.host] ?? 1_000,
-        isQuarantined: shell.node.stewardship.quarantined.contains(view.host))
+        isQuarantined: shell.stewardship.quarantined.contains(view.host))
     }
     return ratings
   }

@@ -3,6 +3,7 @@ import EventLoop
 import KeyStore
 import Logging
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 

@@ -3,6 +3,7 @@ import EventLoop
 import GameSQL
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaFirewall
 import RathenaProtocol
@@ -26,7 +27,7 @@ final class CallSiteService: Service {
   func follow(_ event: NodeEvent) {
     guard case .world(.activated) = event, let (world, _) = activeWorld() else { return }
     let forms = Set(world.callSites.map(\.form))
-    let owners = world.shards.compactMap { shell.node.rathena.multiplexer?.owner(of: $0.id) }
+    let owners = world.shards.compactMap { shell.roles.multiplexer?.owner(of: $0.id) }
     retired = (
       sites.filter { $0.isApproved && !forms.contains($0.form) }, owners, loop.now.monotonic &+ Self.deployGrace
     )
@@ -36,7 +37,7 @@ final class CallSiteService: Service {
   /// At the serving bridge. Of `text`, only the values reach the result.
   func statement(for text: [UInt8], isLog: Bool, from host: HostID, shard: ShardID) -> Result<SQLStatement, SQLRefusal>
   {
-    guard let (world, _) = activeWorld(), let bridge = shell.node.rathena.multiplexer, bridge.isActive else {
+    guard let (world, _) = activeWorld(), let bridge = shell.roles.multiplexer, bridge.isActive else {
       return .failure(SQLRefusal("home is not the serving bridge"))
     }
     guard let certificate = identity.roster.certificate(of: host),
@@ -44,7 +45,7 @@ final class CallSiteService: Service {
       bridge.firewall.quarantined[host] == nil
     else { return .failure(SQLRefusal("the host is quarantined, or its class may own no shards")) }
     let isOwner = bridge.owner(of: shard)?.host == host
-    let entry = shell.node.stewardship.directory[shard]
+    let entry = shell.directory[shard]
     let isReplica = entry.map { ($0.members + $0.replicas).contains(host) } == true
     guard shard != .bridge, isOwner || isReplica && obstacle(of: host, to: shard) == nil else {
       return .failure(SQLRefusal("the host is neither the owner nor a standby of the shard"))
@@ -68,7 +69,7 @@ final class CallSiteService: Service {
     guard let (world, _) = activeWorld() else { return [] }
     var (waiting, notices) = ([Warning](), [Warning]())
     for shard in world.shards where shard.needsOperatorDatabase {
-      guard let entry = shell.node.stewardship.directory[shard.id] else { continue }
+      guard let entry = shell.directory[shard.id] else { continue }
       if let owner = entry.owner, let reason = obstacle(of: owner, to: entry.shard) {
         let values: KeyValuePairs = ["shard": shard.name.text, "host": name(of: owner), "reason": reason]
         waiting.append(Warning(.shardLacksDatabase, values, subject: hostName(owner)))
@@ -76,7 +77,7 @@ final class CallSiteService: Service {
         notices.append(notice([shard.name.text], "off \(name(of: pin)) despite the pin: \(reason)"))
       }
     }
-    let outdated = identity.roster.hosts.filter { !shell.node.rathena.databaseAccess.hasProxy($0, bridge: nil) }
+    let outdated = identity.roster.hosts.filter { !shell.roles.databaseAccess.hasProxy($0, bridge: nil) }
     let shards = world.shards.filter(\.needsOperatorDatabase).map(\.name.text)
     if !outdated.isEmpty, !shards.isEmpty {
       notices.append(notice(shards, "on fewer hosts until you upgrade \(Plural.named(outdated) { name(of: $0) })"))
@@ -95,7 +96,7 @@ final class CallSiteService: Service {
   /// Why the host may not run the shard's map-server.
   private func obstacle(of host: HostID, to shard: ShardID) -> String? {
     guard let certificate = identity.roster.certificate(of: host) else { return nil }
-    let (access, bridge) = (shell.node.rathena.databaseAccess, shell.node.rathena.bridge)
+    let (access, bridge) = (shell.roles.databaseAccess, shell.roles.bridge)
     let described = MeshHost(id: host, roles: certificate.roles, trustClass: certificate.trustClass, revision: .current)
     guard !access.mayRun(shard, on: described, bridge: bridge) else { return nil }
     guard access.hasProxy(host, bridge: bridge) else { return "its node or the bridge's is too old to forward queries" }

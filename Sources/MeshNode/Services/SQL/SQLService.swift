@@ -4,6 +4,7 @@ import EventLoop
 import GameSQL
 import Logging
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaMapHost
 import RathenaProtocol

@@ -5,6 +5,7 @@ import Gossip
 import Logging
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 import WorldData
@@ -73,7 +74,7 @@ final class MachineService: Service {
     if member == identity.host {
       return (max(1, Int(shell.host.processors.rounded(.down))), shell.host.memoryLimit, uplink.bitsPerSecond)
     }
-    let told = shell.node.stewardship.resources(of: member)
+    let told = shell.stewardship.resources(of: member)
     return (told?.cores, told?.memoryBytes, told?.uplinkBitsPerSecond)
   }
 
@@ -81,7 +82,7 @@ final class MachineService: Service {
   private func testUplink() {
     guard shell.life.liveAt != nil, !shell.ending.hasBegun else { return }
     let others = memberViews.filter {
-      $0.status == .alive && $0.host != identity.host && !shell.node.channel.needsRelay(to: $0.host)
+      $0.status == .alive && $0.host != identity.host && !shell.channel.needsRelay(to: $0.host)
     }
     guard let farthest = others.shuffled().prefix(3).max(by: { ($0.roundTrip ?? 0) < ($1.roundTrip ?? 0) }),
       uplink.beginTest(at: loop.now.monotonic)

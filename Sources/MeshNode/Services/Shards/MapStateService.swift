@@ -2,6 +2,7 @@ package import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaMapHost
 package import RathenaProtocol
 import Wire
@@ -15,10 +16,10 @@ final class MapStateService: Service {
 
   func mapState(of shard: (id: ShardID, name: String), for connection: ControlConnection) throws(Fault) -> ControlAnswer
   {
-    let isOwner = shell.node.shards.owns(shard.id)
+    let isOwner = shell.shards.owns(shard.id)
     var reply = MapStateReply(shard: shard.name, source: isOwner ? .owner : .none)
     if isOwner {
-      guard let sight = shell.node.rathena.mapState(of: shard.id, now: loop.now) else { return .line(reply.line()) }
+      guard let sight = shell.roles.mapState(of: shard.id, now: loop.now) else { return .line(reply.line()) }
       reply.summarise(sight.records)
       (reply.isLogged, reply.lagSeconds) = (sight.isLogged, Double(sight.lag) / 1e9)
       reply.reports = sight.reports.map { MapStateReply.text($0, limit: 300) }
@@ -30,7 +31,7 @@ final class MapStateService: Service {
       return .line(reply.line())
     }
     // A former replica keeps an outdated copy.
-    guard shell.keepsCopy(of: shard.id), let state = shell.node.shards.committedState(of: shard.id) else {
+    guard shell.keepsCopy(of: shard.id), let state = shell.shards.committedState(of: shard.id) else {
       return .line(reply.line())
     }
     reply.source = .replica

@@ -2,78 +2,11 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import SecureChannel
 import Wire
-
-/// What the operator has ordered of shards and hosts, kept by the node that was told.
-///
-/// A host's own drain goes to the steward with its reports; pins and drains of other hosts count at the steward only.
-struct OrderBook: Equatable {
-  static let limit = 4_096
-
-  /// This host gives everything away.
-  var drainsHere = false
-  var drained: Set<HostID> = []
-  var pins: [ShardID: HostID] = [:]
-  /// Of each day, at the bridge.
-  var drillMinute: UInt16?
-
-  init() {}
-
-  init(_ content: [UInt8]?) {
-    guard let content else { return }
-    content.withUnsafeBytes { bytes in
-      var reader = Reader(bytes)
-      guard let book = try? OrderBook(&reader) else { return }
-      self = book
-    }
-  }
-
-  var steward: StewardOrders {
-    var orders = StewardOrders()
-    orders.drained = drained
-    orders.pins = pins
-    return orders
-  }
-
-  /// {drains here 1, drained hosts (varint, 8 each), pins (varint, {shard 8, host 8} each), minute of the drill 2 or
-  /// nothing}, sorted.
-  var encoded: [UInt8] {
-    let size = 3 + 2 * 10 + drained.count * 8 + pins.count * 16
-    return [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-      var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
-      writer.u8(drainsHere ? 1 : 0)
-      writer.varint(UInt64(drained.count))
-      for host in drained.sorted() { writer.hostID(host) }
-      writer.varint(UInt64(pins.count))
-      for (shard, host) in pins.sorted(by: { $0.key < $1.key }) {
-        writer.shardID(shard)
-        writer.hostID(host)
-      }
-      if let drillMinute { writer.u16(drillMinute) }
-      count = writer.count
-    }
-  }
-
-  static let sizeLimit = 3 + 20 + limit * 24
-
-  private init(_ reader: inout Reader) throws(WireError) {
-    switch try reader.u8() {
-    case 0: drainsHere = false
-    case 1: drainsHere = true
-    default: throw .invalid
-    }
-    for _ in 0..<(try reader.count(atMost: OrderBook.limit)) { drained.insert(try reader.hostID()) }
-    for _ in 0..<(try reader.count(atMost: OrderBook.limit)) {
-      let shard = try reader.shardID()
-      pins[shard] = try reader.hostID()
-    }
-    if !reader.isAtEnd { drillMinute = try reader.u16() }
-    try reader.expectEnd()
-  }
-}
 
 /// The orders in force. Each change goes to the disk and to the steward.
 final class OrderFile {
@@ -124,7 +57,7 @@ final class OrderService: Service {
 
   /// Orders about others are taken where they are carried out: whoever may use that node's socket is trusted with it.
   private func requireSteward() throws(Fault) {
-    guard let steward = shell.node.stewardship.stewardHost(seenBy: identity.host) else {
+    guard let steward = shell.stewardship.stewardHost(seenBy: identity.host) else {
       throw Fault(.notSteward, ["steward": "the first living voter, and none is there now"])
     }
     guard steward == identity.host else { throw Fault(.notSteward, ["steward": name(of: steward)]) }
@@ -174,9 +107,9 @@ final class OrderService: Service {
     let now = shell.holdings(of: host)
     return DrainPlanReply(
       at: at, host: hostName(host), shards: now.shards, maps: placement.mapsOwned()?[host] ?? 0, copies: now.copies,
-      forecast: shell.node.stewardship.plan(draining: host).map { forecast($0, names) },
+      forecast: shell.stewardship.plan(draining: host).map { forecast($0, names) },
       obstacle: now.copies > 0 ? scarcity(without: host) : nil,
-      steward: shell.node.stewardship.stewardHost(seenBy: identity.host).map(hostName))
+      steward: shell.stewardship.stewardHost(seenBy: identity.host).map(hostName))
   }
 
   private func forecast(_ plan: Plan, _ names: ShardNames) -> DrainPlanReply.Forecast {
@@ -203,7 +136,7 @@ final class OrderService: Service {
   }
 
   private func scarcity(without host: HostID) -> String? {
-    shell.node.stewardship.scarcity(without: host).map { scarcity in
+    shell.stewardship.scarcity(without: host).map { scarcity in
       "a replica has to stay: \(Plural.of(scarcity.holders, "other host")) can hold replicas, "
         + "and \(Plural.of(scarcity.minimum, "replica")) are the least (min_replication); add a host"
     }
@@ -215,10 +148,10 @@ final class OrderService: Service {
     let now = shell.holdings(of: host)
     let door = (wanted ? shell.clearance(ofDoor: host) : nil) ?? DoorClearance()
     let isEmpty = now.shards == 0 && now.copies == 0
-    let isDoorUnknown = shell.node.awaitsClearance(ofDoor: host)
+    let isDoorUnknown = shell.awaitsClearance(ofDoor: host)
     let isDone = isEmpty && door.moving == 0 && !isDoorUnknown
     // Its own word, which only that host takes back, or its leaving.
-    let drainsItself = !wanted && host != identity.host && shell.node.stewardship.isDraining(host)
+    let drainsItself = !wanted && host != identity.host && shell.stewardship.isDraining(host)
     var reply = DrainReply(
       at: at, host: hostName(host), draining: wanted || drainsItself, shards: now.shards, copies: now.copies,
       shardsBefore: before?.shards ?? now.shards, copiesBefore: before?.copies ?? now.copies,
@@ -238,15 +171,15 @@ final class OrderService: Service {
 
   /// Why a drain has not come to its end.
   private func waitsFor(_ host: HostID, _ owned: Int) -> String? {
-    guard shell.node.stewardship.stewardHost(seenBy: identity.host) != nil else {
+    guard shell.stewardship.stewardHost(seenBy: identity.host) != nil else {
       return "no voter is there to decide where shards go"
     }
     if let scarcity = scarcity(without: host) { return scarcity }
-    let entry = shell.node.stewardship.directory.all.first { entry in
+    let entry = shell.directory.all.first { entry in
       entry.members.contains(host) && entry.replicas.contains { $0 != host && !entry.members.contains($0) }
     }
     if let entry { return "\(name(of: entry.shard)) is being copied to another host" }
-    if owned == 1, shell.node.stewardship.directory[BridgeState.shard]?.owner == host {
+    if owned == 1, shell.directory[BridgeState.shard]?.owner == host {
       return "@bridge goes to another host with role bridge, if there is one"
     }
     if owned > 0 { return "its shards move one after the other" }

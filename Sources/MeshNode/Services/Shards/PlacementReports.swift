@@ -2,6 +2,7 @@ package import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaProtocol
 import SecureChannel
 package import Wire
@@ -47,7 +48,7 @@ final class PlacementService: Service {
 
   func follow(_ event: NodeEvent) {
     guard case .directoryChanged = event else { return }
-    for entry in shell.node.stewardship.directory.all { placementHistory.note(entry, at: SystemClock.wall) }
+    for entry in shell.directory.all { placementHistory.note(entry, at: SystemClock.wall) }
   }
 
   private var at: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
@@ -55,10 +56,10 @@ final class PlacementService: Service {
   /// Answers when the steward has told what it sees; if it does not in time, with what is known here.
   func inSight(_ connection: ControlConnection, _ answer: @escaping () -> [UInt8]) -> ControlAnswer {
     command(.steward(.look))
-    let steward = shell.node.stewardship.stewardHost(seenBy: identity.host)
-    guard !shell.node.stewardship.isInSight, let steward, steward != identity.host else { return .line(answer()) }
+    let steward = shell.stewardship.stewardHost(seenBy: identity.host)
+    guard !shell.stewardship.isInSight, let steward, steward != identity.host else { return .line(answer()) }
     return controlWaits.wait(connection, TakeoverService.inquiryTime) { [weak self] isLast in
-      guard let self, isLast || shell.node.stewardship.isInSight else { return nil }
+      guard let self, isLast || shell.stewardship.isInSight else { return nil }
       return answer()
     }
   }
@@ -94,15 +95,15 @@ final class PlacementService: Service {
   }
 
   func sight(of shard: ShardID) -> (entry: DirectoryEntry, state: Control.ShardState, why: String?) {
-    let known = shell.node.stewardship.directory[shard]
+    let known = shell.directory[shard]
     var entry = known ?? DirectoryEntry(shard: shard)
     var life: Life?
     // A record that is held here may be newer than what the steward has told, and names the owner's life.
-    if let record = shell.node.shards.newestRecord(of: shard), record.version >= entry.version {
+    if let record = shell.shards.newestRecord(of: shard), record.version >= entry.version {
       entry.take(record, since: entry.since)
       life = record.owner.life
     }
-    let view = shell.node.shards.holds(shard) ? shell.node.shards.view(of: shard) : nil
+    let view = shell.shards.holds(shard) ? shell.shards.view(of: shard) : nil
     let (state, why) = state(of: view, owner: entry.owner, life: life, epoch: entry.epoch, isKnown: known != nil)
     return (entry, state, why)
   }
@@ -114,13 +115,13 @@ final class PlacementService: Service {
       let state = host == identity.host ? .alive : memberState(of: host)
       return roles.contains(.host) && !roles.contains(.observer) && state != .left && state != .revoked
     }
-    return max(1, min(shell.node.stewardship.world?.rules.replicationFactor ?? 1, holders))
+    return max(1, min(shell.stewardship.world?.rules.replicationFactor ?? 1, holders))
   }
 
   /// For `status`; `nil` without an active world, and as long as this host has heard nothing of its shards.
   func shardCounts() -> ShardCounts? {
     // Before the steward has told anything, nothing is known, which is not the same as nobody.
-    guard shell.node.stewardship.directory.count > 0, let (world, names) = activeWorld() else { return nil }
+    guard shell.directory.count > 0, let (world, names) = activeWorld() else { return nil }
     var counts = ShardCounts()
     let here = identity.host.description
     let wanted = wantedCopies
@@ -135,12 +136,12 @@ final class PlacementService: Service {
 
   /// Maps that each host owns, as far as is known here; `nil` likewise.
   func mapsOwned() -> [HostID: Int]? {
-    guard let world = shell.node.worlds.store.active?.world, shell.node.stewardship.directory.count > 0 else {
+    guard let world = shell.worlds.store.active?.world, shell.directory.count > 0 else {
       return nil
     }
     var owned: [HostID: Int] = [:]
     for shard in world.shards {
-      guard let owner = shell.node.stewardship.directory[shard.id]?.owner else { continue }
+      guard let owner = shell.directory[shard.id]?.owner else { continue }
       owned[owner, default: 0] += shard.maps.count
     }
     return owned
@@ -148,7 +149,7 @@ final class PlacementService: Service {
 
   /// Shards that nobody acts for, and why; none before this host has heard of them.
   var unserved: [ShardID: String] {
-    guard shell.node.stewardship.directory.count > 0, let world = shell.node.worlds.store.active?.world else {
+    guard shell.directory.count > 0, let world = shell.worlds.store.active?.world else {
       return [:]
     }
     var found: [ShardID: String] = [:]
@@ -172,7 +173,7 @@ final class PlacementService: Service {
     }
     if owner == identity.host { return (.unowned, "\(identity.name) has restarted") }
     let sight = OwnerSight(
-      host: name(of: owner), state: memberState(of: owner), recorded: life, present: shell.node.channel.life(of: owner))
+      host: name(of: owner), state: memberState(of: owner), recorded: life, present: shell.channel.life(of: owner))
     if let whyNot = sight.whyNot { return (.unowned, whyNot) }
     return (.acting, memberState(of: owner) == .suspect ? "\(name(of: owner)) is suspect" : nil)
   }
@@ -180,17 +181,17 @@ final class PlacementService: Service {
   // MARK: Ring
 
   func ringReply(_ world: World, _ names: ShardNames) -> RingReply {
-    let placement = shell.node.stewardship.placement
-    let steward = shell.node.stewardship.stewardHost(seenBy: identity.host)
-    let isSeen = shell.node.stewardship.isInSight
-    let heaviest = shell.node.stewardship.heaviestShards
-    let obstacles = shell.node.stewardship.obstacles
+    let placement = shell.stewardship.placement
+    let steward = shell.stewardship.stewardHost(seenBy: identity.host)
+    let isSeen = shell.stewardship.isInSight
+    let heaviest = shell.stewardship.heaviestShards
+    let obstacles = shell.stewardship.obstacles
     let weights = Dictionary(placement.loads.map { ($0.host, $0) }) { first, _ in first }
     let total = Double(max(1, placement.totalShare))
     var owned: [HostID: (shards: Int, maps: Int)] = [:]
     var copies: [HostID: Int] = [:]
     for shard in world.shards {
-      guard let entry = shell.node.stewardship.directory[shard.id] else { continue }
+      guard let entry = shell.directory[shard.id] else { continue }
       if let owner = entry.owner {
         owned[owner, default: (0, 0)].shards += 1
         owned[owner, default: (0, 0)].maps += shard.maps.count
@@ -207,17 +208,17 @@ final class PlacementService: Service {
         share: isSeen ? Double(load?.share ?? 0) / total : nil,
         load: isSeen ? (fair > 0 ? Double(load?.load ?? 0) / fair : 0) : nil, shards: owned[host]?.shards ?? 0,
         maps: owned[host]?.maps ?? 0, copies: copies[host] ?? 0,
-        draining: shell.node.stewardship.isDraining(host) || (host == identity.host && orders.book.drainsHere),
+        draining: shell.stewardship.isDraining(host) || (host == identity.host && orders.book.drainsHere),
         unfit: unfit(obstacles[host] ?? [], isUnknown: isSeen && load == nil),
         heaviest: heaviest[host].map(name(of:)))
     }
-    let moved = shell.node.stewardship.directory.all.filter { $0.epoch > Epoch(1) }.map(\.since).max()
+    let moved = shell.directory.all.filter { $0.epoch > Epoch(1) }.map(\.since).max()
     return RingReply(
       at: at, network: shell.networkName, world: world.version, hosts: hosts,
       maxOverMean: isSeen ? Double(placement.balancePerMille) / 1_000 : nil,
       lastMoveAt: moved.map { Timestamp(seconds: $0) },
-      pins: shell.node.stewardship.directory.all.count { $0.pin != nil },
-      voters: shell.node.stewardship.voters.map(hostName),
+      pins: shell.directory.all.count { $0.pin != nil },
+      voters: shell.stewardship.voters.map(hostName),
       steward: steward.map(hostName))
   }
 
@@ -231,10 +232,10 @@ final class PlacementService: Service {
   func placementReply(_ map: String, _ id: ShardID, _ names: ShardNames) -> PlacementReply {
     let shard = names.shard(id)
     let report = shard.map { shardReport($0, names, wanted: wantedCopies) }
-    let entry = shell.node.stewardship.directory[id]
-    let explanation = shell.node.stewardship.explanation(of: id)
+    let entry = shell.directory[id]
+    let explanation = shell.stewardship.explanation(of: id)
     let candidates = (explanation?.rows ?? []).map { row in
-      let obstacles = shell.node.stewardship.obstacles(in: row)
+      let obstacles = shell.stewardship.obstacles(in: row)
       return PlacementReply.Candidate(
         rank: row.rank, host: hostName(row.host), score: Double(row.score) / 1_000, eligible: row.unfit.isEmpty,
         incumbent: row.host == explanation?.standing?.owner,
@@ -242,7 +243,7 @@ final class PlacementService: Service {
         evidence: obstacles.isEmpty ? nil : obstacles.joined(separator: ", "))
     }
     var waits: [String] = []
-    if let view = shell.node.shards.holds(id) ? shell.node.shards.view(of: id) : nil, view.isOwner,
+    if let view = shell.shards.holds(id) ? shell.shards.view(of: id) : nil, view.isOwner,
       !view.acts(at: loop.now)
     {
       waits = view.followers.filter { $0.countsForPromises && $0.promisedUntil <= loop.now.monotonic }
@@ -269,8 +270,8 @@ final class PlacementService: Service {
           at: Timestamp(nanoseconds: move.wall), from: move.from.map(hostName), to: hostName(move.to),
           epoch: move.epoch.rawValue, reason: move.reason?.words ?? "as this host found it",
           plan: move.plan == 0 ? nil : move.plan)
-      }, waitsFor: waits, steward: shell.node.stewardship.stewardHost(seenBy: identity.host).map(hostName))
-    reply.staysForGame = shell.node.stewardship.staysForGame(id)
+      }, waitsFor: waits, steward: shell.stewardship.stewardHost(seenBy: identity.host).map(hostName))
+    reply.staysForGame = shell.stewardship.staysForGame(id)
     return reply
   }
 }

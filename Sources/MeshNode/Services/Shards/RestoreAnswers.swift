@@ -1,6 +1,7 @@
 import Control
 import MapShard
 import NodeCore
+import NodeRuntime
 import Wire
 
 /// Snapshots of a shard, and the way back to one, at the control socket.
@@ -23,7 +24,7 @@ final class RestoreService: Service {
   typealias Fetched = (Result<ShardContent, SnapshotRefusal>) -> Void
 
   func history(_ shard: (id: ShardID, name: String)) -> ControlAnswer {
-    let snapshots = shell.node.store.history(of: shard.id).reversed().map { snapshot in
+    let snapshots = shell.store.history(of: shard.id).reversed().map { snapshot in
       StateHistoryReply.Snapshot(
         snapshot: snapshot.number, takenAt: Timestamp(nanoseconds: snapshot.wall),
         epoch: snapshot.position.epoch.rawValue, sequence: snapshot.position.sequence, keys: snapshot.keys,
@@ -35,7 +36,7 @@ final class RestoreService: Service {
       ).line())
   }
 
-  private func owns(_ shard: ShardID) -> Bool { shell.node.shards.view(of: shard)?.isOwner == true }
+  private func owns(_ shard: ShardID) -> Bool { shell.shards.view(of: shard)?.isOwner == true }
 
   /// Reads the snapshot, says what going back to it would change and, when that was what was wanted, does it.
   func restore(
@@ -43,7 +44,7 @@ final class RestoreService: Service {
   ) throws(Fault) -> ControlAnswer {
     // Refused before the disk has work.
     _ = try present(shard)
-    guard let snapshot = shell.node.store.history(of: shard.id).first(where: { $0.number == request.snapshot }) else {
+    guard let snapshot = shell.store.history(of: shard.id).first(where: { $0.number == request.snapshot }) else {
       throw Fault(.snapshotMissing, ["shard": shard.name, "which": "number \(request.snapshot)"])
     }
     lastFetch &+= 1
@@ -91,10 +92,10 @@ final class RestoreService: Service {
 
   /// The committed state; only the owner's is the shard's.
   private func present(_ shard: (id: ShardID, name: String)) throws(Fault) -> (ShardContent, Record) {
-    guard owns(shard.id), let record = shell.node.shards.view(of: shard.id)?.rec?.record else {
+    guard owns(shard.id), let record = shell.shards.view(of: shard.id)?.rec?.record else {
       throw Fault(.shardElsewhere, ["shard": shard.name, "owner": shell.owner(of: shard.id)])
     }
-    return (shell.node.shards.content(of: shard.id) ?? ShardContent(shard: shard.id, position: .start), record)
+    return (shell.shards.content(of: shard.id) ?? ShardContent(shard: shard.id, position: .start), record)
   }
 
   private func plan(

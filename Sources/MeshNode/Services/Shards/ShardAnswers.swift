@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 import WorldData
@@ -86,7 +87,7 @@ final class ShardService: Service {
   /// A shard that this host has a copy of, or a place for one.
   private func here(_ shard: String, _ names: ShardNames) throws(Fault) -> (id: ShardID, name: String) {
     let found = try names.find(shard)
-    guard shell.node.shards.holds(found.id) else { throw elsewhere(found.id, found.name) }
+    guard shell.shards.holds(found.id) else { throw elsewhere(found.id, found.name) }
     return found
   }
 
@@ -114,7 +115,7 @@ final class ShardService: Service {
   private func list(
     _ id: ShardID, _ name: String, _ prefix: [UInt8], _ after: [UInt8]?, _ limit: Int
   ) -> ControlAnswer {
-    switch shell.node.shards.list(id, prefix: prefix, after: after, limit: limit) {
+    switch shell.shards.list(id, prefix: prefix, after: after, limit: limit) {
     case .success(let found):
       let entries = found.items.map {
         StateListReply.Entry(key: $0.key, sequence: $0.sequence, size: $0.value.count)
@@ -138,7 +139,7 @@ final class ShardService: Service {
     guard !shardWatches.isEmpty else { return }
     shardWatches.removeAll { !$0.connection.isOpen }
     guard shardWatches.contains(where: { $0.shard == shard }),
-      let entry = shell.node.shards.committed(shard, at: position)
+      let entry = shell.shards.committed(shard, at: position)
     else { return }
     for watch in shardWatches where watch.shard == shard && entry.key.starts(with: watch.prefix) {
       let line = StateChangeReply(

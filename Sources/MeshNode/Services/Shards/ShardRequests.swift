@@ -1,5 +1,6 @@
 import Control
 import MapShard
+import NodeRuntime
 import Wire
 
 /// Requests about shards that wait for the node's answer.

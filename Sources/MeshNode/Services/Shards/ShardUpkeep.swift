@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 import WorldData
@@ -58,9 +59,9 @@ final class StewardReporter: Service {
         .measure(
           HostReport(
             weight: UInt8(clamping: publishedWeight.weight), resources: resources,
-            isDraining: orders.book.drainsHere || holdsNothing, isDiskFull: shell.node.store.admission == .full,
+            isDraining: orders.book.drainsHere || holdsNothing, isDiskFull: shell.store.admission == .full,
             world: 0,
-            loads: ownedLoads.measure(shell.node.shards.ownedWork, mapServers: mapServers.work, monotonic: now)))))
+            loads: ownedLoads.measure(shell.shards.ownedWork, mapServers: mapServers.work, monotonic: now)))))
   }
 
   /// A host without a tree offers no cores to a world of rAthena maps, which keeps it from owning shards that

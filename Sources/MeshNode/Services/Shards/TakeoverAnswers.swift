@@ -3,6 +3,7 @@ import EventLoop
 import Logging
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import SecureChannel
 import Wire
@@ -28,7 +29,7 @@ final class TakeoverService: Service {
   private func shardWithPart(_ map: String) throws(Fault) -> (id: ShardID, name: String, names: ShardNames) {
     guard let (_, names) = activeWorld() else { throw Fault(.noWorld) }
     let (id, name) = map == BridgeState.name ? (BridgeState.shard, map) : try names.find(map)
-    guard shell.node.shards.holds(id) else {
+    guard shell.shards.holds(id) else {
       throw Fault(
         .takeoverRefused, ["shard": name, "reason": "this node has no part in it; ask a voter (mesh-ctl voters)"])
     }
@@ -50,8 +51,8 @@ final class TakeoverService: Service {
   private func takeoverReply(_ id: ShardID, _ names: ShardNames) -> TakeoverReply {
     let shard = names.shard(id)
     let report = shard.map { placement.shardReport($0, names, wanted: 1) }
-    let record = shell.node.shards.newestRecord(of: id)
-    let answers = shell.node.shards.inquiry(of: id) ?? [:]
+    let record = shell.shards.newestRecord(of: id)
+    let answers = shell.shards.inquiry(of: id) ?? [:]
     let members = record?.members ?? []
     let hosts = Set(answers.keys).union(members.map(\.host))
     let copies = hosts.compactMap { host -> TakeoverReply.Copy? in
@@ -84,7 +85,7 @@ final class TakeoverService: Service {
         throw Fault(
           .takeoverRefused, ["shard": name, "reason": "the order is not signed by an operator of this network"])
       }
-      let version = shell.node.shards.newestRecord(of: id)?.version ?? 0
+      let version = shell.shards.newestRecord(of: id)?.version ?? 0
       guard order.version == version else {
         throw Fault(
           .takeoverRefused,
@@ -98,12 +99,12 @@ final class TakeoverService: Service {
         Announcement(
           name: .controlChange, level: .warning, subject: order.host,
           text: "\(taker) is to take shard \(name) by the operator's word, whatever is lost"))
-      let epoch = shell.node.shards.newestRecord(of: id)?.epoch ?? .none
+      let epoch = shell.shards.newestRecord(of: id)?.epoch ?? .none
       command(.steward(.carry(signed)))
       let answer = waits.wait(connection, TakeoverService.takeoverTime) { [weak self] isLast in
         guard let self else { return nil }
         // It may have moved on already: who is no bridge gives the bridge's state away at once.
-        if let record = shell.node.shards.newestRecord(of: id), record.lastLoss > epoch {
+        if let record = shell.shards.newestRecord(of: id), record.lastLoss > epoch {
           return takeoverReply(id, names).line()
         }
         guard isLast else { return nil }

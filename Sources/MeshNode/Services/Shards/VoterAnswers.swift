@@ -4,6 +4,7 @@ import Gossip
 import Logging
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 import WorldData
@@ -19,14 +20,14 @@ final class VoterService: Service {
   private var at: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
 
   func votersReply() -> VotersReply {
-    let set = shell.node.shards.voterSet
+    let set = shell.shards.voterSet
     let seats = set?.voters ?? []
     let isHere = { [identity] (host: HostID) in host == identity.host }
     var candidates = identity.roster.hosts.compactMap { host -> VotersReply.Candidate? in
       let known =
         isHere(host)
-        ? shell.node.shards.store
-        : shell.node.stewardship.seatReport(of: host, now: loop.now)?.store ?? seats.first { $0.host == host }?.store
+        ? shell.shards.store
+        : shell.stewardship.seatReport(of: host, now: loop.now)?.store ?? seats.first { $0.host == host }?.store
       guard let store = known, store != 0 else { return nil }
       return VotersReply.Candidate(host: hostName(host), seat: WorldVoter(host: host, store: store).description)
     }
@@ -34,37 +35,37 @@ final class VoterService: Service {
       candidates.append(
         VotersReply.Candidate(
           host: hostName(identity.host),
-          seat: WorldVoter(host: identity.host, store: shell.node.shards.store).description))
+          seat: WorldVoter(host: identity.host, store: shell.shards.store).description))
     }
     return VotersReply(
-      at: at, number: shell.node.shards.voterSetNumber,
+      at: at, number: shell.shards.voterSetNumber,
       voters: seats.map { seat in
         VotersReply.Voter(
           host: hostName(seat.host), seat: WorldVoter(host: seat.host, store: seat.store).description,
           state: seatWord(seat, of: set?.number ?? 0))
-      }, steward: shell.node.stewardship.stewardHost(seenBy: identity.host).map(hostName),
+      }, steward: shell.stewardship.stewardHost(seenBy: identity.host).map(hostName),
       waitsFor: seatWaitsFor, candidates: candidates)
   }
 
   private func seatWord(_ seat: VoterSeat, of number: UInt64) -> VotersReply.SeatWord {
     if seat.host == identity.host {
-      return switch shell.node.shards.seat {
+      return switch shell.shards.seat {
       case .voting, .opening: .voting
       case .copying, .rebuilding: .opening
       case .damaged, .otherStore, .none: .lost
       }
     }
-    let state = shell.node.membership.status(of: seat.host)
+    let state = shell.membership.status(of: seat.host)
     // Before this host has joined it knows nothing of the others.
     if state == nil, shell.joining.state != .member, shell.joining.state != .alone { return .unknown }
     guard state == .alive || state == .suspect else { return .away }
-    guard let report = shell.node.stewardship.seatReport(of: seat.host, now: loop.now) else { return .unknown }
+    guard let report = shell.stewardship.seatReport(of: seat.host, now: loop.now) else { return .unknown }
     if report.store != seat.store || report.votes == HostReport.neverVotes { return .lost }
     return report.votes == number ? .voting : .opening
   }
 
   private var seatWaitsFor: String? {
-    switch shell.node.shards.seat {
+    switch shell.shards.seat {
     case .none, .voting: return nil
     case .opening: return "its disk"
     case .otherStore: return "the set names another data folder of this host; that seat is lost"
@@ -77,14 +78,14 @@ final class VoterService: Service {
   }
 
   var suggestedVoters: [VotersReply.Candidate]? {
-    shell.node.suggestedVoters(now: loop.now)?.map {
+    shell.suggestedVoters?.map {
       VotersReply.Candidate(host: hostName($0.host), seat: WorldVoter(host: $0.host, store: $0.store).description)
     }
   }
 
   /// A mesh of one or two hosts can do nothing about it.
   private var singleVoterWarnings: [Warning] {
-    guard let voters = shell.node.shards.voterSet?.voters, voters.count == 1, shell.node.membership.liveCount >= 3 else { return [] }
+    guard let voters = shell.shards.voterSet?.voters, voters.count == 1, shell.membership.liveCount >= 3 else { return [] }
     let voter = voters[0].host
     let hosts = suggestedVoters?.map(\.host.shown) ?? [name(of: voter), "HOST", "HOST"]
     return [
@@ -94,7 +95,7 @@ final class VoterService: Service {
 
   /// Voters of the set that do not vote, for `status`.
   private var voterWarnings: [Warning] {
-    guard shell.node.worlds.store.active != nil else { return [] }
+    guard shell.worlds.store.active != nil else { return [] }
     let reply = votersReply()
     let missing = reply.missing
     guard !missing.isEmpty else { return [] }
@@ -110,9 +111,9 @@ final class VoterService: Service {
 
   /// Takes the next set, when it is that and the operator has signed it; from here every host hears of it.
   func adoptVoters(_ signed: [UInt8]) -> (ControlAnswer, Change) {
-    let before = shell.node.shards.voterSetNumber
+    let before = shell.shards.voterSetNumber
     command(.shards(.changeVoters(signed: signed)))
-    let set = shell.node.shards.voterSet
+    let set = shell.shards.voterSet
     guard let set, set.number > before else {
       let fault = Fault(
         .votersRefused,

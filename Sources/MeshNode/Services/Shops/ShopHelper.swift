@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import GameLogs
 import Logging
+import NodeRuntime
 import Wire
 
 /// A `mesh-logs` process that reads or writes shop tables. It pauses after a problem, and announces one that lasts.

@@ -2,6 +2,7 @@ import Configuration
 import EventLoop
 import GameLogs
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import Wire
@@ -35,13 +36,13 @@ final class ShopPublisher: Service {
     guard let helper else { return }
     helper.tick()
     reporters = []
-    guard shell.node.rathena.isActive, shell.rathena?.isDatabaseWritable == true,
-      let presence = shell.node.rathena.multiplexer?.presence
+    guard shell.isActiveBridge, shell.rathena?.isDatabaseWritable == true,
+      let presence = shell.roles.multiplexer?.presence
     else {
       board = nil
       return helper.stop()
     }
-    if board == nil, shell.node.rathena.isGameServed { board = ShopBoard() }
+    if board == nil, shell.roles.isGameServed { board = ShopBoard() }
     guard helper.isReady else { return }
     let changes = board?.changes(owners: owners, now: loop.now.monotonic) { shop in
       presence.row(account: shop.account).flatMap {
@@ -65,7 +66,7 @@ final class ShopPublisher: Service {
   func stop() { helper.take()?.stop() }
 
   private var owners: [ShardID: HostID] {
-    let multiplexer = shell.node.rathena.multiplexer
+    let multiplexer = shell.roles.multiplexer
     return (activeWorld()?.world.shards ?? []).reduce(into: [:]) { $0[$1.id] = multiplexer?.owner(of: $1.id)?.host }
   }
 }

@@ -2,6 +2,7 @@ import Configuration
 import EventLoop
 import GameLogs
 import NodeCore
+import NodeRuntime
 import RathenaMapHost
 import RathenaProtocol
 import Wire
@@ -31,7 +32,7 @@ final class ShopUploader: Service {
     ticksToWait = max(0, ticksToWait - 1)
     guard helper.isReady, ticksToWait == 0, shell.canSendRequest else { return }
     var request = ShopReceipt()
-    for link in shell.node.rathena.links where link.isOwner {
+    for link in shell.roles.links where link.isOwner {
       request.continues[link.reign.shard] = receipt.continues[link.reign.shard] ?? true
     }
     guard !request.continues.isEmpty else { return helper.stop() }

@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import Gossip
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import Wire
 
@@ -22,7 +23,7 @@ final class BottleneckService: Service {
   func tick(_ count: UInt64) {
     disk.note(shell.storeDisk.takeLongestWrite())
     let (earlier, roundTrips) = (hosts, shell.links.takeRoundTrips())
-    let outputWaits = shell.node.rathena.outputWaits(now: loop.now)
+    let outputWaits = shell.roles.outputWaits(now: loop.now)
     hosts = [:]
     for view in memberViews where view.status <= .dead {
       let isOwn = view.host == identity.host
@@ -45,7 +46,7 @@ final class BottleneckService: Service {
     let ofHosts = hosts.sorted { $0.key < $1.key }.flatMap { host, delays in
       [warning(.processorBusy, delays.loop.value, of: host), warning(.linkSlow, delays.roundTrip.value, of: host)]
     }
-    let saveTime = shell.node.rathena.multiplexer?.slowSaveTime(at: loop.now.monotonic)
+    let saveTime = shell.roles.multiplexer?.slowSaveTime(at: loop.now.monotonic)
     let own = [warning(.diskSlow, disk.value, of: identity.host), warning(.databaseSlow, saveTime, of: identity.host)]
     return own.compactMap(\.self) + ofHosts.compactMap(\.self).prefix(StatusService.warningsOfAKind)
   }

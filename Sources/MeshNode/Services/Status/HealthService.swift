@@ -1,5 +1,6 @@
 import Control
 import NodeCore
+import NodeRuntime
 
 /// Drives the checks behind `GameHealth`, and passes on warnings that belong in every host's verdict.
 final class HealthService: Service {

@@ -4,6 +4,7 @@ import EventLoop
 import Gossip
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 
@@ -102,18 +103,6 @@ final class MembersService: Service {
 enum MembersReport {
   static func digits(_ bytes: [UInt8]) -> String {
     bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
-  }
-}
-
-extension MemberState {
-  init(_ status: Status) {
-    switch status {
-    case .alive: self = .alive
-    case .suspect: self = .suspect
-    case .dead: self = .dead
-    case .left: self = .left
-    case .revoked: self = .revoked
-    }
   }
 }
 

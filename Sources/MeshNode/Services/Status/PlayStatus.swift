@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 import WorldData
@@ -19,8 +20,8 @@ final class PlayStatus: Service {
   /// The recent reports of live hosts, and this host's as of now.
   func playReports(now: Now) -> [HostID: PlayReport] {
     var reports: [HostID: PlayReport] = [:]
-    for host in liveHosts { reports[host] = shell.node.stewardship.play.current(of: host, now: now) }
-    reports[identity.host] = shell.node.playReport(now: now)
+    for host in liveHosts { reports[host] = shell.stewardship.play.current(of: host, now: now) }
+    reports[identity.host] = shell.playReport(now: now)
     return reports
   }
 

@@ -4,6 +4,7 @@ import HomeHost
 import KeyStore
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 
@@ -20,8 +21,8 @@ extension Situation {
     let hasFailover =
       certified.count >= 3 || certified.count == 2 && warnings.contains { signs.contains($0.reportedCode ?? "") }
     homeHosts = home?.hosts.map(\.host) ?? (hasFailover ? certified.map(shell.hostName) : [])
-    voters = (shell.node.shards.voterSet?.voters ?? []).map { shell.hostName($0.host) }
-    bridge = health == nil ? nil : shell.node.rathena.bridge.map(shell.hostName)
+    voters = (shell.shards.voterSet?.voters ?? []).map { shell.hostName($0.host) }
+    bridge = health == nil ? nil : shell.roles.bridge.map(shell.hostName)
     let homeIDs = homeHosts.map(\.id)
     absences = views.filter { $0.status != .alive && $0.host != own }.map { view in
       let roles =

@@ -6,6 +6,7 @@ import Gossip
 import KeyStore
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 
@@ -49,7 +50,7 @@ final class StatusService: Service {
     let agreement = viewAgreement()
     let shards = placement.shardCounts()
     let reports = players.playReports(now: now)
-    let health = shell.node.gameHealth(now: now)
+    let health = shell.gameHealth(now: now)
     let play = players.playTally(reports, health)
     let risks: [Warning] = (play?.warnings ?? []) + worlds.worldWarnings(views, reports, now: now)
     let known = warnings(views, agreement, now: now) + (shards?.warnings ?? []) + sources.flatMap(\.warnings) + risks
@@ -80,7 +81,7 @@ final class StatusService: Service {
 
   private func ownHost(now: Now) -> OwnHost {
     let certificate = identity.certificate
-    let incarnation = shell.node.membership.incarnation
+    let incarnation = shell.membership.incarnation
     let observed = shell.addresses.sightings.ownEndpoints.last
     let datagrams = shell.ports.datagrams.counters
     let streams = shell.links.totals
@@ -94,14 +95,14 @@ final class StatusService: Service {
       certificateNotBefore: Timestamp(seconds: certificate.notBefore),
       certificateNotAfter: Timestamp(seconds: certificate.notAfter), loopLagSeconds: Double(shell.host.loopLag) / 1e9,
       residentBytes: shell.host.residentBytes, receivedBytes: datagrams.bytesReceived &+ streams.bytesReceived,
-      sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: shell.node.channel.sessionCount,
+      sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: shell.channel.sessionCount,
       links: shell.links.count)
   }
 
   private func viewAgreement() -> ViewAgreement {
-    let agreement = shell.node.membership.rootAgreement
+    let agreement = shell.membership.rootAgreement
     return ViewAgreement(
-      digest: HostID(rawValue: shell.node.membership.root).description, agreeing: agreement.agreeing,
+      digest: HostID(rawValue: shell.membership.root).description, agreeing: agreement.agreeing,
       heard: agreement.heard,
       differingSeconds: Double(agreement.differingFor) / 1e9)
   }
@@ -131,7 +132,7 @@ final class StatusService: Service {
     if agreement.differingSeconds > 10, agreement.agreeing < agreement.heard {
       warnings.append(Warning(.viewsDiffer, ["agreeing": "\(agreement.agreeing)", "all": "\(agreement.heard)"]))
     }
-    let full = shell.node.stewardship.hostsWithFullDisk(now: now).filter { $0 != identity.host }
+    let full = shell.stewardship.hostsWithFullDisk(now: now).filter { $0 != identity.host }
     warnings += full.prefix(StatusService.warningsOfAKind).map { host in
       Warning(
         .stateNotWritten, ["file": "the store of \(name(of: host))", "reason": "no space is left"],
@@ -166,12 +167,12 @@ final class StatusService: Service {
     for host in shell.seen.copiedKeys(at: now.monotonic) {
       warnings.append(Warning(.identityConflict, ["host": name(of: host)], subject: hostName(host)))
     }
-    if shell.node.store.admission == .full {
+    if shell.store.admission == .full {
       warnings.append(
         Warning(.stateNotWritten, ["file": shell.storeDisk.path, "reason": "no space is left"], subject: own))
     }
     warnings += shell.seen.ofDisk.map { Warning($0, subject: own) }
-    for (shard, why) in shell.node.shards.stoppedShards.prefix(StatusService.warningsOfAKind) {
+    for (shard, why) in shell.shards.stoppedShards.prefix(StatusService.warningsOfAKind) {
       warnings.append(Warning(.shardStopped, ["shard": name(of: shard), "why": why], subject: own))
     }
     if !identity.arena.isLocked {

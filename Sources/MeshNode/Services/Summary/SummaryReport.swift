@@ -6,6 +6,7 @@ import KeyStore
 import Logging
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import SecureChannel
@@ -34,14 +35,14 @@ final class SummaryService: Service {
 
   /// Once a second; only the bridge has something to do. Of two the one that serves: the other knows no players.
   func tick(_ tick: UInt64) {
-    guard settings.bridge.isEnabled, shell.node.rathena.bridge ?? identity.host == identity.host else { return }
+    guard settings.bridge.isEnabled, shell.roles.bridge ?? identity.host == identity.host else { return }
     let process = summaries ?? summaryProcess()
     summaries = process
     process.keepRunning()
     let isWhole = tick % SummaryService.summaryTicks == 0 || process.isNew
     guard isWhole || tick % StewardReporter.period == 0 else { return }
     if isWhole { summaryMemory.measure(bytes: carriedBytes, at: loop.now.monotonic) }
-    playerHours.count(shell.node.rathena.connectedPlayers, now: loop.now)
+    playerHours.count(shell.roles.connectedPlayers, now: loop.now)
     let lines = summaryLines()
     let news = summaryMemory.news(in: lines)
     process.tell(isWhole ? lines + hourLines : news)
@@ -115,9 +116,9 @@ final class SummaryService: Service {
   /// Of shards that this host has heard of.
   private func shardSummaries(at: Timestamp) -> [SummaryLine] {
     guard let (world, names) = activeWorld() else { return [] }
-    let players = shell.node.rathena.multiplexer?.playersByMap ?? [:]
+    let players = shell.roles.multiplexer?.playersByMap ?? [:]
     return world.shards.compactMap { shard -> SummaryLine? in
-      guard shell.node.stewardship.directory[shard.id] != nil else { return nil }
+      guard shell.directory[shard.id] != nil else { return nil }
       let report = placement.shardReport(shard, names, wanted: 0)
       // The last owner of a shard that nobody owns is one of its copies.
       let owner = report.state == .unowned ? nil : report.owner?.id
@@ -130,7 +131,7 @@ final class SummaryService: Service {
       return .shard(
         SummaryLine.Shard(
           name: report.name, epoch: report.epoch, status: report.state.rawValue,
-          load: Double(shell.node.stewardship.load(of: shard.id)) / 1_000, holders: holders, maps: report.maps,
+          load: Double(shell.stewardship.load(of: shard.id)) / 1_000, holders: holders, maps: report.maps,
           players: Dictionary(uniqueKeysWithValues: (players[shard.id] ?? [:]).map { ($0.key.description, $0.value) }),
           at: at))
     }

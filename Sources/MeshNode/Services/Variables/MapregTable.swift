@@ -3,6 +3,7 @@ import Control
 import EventLoop
 import GameLogs
 import Logging
+import NodeRuntime
 import Wire
 
 /// This host's `mapreg` table, reached through a `mesh-logs` process that starts with the first message.

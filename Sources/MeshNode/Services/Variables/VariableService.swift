@@ -2,6 +2,7 @@ import EventLoop
 import GameLogs
 import MapShard
 import NodeCore
+import NodeRuntime
 import RathenaBridge
 import RathenaMapHost
 import RathenaProtocol
@@ -37,7 +38,7 @@ final class VariableService: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     case .rathena(.bridge(.request(VariableService.topic, let host, let bytes))):
-      let servers = shell.node.rathena.multiplexer?.mapServers ?? []
+      let servers = shell.roles.multiplexer?.mapServers ?? []
       if servers.contains(where: { $0.reign.host == host && $0.state == .serving }) {
         sync?.receivedParcel(bytes, from: host)
       }
@@ -53,8 +54,8 @@ final class VariableService: Service {
 extension VariableService: VariableSyncNode {
   var heldStates: [(shard: ShardID, state: MapShard.ShardState, isOwned: Bool)] {
     (activeWorld()?.world.shards ?? []).compactMap { shard in
-      shell.node.shards.committedState(of: shard.id).map {
-        (shard.id, $0, shell.node.shards.acts(for: shard.id, at: loop.now))
+      shell.shards.committedState(of: shard.id).map {
+        (shard.id, $0, shell.shards.acts(for: shard.id, at: loop.now))
       }
     }
   }
@@ -63,18 +64,18 @@ extension VariableService: VariableSyncNode {
     guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.isDatabaseWritable else {
       return []
     }
-    return shell.node.rathena.sharedVariables(after: version)
+    return shell.roles.sharedVariables(after: version)
   }
 
   var servesWithExtension: Bool {
-    shell.rathena?.homeRole == nil && shell.node.rathena.links.contains { $0.isOwner && $0.extensionState == .active }
+    shell.rathena?.homeRole == nil && shell.roles.links.contains { $0.isOwner && $0.extensionState == .active }
   }
 
   var needsCourier: Bool {
-    let owned = shell.node.rathena.links.filter(\.isOwner).map(\.reign.shard)
-    guard !owned.isEmpty, let bridge = shell.node.rathena.bridge, bridge != identity.host else { return false }
+    let owned = shell.roles.links.filter(\.isOwner).map(\.reign.shard)
+    guard !owned.isEmpty, let bridge = shell.roles.bridge, bridge != identity.host else { return false }
     return shell.canSendRequest
-      && !owned.contains { shell.node.stewardship.directory[$0]?.members.contains(bridge) == true }
+      && !owned.contains { shell.directory[$0]?.members.contains(bridge) == true }
   }
 
   func sendParcel(_ bytes: [UInt8]) { gather(.rathena(.request(topic: VariableService.topic, bytes))) }

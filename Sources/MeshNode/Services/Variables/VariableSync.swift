@@ -2,6 +2,7 @@ import Configuration
 import EventLoop
 import GameLogs
 import MapShard
+import NodeRuntime
 import RathenaBridge
 import RathenaMapHost
 import Wire

@@ -4,6 +4,7 @@ import Gossip
 import Hashing
 import MapShard
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 import WorldData
@@ -30,18 +31,18 @@ final class WorldService: Service {
   func answer(_ request: WorldRequest, for connection: ControlConnection) -> ControlAnswer {
     switch request {
     case .show:
-      let voter = WorldVoter(host: identity.host, store: shell.node.shards.store)
-      var reply = WorldReply(shell.node.worlds, voter: voter, now: loop.now)
+      let voter = WorldVoter(host: identity.host, store: shell.shards.store)
+      var reply = WorldReply(shell.worlds, voter: voter, now: loop.now)
       reply.newestFormat = World.newestFormat
       reply.readsLargeMaps = true
       // `deploy` gives up on a world that waits, but this one's files are on their way.
       if deploy.isCopying, !reply.versions.isEmpty { reply.versions[0].waits = nil }
       if reply.active == nil { reply.suggestedVoters = voters.suggestedVoters }
-      let outdated = hosts(unableToRead: shell.node.worlds.store.newest?.world)
+      let outdated = hosts(unableToRead: shell.worlds.store.newest?.world)
       reply.outdatedHosts = outdated.isEmpty ? nil : outdated
       return .line(reply.line())
     case .document(let version):
-      guard let document = shell.node.worlds.store[version: version] else {
+      guard let document = shell.worlds.store[version: version] else {
         return .line(Fault(.worldUnknown, ["version": "\(version)"]).line())
       }
       return .line(WorldDocumentReply(version: version, document: document.bytes).line())
@@ -130,7 +131,7 @@ final class WorldService: Service {
           at: at, version: mark.version, root: mark.root.hex, state: .incomplete, missing: 0
         ).line())
     case .published(let mark, let missing):
-      let isActive = shell.node.worlds.store.state.active == mark
+      let isActive = shell.worlds.store.state.active == mark
       connection.send(
         WorldChangeReply(
           at: at, version: mark.version, root: mark.root.hex,
@@ -140,7 +141,7 @@ final class WorldService: Service {
       connection.send(
         WorldChangeReply(at: at, version: mark.version, root: mark.root.hex, state: .active, missing: 0).line())
     case .refused(let refusal):
-      let maps = shell.node.worlds.store[version: version]?.world.maps.count ?? 0
+      let maps = shell.worlds.store[version: version]?.world.maps.count ?? 0
       connection.send(refusal.fault(version: version, network: identity.network.name, maps: maps).line())
     case .storeFailed:
       connection.send(

@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import Gossip
 import NodeCore
+import NodeRuntime
 import SecureChannel
 import Wire
 import WorldData
@@ -22,9 +23,9 @@ final class WorldWarnings: Service {
   private static let worldPatience: UInt64 = Nanoseconds.seconds(30)
 
   func tick(_ count: UInt64) {
-    let isBehind = shell.node.worlds.newestOffered ?? 0 > shell.node.worlds.announced?.version ?? 0
+    let isBehind = shell.worlds.newestOffered ?? 0 > shell.worlds.announced?.version ?? 0
     lacksWorldSince = isBehind ? lacksWorldSince ?? loop.now.monotonic : nil
-    guard count % StewardReporter.period == 0, mapServers.runsAny, shell.node.worlds.store.active?.world.tree != nil
+    guard count % StewardReporter.period == 0, mapServers.runsAny, shell.worlds.store.active?.world.tree != nil
     else {
       return
     }
@@ -38,16 +39,16 @@ final class WorldWarnings: Service {
   }
 
   private func endingWarning(now: Now) -> Warning? {
-    guard let world = shell.node.worlds.store.active?.world, world.expiry <= now.wallSeconds &+ World.warningSpan else {
+    guard let world = shell.worlds.store.active?.world, world.expiry <= now.wallSeconds &+ World.warningSpan else {
       return nil
     }
     return Warning(.worldEnding, ["version": "\(world.version)", "time": "\(Timestamp(seconds: world.expiry))"])
   }
 
   private func ownWorldWarning(now: Now) -> Warning? {
-    let store = shell.node.worlds.store
+    let store = shell.worlds.store
     if let since = lacksWorldSince, now.monotonic &- since >= WorldWarnings.worldPatience,
-      let offered = shell.node.worlds.newestOffered
+      let offered = shell.worlds.newestOffered
     {
       return missing(offered, at: identity.host, "peers offer it, but the download has not finished")
     }
@@ -64,14 +65,14 @@ final class WorldWarnings: Service {
 
   /// Only voters get reports.
   private func hostsWithoutWorld(_ views: [MemberView], now: Now) -> [Warning] {
-    guard let world = shell.node.stewardship.world, shell.node.stewardship.voters.contains(identity.host),
-      shell.node.stewardship.isWorldOlder(than: WorldWarnings.worldPatience, now: now)
+    guard let world = shell.stewardship.world, shell.stewardship.voters.contains(identity.host),
+      shell.stewardship.isWorldOlder(than: WorldWarnings.worldPatience, now: now)
     else { return [] }
     return views.compactMap { view in
       guard view.host != identity.host, view.status == .alive, view.age >= WorldWarnings.worldPatience else {
         return nil
       }
-      switch shell.node.stewardship.activeWorld(of: view.host, now: now) {
+      switch shell.stewardship.activeWorld(of: view.host, now: now) {
       case nil: return missing(world.version, at: view.host, "it sends no reports to this voter")
       case 0?: return missing(world.version, at: view.host, "it has no active world")
       case let version? where version < world.version:

@@ -25,7 +25,7 @@ struct HostedMapServers {
   }
 }
 
-/// What the simulated shell does for the rAthena beside a node, after `MeshNode/Rathena` and `Supervisor`.
+/// What the simulated shell does for the rAthena beside a node, after `NodeRuntime/Rathena` and `Supervisor`.
 extension Simulation {
   private var standbys: Int { 8 }
 
