@@ -101,9 +101,11 @@ import Wire
   /// 60078: the bridge stops before it has heard of the end of its map-servers. 60392: a map-server with players makes a new link.
   /// 61043: a host stops while it has no link to the next owner of its shards.
   /// 61818: a player crosses into an emptied shard whose move waits for a link.
+  /// 991005: a player re-enters from the cache with a save that the database then rejects, and the bridge stops.
   @Test(
     arguments: [
       (.economy, 85), (.moves, 6_026), (.moves, 60_078), (.breaks, 60_392), (.breaks, 61_043), (.breaks, 61_818),
+      (.moves, 991_005),
     ] as [(GameSoak.Kind, UInt64)])
   func rareRacesPassAllChecks(kind: GameSoak.Kind, seed: UInt64) {
     let result = GameSoak.run(seed: seed, kind: kind)

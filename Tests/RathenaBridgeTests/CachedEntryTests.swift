@@ -12,11 +12,14 @@ import Wire
   private let crowd: ClosedRange<UInt32> = 1...20
   /// Its saves are behind the backlog's first slice.
   private let player: PlayerKey = CachedEntryTests.last
-  private var rig: Rig = Rig.stage(serving: 2)
+  private var rig: Rig
   private var reign: Reign = Rig.reign(1)
   private var stream: StreamID { StreamID(reign.host.rawValue) }
 
-  init() {
+  init() { self.init(checksSaves: false) }
+
+  private init(checksSaves: Bool) {
+    rig = Rig.stage(serving: 2) { $0.checksSaves = checksSaves }
     rig.handle(.streamExtended(stream, isLogged: true, allowsMerging: true))
     for number in crowd {
       rig.handle(.door(Made.doorID(UInt64(number)), .holds(Made.doorPlayer(number))))
@@ -111,6 +114,23 @@ import Wire
       #expect(rig.savesAlong == round * 2 * crowd.count)
       #expect(rig.row(player) == PresenceRow(player: player, reign: reign))
     }
+  }
+
+  /// At the entry, the first player's saves have been sent, and the last one's are in the backlog.
+  @Test(arguments: [1, 20] as [UInt32], [1, 2])
+  mutating func everyHostWithACopyKeepsASaveThatIsRejectedLater(number: UInt32, crashes: Int) {
+    self = CachedEntryTests(checksSaves: true)
+    let player = Made.player(number)
+    var reigns = [reign]
+    for _ in 0..<crashes {
+      crash()
+      reEnter(player)
+      reigns.append(reign)
+    }
+    let failure = SQLFailure(number: 1_449, table: "inventory", message: "no such definer")
+    rig.work { $0.command == Command.saveStorage ? failure : nil }
+    let inventory = SaveTarget(Command.saveStorage, of: player.character)
+    #expect(reigns.filter { rig.multiplexer.keptTargets(of: $0).contains(inventory) } == reigns)
   }
 
   @Test mutating func theCharServerGetsOnlySavesAndTheQuestionForMail() {

@@ -11,7 +11,7 @@ private let unfitText = SQLFailure(number: 1_366, table: "", message: "incorrect
 extension Rig {
   /// Plays home's servers for all frames that they have been sent. Returns the saves that the database has accepted.
   @discardableResult
-  fileprivate mutating func work(
+  mutating func work(
     without absent: SQLMarker.Server? = nil, hasLibrary: Bool = true, until end: [UInt8]? = nil,
     failure: ([UInt8]) -> SQLFailure? = { _ in nil }
   ) -> [[UInt8]] {

@@ -55,6 +55,13 @@ struct SaveChecks {
     return asked.map { unwritten.noteSent(frame, to: target, of: reigns, ticket: $0.ticket, reports: $0.reports) }
   }
 
+  /// Another outbox has got these sent saves. If the database rejects one, that outbox must keep it too.
+  mutating func noteCopies(of saves: [PackedFrame], in reign: Reign) {
+    for case let target? in saves.map({ try? $0.unpacked(table: .toCharServer) { SaveTarget($0) } }) {
+      unwritten.noteCopy(of: target, in: reign)
+    }
+  }
+
   mutating func read(_ answer: Frame, to marker: SQLMarker, now: Now, identify: (PlayerIDs) -> PlayerKey?)
     -> [UnwrittenSaves.Change]
   {

@@ -67,6 +67,12 @@ struct UnwrittenSaves {
     return save.frame
   }
 
+  mutating func noteCopy(of target: SaveTarget, in reign: Reign) {
+    guard queues[target]?.reigns.contains(reign) == false else { return }
+    queues[target]?.reigns.insert(reign, at: 0)
+    if rejections[target] != nil { list(target, in: [reign]) }
+  }
+
   private mutating func list(_ target: SaveTarget, in reigns: [Reign]) {
     for reign in reigns { rejectedByReign[reign, default: []].insert(target) }
   }

@@ -386,7 +386,9 @@ struct Upstream {
 
   /// The player's saves that the char-server does not surely have, for the outbox of the player's next host.
   mutating func unprovenSaves(of player: PlayerKey, goingTo reign: Reign) -> [PackedFrame] {
-    sent.goesAlong(player, to: reign) + waiting.goesAlong(player, to: reign)
+    let unreported: [PackedFrame] = sent.goesAlong(player, to: reign)
+    checks.noteCopies(of: unreported, in: reign)
+    return unreported + waiting.goesAlong(player, to: reign)
   }
 
   // MARK: Answers
