@@ -38,7 +38,7 @@ let isSanitized = Context.environment["MESH_SANITIZED"] == "1"
 // MESH_TEST_BUILD=1 (set by bootstrap/test): everything, dependencies included, is compiled with -Onone, which is five
 // times faster. Only the modules declared with `room` are optimised, because simulations and real games spend their time there.
 let isTestBuild: Bool = Context.environment["MESH_TEST_BUILD"] == "1"
-// MESH_PACKAGE_BUILD=1 (set by bootstrap/package): everything is compiled with -Osize, and the modules of `room` with -O.
+// MESH_PACKAGE_BUILD=1 (set by bootstrap/package): the same, but the modules of `room` with -O and those of `bulk` with -Osize.
 let isPackageBuild: Bool = Context.environment["MESH_PACKAGE_BUILD"] == "1"
 
 /// The modules of each folder. A module that is not listed is directly in Sources, or names its own path.
@@ -60,6 +60,8 @@ let folders: [String: [String]] = [
   "Tests/Benchmarks": ["mesh-bench"],
 ]
 
+/// A module that a packet or a simulation passes through.
+///
 /// - Parameter level: optimisation in the test build. -Osize compiles faster; modules whose heap allocations are counted
 ///   by tests use -O, as a release does.
 func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: String = "-Osize", path: String? = nil)
@@ -73,16 +75,25 @@ func room(_ name: String, _ dependencies: [Target.Dependency] = [], level: Strin
     swiftSettings: strict + plantedBugs + (isTestBuild || isPackageBuild ? [optimised] : []))
 }
 
-/// A shell, or a room that no simulation runs.
+let bulkLevel: [SwiftSetting] = isPackageBuild ? [.unsafeFlags(["-Xfrontend", "-Osize"])] : []
+
+/// A module whose work grows with the game: its scripts, tables, logs or hosts. Tests give it little to do.
+func bulk(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil) -> Target {
+  .target(name: name, dependencies: dependencies, path: path, swiftSettings: strict + plantedBugs + bulkLevel)
+}
+
+/// A module that is never optimised.
 func shell(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil) -> Target {
   .target(name: name, dependencies: dependencies, path: path, swiftSettings: strict + plantedBugs)
 }
 
-func program(_ name: String, _ dependencies: [Target.Dependency], path: String? = nil, exclude: [String] = []) -> Target {
+func program(
+  _ name: String, _ dependencies: [Target.Dependency], isBulk: Bool = false, path: String? = nil, exclude: [String] = []
+) -> Target {
   .executableTarget(
     name: name,
     dependencies: dependencies + [.product(name: "ArgumentParser", package: "swift-argument-parser")],
-    path: path, exclude: exclude, swiftSettings: strict, linkerSettings: archives)
+    path: path, exclude: exclude, swiftSettings: strict + (isBulk ? bulkLevel : []), linkerSettings: archives)
 }
 
 /// Tests are built without optimisation also where what they test is optimised: that takes a quarter of the time.
@@ -132,7 +143,7 @@ let package = Package(
     room("Gossip", ["Wire"]),
     room("ScriptPermits", ["Wire"]),
     room("WorldData", ["Wire", "ScriptPermits", "Hashing", "CSodium", "CZlib"]),
-    room("ScriptAnalysis", ["Wire", "Hashing", "ScriptPermits", "WorldData"]),
+    bulk("ScriptAnalysis", ["Wire", "Hashing", "ScriptPermits", "WorldData"]),
     room("MapShard", ["Wire", "Hashing", "CLZ4"]),
     room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
     room("RathenaFirewall", ["Wire", "Hashing", "CLZ4", "RathenaProtocol"], path: "Sources/Rathena/Firewall"),
@@ -151,27 +162,27 @@ let package = Package(
     shell("Control", ["Wire"]),
     shell("KeyStore", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "ProcessLaunch"]),
     // What a program says to a database, and the client of MariaDB.
-    shell("Database", ["CMariaDB"]),
-    room(
+    bulk("Database", ["CMariaDB"]),
+    bulk(
       "RathenaTree",
       ["Hashing", "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch"],
       path: "Sources/Rathena/Tree"),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
-    shell("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL"]),
-    shell(
+    bulk("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL"]),
+    bulk(
       "Backups",
       [
         "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles",
         "HomeHost",
       ]),
     room("HomeFailover", ["Wire", deque]),
-    shell(
+    bulk(
       "HomeHost",
       ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup"]),
-    room("GameSQL", ["Wire"]),
-    room("HostReports", ["Control"]),
-    shell("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
+    bulk("GameSQL", ["Wire"]),
+    bulk("HostReports", ["Control"]),
+    bulk("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     room(
       "NodeRuntime",
       [
@@ -179,7 +190,7 @@ let package = Package(
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
       ]),
-    shell(
+    bulk(
       "MeshNode",
       [
         "NodeRuntime",
@@ -188,8 +199,8 @@ let package = Package(
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
       ]),
-    shell("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite"]),
-    shell("Monitoring", ["Configuration", "Control", "Wire", "Hashing"]),
+    bulk("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite"]),
+    bulk("Monitoring", ["Configuration", "Control", "Wire", "Hashing"]),
     .target(
       name: "Dashboard",
       dependencies: [
@@ -207,7 +218,7 @@ let package = Package(
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
     // second runs them over sockets.
     room("StandIn", ["Wire", "RathenaProtocol"]),
-    shell("StandInLoop", ["StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
+    bulk("StandInLoop", ["StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
 
     room(
       "MeshSim",
@@ -232,11 +243,11 @@ let package = Package(
       [
         "HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "EventLoop", "Wire",
         deque,
-      ]),
-    program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"]),
-    program("mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire"]),
+      ], isBulk: true),
+    program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"], isBulk: true),
+    program("mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire"], isBulk: true),
     program("mesh-summary", ["Summary", "Database", "Control"]),
-    program("mesh-sim", ["MeshSim", "ShardSim", "Wire"]),
+    program("mesh-sim", ["MeshSim", "ShardSim", "RathenaBridge", "Wire"]),
     shell(
       "Fuzz",
       [
@@ -246,10 +257,11 @@ let package = Package(
         "Configuration", "ScriptAnalysis", "ScriptPermits", "Control", "RathenaTree", "Monitoring", "Enrolment",
         "Backups", "HomeFailover", "HomeHost",
       ]),
-    room("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
+    bulk("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
     program(
       "mesh-bench",
-      ["MeshLab", "Wire", "EventLoop", "Control", "RathenaProtocol", "StandIn", "StandInLoop", "GeneratedFrames"]),
+      ["MeshLab", "Wire", "EventLoop", "Control", "RathenaProtocol", "StandIn", "StandInLoop", "GeneratedFrames"],
+      isBulk: true),
     // The stage of bootstrap/test that plays on a real rAthena.
     program(
       "mesh-real-game",
@@ -315,7 +327,7 @@ let package = Package(
       [
         "MeshSim", "ShardSim", "NodeCore", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
         "MapShard", "Gossip", "Wire", "mesh-sim",
-      ]),
+      ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
     tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "three-homes"]),
     tests("NodeTests", ["MeshLab", "Control", "Summary"]),

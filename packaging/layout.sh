@@ -42,9 +42,8 @@ link_programs() {
 build_release() {
   local folder
   . bootstrap/requirements
-  local build=(
-    -c release "${lean[@]}" -Xswiftc -Osize -Xswiftc -Xfrontend -Xswiftc -disable-llvm-verify --scratch-path .build-package
-  )
+  # Unoptimised modules would otherwise keep their debug assertions.
+  local build=("${whole_module[@]}" -Xswiftc -assert-config -Xswiftc Release --scratch-path .build-package)
   # shellcheck disable=SC2086  # a list of names
   requirements $build_packages gcc libjemalloc2
   link_statically || return
