@@ -137,7 +137,13 @@ struct BridgeParts {
       answers = try backend.cache.answers(to: frame)
     }
     guard let answers else { return false }
-    for answer in answers { step.send(answer, to: stream.id) }
+    for answer in answers {
+      // A refund must follow its player, who may have left while the request was on its way.
+      let isKept = answer.asFrame(step.dialect.toMapServer) {
+        AnswerDelivery.takes($0, askedIn: stream.reign, &self, &step)
+      }
+      if isKept != true { step.send(answer, to: stream.id) }
+    }
     step.counters.answeredHere &+= 1
     return true
   }
