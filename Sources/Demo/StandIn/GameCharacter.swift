@@ -19,6 +19,8 @@ package struct Place: Hashable, Sendable {
 package struct GameCharacter: Hashable, Sendable {
   /// The item whose number is counted: a red potion.
   package static let countedItem: UInt32 = 501
+  /// The item that is bound to the guild: an orange potion.
+  static let boundItem: UInt32 = 502
 
   package let player: PlayerKey
   package var name: String
@@ -29,6 +31,7 @@ package struct GameCharacter: Hashable, Sendable {
   package var zeny: UInt32 = 0
   /// Pieces of the counted item in his inventory.
   package var items: UInt16 = 0
+  package var boundItems: UInt16 = 0
   /// A script's variable of his.
   package var counter: UInt32 = 0
   /// When this status was saved, in tenths of a millisecond, or 0. It travels in the field for SP.
@@ -111,7 +114,7 @@ enum StorageKind: UInt8, CaseIterable {
   /// `s_storage`, a raw C struct.
   static let size = 46_224
   private static let itemsOffset = 24
-  private static let itemSize = 77
+  static let itemSize = 77
 
   var capacity: UInt32 {
     switch self {
@@ -121,34 +124,48 @@ enum StorageKind: UInt8, CaseIterable {
     }
   }
 
-  /// How many of the counted item are in a struct at `start`.
-  static func countedItems(in frame: Frame, at start: Int) throws(WireError) -> UInt16 {
-    var count: UInt16 = 0
-    for offset in stride(from: start + itemsOffset, to: start + size - itemSize + 1, by: itemSize)
-    where try frame.u32(at: offset + 4) == GameCharacter.countedItem {
-      count &+= try frame.u16(at: offset + 8)
+  /// How many of the counted and of the bound item are in a struct at `start`.
+  static func content(of frame: Frame, at start: Int) throws(WireError) -> (items: UInt16, bound: UInt16) {
+    var count: (items: UInt16, bound: UInt16) = (0, 0)
+    for offset in stride(from: start + itemsOffset, to: start + size - itemSize + 1, by: itemSize) {
+      switch try frame.u32(at: offset + 4) {
+      case GameCharacter.countedItem: count.items &+= try frame.u16(at: offset + 8)
+      case GameCharacter.boundItem: count.bound &+= try frame.u16(at: offset + 8)
+      default: break
+      }
     }
     return count
   }
 }
 
 extension Writer {
-  mutating func storage(_ kind: StorageKind, of player: PlayerKey, items: UInt16) {
+  /// Only an inventory has items.
+  mutating func storage(_ kind: StorageKind, of player: PlayerKey, carrying character: GameCharacter?) {
+    let carrier: GameCharacter? = kind == .inventory ? character : nil
+    storage(
+      of: kind == .storage ? player.account : player.character, table: UInt32(kind.rawValue), capacity: kind.capacity,
+      items: carrier?.items ?? 0, bound: carrier?.boundItems ?? 0)
+  }
+
+  mutating func storage(of owner: UInt32, table: UInt32, capacity: UInt32, items: UInt16 = 0, bound: UInt16) {
     let start = count
-    let holds = kind == .inventory && items > 0
     u16(0)
-    u16(holds ? 1 : 0)
+    u16(min(items, 1) + min(bound, 1))
     u32(0)
-    u32(kind == .storage ? player.account : player.character)
-    u32(UInt32(kind.rawValue))
-    u32(kind.capacity)
+    u32(owner)
+    u32(table)
+    u32(capacity)
     u32(3)
-    if holds {
-      u32(1)  // its row
-      u32(GameCharacter.countedItem)
-      u16(items)
-    }
+    if items > 0 { item(GameCharacter.countedItem, amount: items) }
+    if bound > 0 { item(GameCharacter.boundItem, amount: bound) }
     zeros(StorageKind.size - (count - start))
+  }
+
+  mutating func item(_ id: UInt32, amount: UInt16) {
+    u32(1)  // its row
+    u32(id)
+    u16(amount)
+    zeros(StorageKind.itemSize - 10)
   }
 }
 

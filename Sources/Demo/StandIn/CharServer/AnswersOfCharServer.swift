@@ -2,11 +2,10 @@ import RathenaProtocol
 import Wire
 
 // What a map-server asks in its start and for each player, beside the character himself. Everything but his inventory
-// is empty.
+// and mail is empty.
 extension StockCharServer {
   private static let castleSize = 224
   private static let clanSize = 4_272
-  private static let mailboxSize = 30_738
 
   mutating func answer(
     _ frame: Frame, _ slot: Int, _ link: ConnectionID, into effects: inout PartEffects
@@ -42,7 +41,16 @@ extension StockCharServer {
         $0.u32(account)
         $0.u32(character)
       }
-    case Command.askInbox: try answerEmpty(Command.mail, StockCharServer.mailboxSize, frame, link, into: &effects)
+    case Command.askInbox: try mail.sendInbox(frame, on: link, into: &effects)
+    case Command.sendMail: try mail.send(frame, among: characters, on: link, into: &effects)
+    case Command.takeAttachment: try mail.takeAttachment(frame, on: link, into: &effects)
+    case Command.deleteMail: try mail.delete(frame, on: link, into: &effects)
+    case Command.askGuildStorage: try guild.loadStorage(frame, on: link, into: &effects)
+    case Command.saveGuildStorage: try guild.saveStorage(frame, on: link, into: &effects)
+    case Command.returnBoundItems:
+      guard var member = characters[try frame.u32(at: 2)] else { return }
+      FakeGuild.takeBoundItems(from: &member, on: link, into: &effects)
+      keep(member, into: &effects)
     case Command.askQuests: try answerEmpty(Command.quests, 8, frame, link, into: &effects)
     case Command.askAchievements: try answerEmpty(Command.achievements, 8, frame, link, into: &effects)
     case Command.askName:
@@ -105,12 +113,11 @@ extension StockCharServer {
   private func sendStorage(_ frame: Frame, _ link: ConnectionID, into effects: inout PartEffects) throws(WireError) {
     guard let kind = StorageKind(rawValue: try frame.u8(at: 2)) else { throw .invalid }
     let player = PlayerKey(account: try frame.u32(at: 3), character: try frame.u32(at: 7))
-    let items = characters[player.character]?.items ?? 0
     answer(Command.storage, 10 + StorageKind.size, on: link, into: &effects) {
       $0.u8(kind.rawValue)
       $0.u32(player.account)
       $0.u8(1)
-      $0.storage(kind, of: player, items: items)
+      $0.storage(kind, of: player, carrying: characters[player.character])
     }
   }
 }

@@ -238,6 +238,7 @@ extension StockCharServer {
     }
     var character = try GameCharacter(save.status)
     character.items = characters[save.player.character]?.items ?? 0
+    character.boundItems = characters[save.player.character]?.boundItems ?? 0
     character.counter = characters[save.player.character]?.counter ?? 0
     keep(character, into: &effects)
     guard save.isFinal else { return }
@@ -252,7 +253,7 @@ extension StockCharServer {
     let kind = try frame.u8(at: 4)
     let account = try frame.u32(at: 5)
     if kind == StorageKind.inventory.rawValue, var character = characters[try frame.u32(at: 9)] {
-      character.items = try StorageKind.countedItems(in: frame, at: 13)
+      (character.items, character.boundItems) = try StorageKind.content(of: frame, at: 13)
       keep(character, into: &effects)
     }
     effects.send(link, 9) {

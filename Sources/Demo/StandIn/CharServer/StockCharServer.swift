@@ -84,6 +84,8 @@ package struct StockCharServer: Part {
 
   package let settings: Settings
   package private(set) var characters: [UInt32: GameCharacter] = [:]
+  package var mail: MailTable = MailTable()
+  package var guild: FakeGuild = FakeGuild()
   var connections: [ConnectionID: Connection] = [:]
   /// Map-servers; the first that has a map gets its players.
   var slots: [MapServerLink?]
@@ -131,6 +133,11 @@ package struct StockCharServer: Part {
       $0.u32(0)
     }
     if case .playing(let slot) = presences[account]?.whereabouts { kick(account, at: slot, into: &effects) }
+  }
+
+  /// Tells the map-servers that the guild has expelled a member.
+  package func announceExpulsion(of member: PlayerKey, into effects: inout PartEffects) {
+    sendToMapServers(79, into: &effects) { FakeGuild.writeDeparture(of: member, into: &$0) }
   }
 
   /// Of a player, for whoever looks for a mistake.

@@ -8,6 +8,7 @@ struct FakeExtension {
   private static let linkSlice: Int = 60_000
 
   var field: FakeField = FakeField()
+  var answers: FollowingAnswers = FollowingAnswers()
   /// Accounts whose characters have changed in value since the last checkpoint.
   private(set) var changed: Set<UInt32> = []
   private(set) var nextCheckpoint: UInt64 = .max
@@ -34,17 +35,26 @@ struct FakeExtension {
     nextCheckpoint = min(nextCheckpoint, now + FakeExtension.checkpointPause)
   }
 
+  /// Tells the bridge to keep the answer to this request.
+  mutating func announce(_ request: UInt16, of character: UInt32) {
+    var message: RelayMessage = RelayMessage(.answer, body: written(2) { $0.u16(Command.mirrored(request)) })
+    message.actor = character
+    pending += ExtensionMessage.relay(message).encoded()
+  }
+
   /// The login frame with the announcement.
   mutating func beginLink(login: [UInt8]) -> [UInt8] {
     (cutter, maySendRecords, pending, replacesAll) = (ExtensionCutter(), false, [], false)
+    answers.forgetWaiting()
     var login = login
     login.replaceSubrange(ExtensionState.place, with: ExtensionState.announcement)
     return login
   }
 
-  /// Returns the stock bytes among the node's messages.
-  mutating func receive(_ bytes: UnsafeRawBufferPointer) throws(WireError) -> [UInt8] {
+  /// Returns the stock bytes among the node's messages, cut at each kept answer.
+  mutating func receive(_ bytes: UnsafeRawBufferPointer) throws(WireError) -> [(stock: [UInt8], answer: KeptAnswer?)] {
     var (cutter, stock) = (cutter, [UInt8]())
+    var pieces: [(stock: [UInt8], answer: KeptAnswer?)] = []
     defer { self.cutter = cutter }
     try cutter.cut(bytes) { message throws(WireError) in
       switch message {
@@ -60,11 +70,16 @@ struct FakeExtension {
         (replacesAll, isPlaying, maySendRecords) = (isPlaying, true, true)
       case .relay(let message) where message.topic == RelayTopic.doorChange.rawValue:
         doorChanges.append((message.actor, message.body == [1]))
+      case .relay(let message) where message.topic == RelayTopic.answer.rawValue:
+        guard let frame = KeptAnswer.frame(in: message), !frame.isEmpty else { throw .invalid }
+        let number: UInt64 = message.body.withUnsafeBytes { UInt64(littleEndian: $0.loadUnaligned(as: UInt64.self)) }
+        let player: PlayerKey = PlayerKey(account: message.account, character: message.actor)
+        pieces.append((exchange(&stock, with: []), KeptAnswer(number: number, player: player, frame: Array(frame))))
       case .change, .address, .relay: break
       case .commit, .restored, .report, .miss: throw .invalid
       }
     }
-    return stock
+    return pieces + [(stock, nil)]
   }
 
   /// One batch: the stock bytes, which must include the saves of `changed`, and the field's changes.

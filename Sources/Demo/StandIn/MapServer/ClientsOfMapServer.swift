@@ -55,7 +55,7 @@ extension StockMapServer {
     let place = Place(map: settings.maps.first ?? StockCharServer.towns[0], x: 0, y: 0)
     players[ids.account] = MapPlayer(
       character: GameCharacter(player: ids, name: "", place: place), loginID1: loginID1, sex: sex, since: now,
-      connection: connection)
+      connection: connection, mailbox: Mailbox(enteredAt: now))
     clients[connection]?.account = ids.account
     effects.send(charServer, 20) {
       $0.command(Command.authRequest)
@@ -155,6 +155,7 @@ extension StockMapServer {
     let account = player.account
     let numbers = words.dropFirst().map { Int64($0) }
     if let deed = Deed(rawValue: words[0]), carryOut(deed, by: player, now, into: &effects) { return }
+    if useMail(words, by: account, now, into: &effects) { return }
     switch (words[0], words.count) {
     case ("@zeny", 2):
       guard let change = numbers[0] else { break }
@@ -183,7 +184,7 @@ extension StockMapServer {
         $0.command(Command.askName)
         $0.u32(player.character.player.character)
       }
-    case ("@warp", 4):
+    case ("@warp", 4) where !player.mailbox.awaitsAnswer(at: now):
       guard let map = LinkMapName(words[1]), let x = UInt16(words[2]), let y = UInt16(words[3]), max(x, y) < 1_024
       else {
         break
@@ -227,7 +228,8 @@ extension StockMapServer {
   /// The extension's part in a change of doors.
   mutating func crossInPlace(_ character: UInt32, atOnce: Bool, _ now: UInt64, into effects: inout PartEffects) {
     guard let player = players.values.first(where: { $0.character.player.character == character }),
-      player.state == .playing, player.connection != nil, player.missingStorage.isEmpty, atOnce || player.staysUntil <= now
+      player.state == .playing, player.connection != nil, player.missingStorage.isEmpty, atOnce || player.staysUntil <= now,
+      !player.mailbox.awaitsAnswer(at: now)
     else { return }
     cross(player, to: player.character.place, settings.address, now, into: &effects)
   }
@@ -308,7 +310,9 @@ extension StockMapServer {
   mutating func leave(_ account: UInt32, _ now: UInt64, into effects: inout PartEffects) {
     // Stock says nothing of one who goes before his variables have come.
     if players[account]?.missingRegistry.isEmpty == false { players[account] = nil }
-    guard let player = players[account], player.state == .playing, player.staysUntil <= now else { return }
+    guard let player = players[account], player.state == .playing, player.staysUntil <= now,
+      !player.mailbox.awaitsAnswer(at: now)
+    else { return }
     players[account]?.state = .saving
     players[account]?.since = now
     save(player, .final, into: &effects)

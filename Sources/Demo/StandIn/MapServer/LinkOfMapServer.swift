@@ -24,6 +24,8 @@ extension StockMapServer {
     case Command.registry: try learnRegistry(frame, into: &effects)
     case Command.bonusScripts: try runBonusScript(frame)
     case Command.storage: try learnStorage(frame, into: &effects)
+    case Command.inbox, Command.attachment, Command.mailSent: try receiveMail(frame, now, into: &effects)
+    case Command.guildLeft: try askForBoundItems(frame, into: &effects)
     case Command.changeServerAnswer: try crossed(ChangeServerFrame(frame), into: &effects)
     case Command.characterSelectAnswer: try sentBack(frame, now, into: &effects)
     case Command.nameAnswer:
@@ -114,6 +116,7 @@ extension StockMapServer {
       return effects.report("character of another build", ["bytes": .number(accepted.status.size)])
     }
     let account = accepted.player.account
+    meshExtension?.answers.forgetWaiting(of: account)
     guard var player = players[account], player.state == .entering, let connection = player.connection else { return }
     player.character = try GameCharacter(accepted.status)
     player.loginID2 = accepted.loginID2
@@ -207,7 +210,9 @@ extension StockMapServer {
       return
     }
     if kind == StorageKind.inventory.rawValue {
-      players[account]?.character.items = try StorageKind.countedItems(in: frame, at: 10)
+      let content: (items: UInt16, bound: UInt16) = try StorageKind.content(of: frame, at: 10)
+      players[account]?.character.items = content.items
+      players[account]?.character.boundItems = content.bound
     }
     showWorldWhenReady(account, into: &effects)
   }
@@ -261,7 +266,7 @@ extension StockMapServer {
         $0.u8(kind.rawValue)
         $0.u32(ids.account)
         $0.u32(ids.character)
-        $0.storage(kind, of: ids, items: player.character.items)
+        $0.storage(kind, of: ids, carrying: player.character)
       }
     }
     if player.hasUnsavedCounter { saveCounter(of: player, into: &effects) }

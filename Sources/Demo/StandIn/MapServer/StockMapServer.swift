@@ -93,8 +93,12 @@ package struct StockMapServer: Part {
       }
       return effects.steps.append(.send(charServer, login))
     case .received(charServer, let bytes):
-      guard let frames = try? meshExtension?.receive(bytes) else { return effects.report("bad frame") }
-      frames.withUnsafeBytes { handleAsStock(.received(charServer, $0), now, into: &stock) }
+      guard let pieces = try? meshExtension?.receive(bytes) else { return effects.report("bad frame") }
+      for (frames, answer) in pieces {
+        frames.withUnsafeBytes { handleAsStock(.received(charServer, $0), now, into: &stock) }
+        if let answer { meshExtension?.answers.hold(answer) }
+        giveKeptAnswers(now, into: &stock)
+      }
       for change in meshExtension?.takeDoorChanges() ?? [] {
         crossInPlace(change.character, atOnce: change.atOnce, now, into: &stock)
       }
@@ -116,6 +120,7 @@ package struct StockMapServer: Part {
     where player.state == .playing && player.missingStorage.isEmpty
       && (state.replacesAll || state.changed.contains(account))
     {
+      if state.replacesAll { saves.steps.append(.send(charServer, state.answers.receipts(of: player.character.player))) }
       save(player, .checkpoint, into: &saves)
     }
     var (frames, others): ([UInt8], [PartStep]) = ([], [])
@@ -268,6 +273,7 @@ struct MapPlayer {
   var staysUntil: UInt64 = 0
   /// Nil when his client has gone.
   var connection: ConnectionID?
+  var mailbox: Mailbox
   /// Kinds of variables and storages that have not come yet.
   var missingRegistry: Set<UInt8> = [1, 2, 3]
   var missingStorage: Set<UInt8> = [1, 2, 3]

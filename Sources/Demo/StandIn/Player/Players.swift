@@ -132,6 +132,9 @@ package struct Players: Part {
     }
   }
 
+  /// They only walk from now on.
+  package mutating func stopTalking() { settings.words = [] }
+
   /// Has one of them say something now.
   package mutating func say(_ words: String, player index: Int, into effects: inout PartEffects) {
     if players.indices.contains(index) { players[index].say(words, &effects) }
