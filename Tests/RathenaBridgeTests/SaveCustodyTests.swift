@@ -431,7 +431,7 @@ import Wire
     rig.handle(.active(true))
     rig.handle(.door(door, .holds(Made.doorPlayer(1))))
     if isCaughtUp { rig.handle(.caughtUp(reign)) }
-    rig.down(answer + [0x24, 0x2b])
+    if !answer.isEmpty { rig.down(answer + [0x24, 0x2b]) }
     for number: UInt64 in 1...2 { rig.handle(.caughtUp(Rig.reign(number))) }
     rig.handle(.streamOpened(reopened, reign, process: ProcessNumber(1), door: Made.door(1)))
     for frame in [Made.login(.virtual), Made.mapList(Rig.shardMaps(1))] {
@@ -469,6 +469,19 @@ import Wire
     let hasKeptSaves = rig.multiplexer.hasKeptSaves
     #expect(!hasKeptSaves && rig.takeDownstream(reopened).contains(Made.changeAnswer(crossing)))
     #expect(rig.row(player)?.state == .crossing && rig.row(player)?.reign == Rig.reign(2))
+  }
+
+  /// The host's repeated request may wait in a backlog, which drops it if the row has left the shard.
+  @Test func aCrossingThatIsAnsweredAfterItsLinkLeavesTheRowAtItsShard() {
+    var rig = Rig.stage(serving: 2)
+    let crossing = Made.changeServer(player, map: "map2", address: Made.door(2))
+    rig.enter(player, at: 1)
+    rig.up(one, Rig.reign(1), crossing)
+    pause(&rig, thenReceive: [], isCaughtUp: false)
+    rig.up(reopened, Rig.reign(1), Made.users([player]))
+    rig.down(Made.changeAnswer(crossing))
+    #expect(rig.multiplexer.counters.rareBranches.contains(.crossingAnsweredAfterItsLink))
+    #expect(rig.row(player)?.state == .playing && rig.row(player)?.reign == Rig.reign(1))
   }
 
   @Test func aSaveFromBeforeALogoutNeedsNoDecision() {

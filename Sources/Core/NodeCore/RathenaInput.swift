@@ -8,6 +8,7 @@ package import Wire
 /// The roles of this node, from its configuration and certificate.
 package struct RathenaDuties: Sendable {
   package var runsMapServers: Bool = false
+  package var queueLimits: HostQueueLimits = HostQueueLimits()
   /// Set on a bridge.
   package var bridge: MultiplexerSettings?
   package var isDoor: Bool = false

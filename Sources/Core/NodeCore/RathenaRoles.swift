@@ -269,6 +269,7 @@ package struct RathenaRoles {
     door.settings.addressTrustClass = duties.addressTrustClass
     door.settings.secret = duties.doorSecret
     applyClientRules(mesh, &effects)
+    tell(.limits(duties.queueLimits), mesh, &effects)
     if duties.hasPrivateDatabase { tell(.privateDatabase, mesh, &effects) }
     if let game = duties.freshStart { tell(.freshStart(game), mesh, &effects) }
     if duties.runsMapServers { tell(.begin, mesh, &effects) }

@@ -14,6 +14,7 @@ package struct Bridge {
   /// The owner of this role empties the list.
   package var events: [BridgeEvent] = []
 
+  private let commitLimit: Int
   private var output: MultiplexerEffects = MultiplexerEffects(buffer: MessageBuffer(capacity: 4 << 10))
   private var charServer: CharServerLink = CharServerLink()
   private var streams: HostStreams = HostStreams()
@@ -31,6 +32,7 @@ package struct Bridge {
   /// - Parameter freshStart: the state with which a `FreshStart` begins; nil to continue the mesh's own.
   package init(settings: MultiplexerSettings, freshStart: SavedGame? = nil) {
     multiplexer = Multiplexer(settings: settings)
+    commitLimit = settings.commitLimit
     self.freshStart = freshStart.map(FreshStart.init)
   }
 
@@ -55,7 +57,7 @@ package struct Bridge {
   }
 
   private mutating func gateMessages(from first: Int, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for host in outgoing.commitGate.intercept(from: first, &effects) {
+    for host in outgoing.commitGate.intercept(from: first, limit: commitLimit, &effects) {
       outgoing.commitGate.abandon(host, &effects)
       outgoing.commitGate.renewHold(of: host, multiplexer)
       let next = effects.toHosts.count

@@ -177,7 +177,7 @@ struct CharServerFrames {
       step.answer(stream.id, upTo: 19) { $0.authRefusedFrame(request) }
     } else if entry.kind == .changeServer, let address = entry.address {
       step.counters.answeredHere &+= 1
-      guard !grantCrossing(entry, from: stream, &parts, &step) else { return }
+      if grantCrossing(entry, from: stream, &parts, &step) { return step.reach(.crossingGrantedWithoutAnswer) }
       parts.refuseCrossing(of: entry.player, address, stream.id, &step)
     } else if entry.kind == .clans, stream.phase == .listed, !step.effects.closedStreams.contains(stream.id) {
       // A map-server asks for clans once per link.
@@ -432,19 +432,18 @@ struct CharServerFrames {
       return parts.doorRequests.announcementAnswered(
         answer, of: door, &parts.sessions, parts.backend, &step)
     }
-    if let stream = entry.stream.flatMap({ parts.backend.servers[$0] }), let address = entry.address {
-      var bytes = written(frame.count) { $0.frame(frame, address: address, at: ChangeServerFrame.addressOffset) }
-      if parts.policy.isVolunteer(stream.reign.host) { bytes.overwrite(at: 10) { $0.u32(0) } }
-      step.send(bytes, to: stream.id)
-    } else {
+    // On its next link, the host resends the player's saves and asks again. Both need the row where it is.
+    guard let stream = entry.stream.flatMap({ parts.backend.servers[$0] }), let address = entry.address else {
       step.counters.withoutReceiver &+= 1
+      return step.reach(.crossingAnsweredAfterItsLink)
     }
+    var bytes = written(frame.count) { $0.frame(frame, address: address, at: ChangeServerFrame.addressOffset) }
+    if parts.policy.isVolunteer(stream.reign.host) { bytes.overwrite(at: 10) { $0.u32(0) } }
+    step.send(bytes, to: stream.id)
     guard answer.loginID1 != 0 else { return parts.sessions.crossingRefused(answer.player.account) }
     guard let row = parts.presence.row(account: answer.player.account),
       row.reign == entry.reign.map(parts.backend.shards.reignToday)
     else { return }
-    // The request is from before a pause. The host resends the player's saves, which need this row, and then asks again.
-    guard parts.backend.shards[row.reign.shard].unresent == nil else { return }
     if parts.backend.upstream.link.isNeighbour(entry.address) {
       parts.sessions.left(row.player.account, &parts.backend, &step)
     } else {

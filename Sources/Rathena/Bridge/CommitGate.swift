@@ -14,9 +14,6 @@ struct CommitGate {
     var latest: UInt64 = 0
   }
 
-  /// Bytes for each host.
-  private static let limit: Int = 32 << 20
-
   private var lines: [HostID: Line] = [:]
   /// What any owner of the shard must wait for, because the shard's log has a request whose answer is not stored yet.
   private var shardBarriers: [ShardID: UInt64] = [:]
@@ -43,7 +40,7 @@ struct CommitGate {
   }
 
   /// Takes the messages that must wait out of `effects`, from index `first` on. Returns the hosts whose line has overflowed.
-  mutating func intercept(from first: Int, _ effects: inout RathenaEffects) -> [HostID] {
+  mutating func intercept(from first: Int, limit: Int, _ effects: inout RathenaEffects) -> [HostID] {
     guard !lines.isEmpty else { return [] }
     var overflowed: Set<HostID> = []
     let sent = Array(effects.toHosts[first...])
@@ -54,7 +51,7 @@ struct CommitGate {
         continue
       }
       let bytes = effects.bytes(of: message)
-      if lines[host]?.messages.append(bytes, limit: CommitGate.limit) == false {
+      if lines[host]?.messages.append(bytes, limit: limit) == false {
         overflowed.insert(host)
         _ = lines[host]?.messages.append(bytes, limit: .max)
       }

@@ -152,6 +152,7 @@ struct HostFrames {
   /// The host keeps a frame that had no room, and hands it in again with all that came after it.
   private mutating func leaveOut(_ shard: ShardID, _ parts: inout BridgeParts, _ step: inout Step) {
     step.counters.noRoom &+= 1
+    step.reach(.backlogFull)
     parts.backend.shards.update(shard) { $0.isFull = true }
   }
 

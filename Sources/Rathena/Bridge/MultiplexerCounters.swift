@@ -52,6 +52,7 @@ package struct MultiplexerCounters: Hashable, Sendable {
   package var unionsSent: UInt64 = 0
   package var upstreamLogins: UInt64 = 0
   package var limitsHit: UInt64 = 0
+  package var rareBranches: Set<RareBranch> = []
 
   package init() {}
 

@@ -32,6 +32,8 @@ package struct MultiplexerSettings: Sendable {
   package static let usualWaitingLimit = 64 << 20
   /// How much of that goes out in one call; the buffer of a call holds 8 MiB.
   package var flushSlice = 2 << 20
+  /// Bytes for each host that may wait for the replicas of `@bridge`.
+  package var commitLimit: Int = 32 << 20
   /// So long after a save the char-server is asked something, if nothing else was: its answer shows that it has the save.
   package var proofWait = Nanoseconds.seconds(1)
   /// A door's question waits so long for a map-server; the door may ask again.

@@ -80,6 +80,8 @@ struct Step {
 
   mutating func report(_ event: MultiplexerEvent) { effects.events.append(event) }
 
+  mutating func reach(_ branch: RareBranch) { counters.rareBranches.insert(branch) }
+
   mutating func hitLimit(_ limit: MultiplexerLimit) {
     counters.limitsHit &+= 1
     report(.limitHit(limit))

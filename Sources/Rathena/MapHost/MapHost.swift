@@ -5,6 +5,7 @@ package import Wire
 package enum MapHostInput {
   /// This host runs map-servers.
   case begin
+  case limits(HostQueueLimits)
   /// No other host can use the database of this host's map-servers.
   case privateDatabase
   /// Until nil comes, each shard starts from this game and this host's database instead of its own earlier state.
@@ -125,6 +126,7 @@ package struct MapHost {
       isRunning = true
       ping(mesh, &effects)
     case .probe: links.ping(mesh, &effects, as: .probe)
+    case .limits(let limits): links.limits = limits
     case .privateDatabase: links.hasPrivateDatabase = true
     case .freshStart(let game): links.startFresh(from: game)
     case .dialect(let dialect): links.use(dialect)

@@ -39,6 +39,7 @@ package struct MapServerLinks {
 
   var events: [MapHostEvent] = []
   var hasPrivateDatabase: Bool = false
+  var limits: HostQueueLimits = HostQueueLimits() { didSet { outbox.slice = limits.resentAtOnce } }
   /// During a fresh start, the shards whose earlier state is gone.
   private(set) var erased: Set<ShardID>?
   /// What a fresh start takes from a backup, until the shard's first map-server has it.
@@ -190,7 +191,7 @@ package struct MapServerLinks {
   private func mayPass(_ id: PlainConnectionID) -> Bool {
     guard entries[id]?.link.state == .serving, let shard = entries[id]?.link.reign.shard else { return true }
     if isEnding { return seats[shard] != nil }
-    return seats[shard]?.mayAct ?? false && !outlet.isFull(shard)
+    return seats[shard]?.mayAct ?? false && !outlet.isFull(shard, limit: limits.waitingForLog)
   }
 
   /// Tells the shard's extension which player connects from an alias.

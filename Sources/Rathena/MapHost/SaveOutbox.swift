@@ -28,7 +28,7 @@ package struct SaveOutbox {
 
   package private(set) var counters = SaveOutboxCounters()
   private let bytesLimit: Int
-  private let slice: Int
+  var slice: Int
   private var kept: [Reign: KeptSaves] = [:]
   private var owned: [ShardID: Reign] = [:]
   private var isBridgeThere = false

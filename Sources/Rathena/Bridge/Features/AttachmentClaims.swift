@@ -197,6 +197,7 @@ struct AttachmentClaims {
       else { break }
       lines[kept.player.character]?.phase = .idle
       if (try? SQLMarker.outcome(in: frame)) == .clean {
+        step.reach(.attachmentGivenFromClaim)
         return (false, answers.complete(kept, with: claim.answer, &step))
       }
       if answers.withdraw(kept, &step) { record(claim, &step) }

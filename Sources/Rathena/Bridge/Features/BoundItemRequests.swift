@@ -79,6 +79,7 @@ struct BoundItemRequests {
     else {
       return step.counters.count(.notHere)
     }
+    step.reach(.boundItemsTakenAtEntry)
     Self.send(request, sessions, &backend, &step)
   }
 

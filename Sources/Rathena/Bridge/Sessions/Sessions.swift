@@ -428,6 +428,7 @@ struct Sessions {
     backend.shards.update(reign.shard) { $0.finalSaveAnsweredAt = step.time }
     // An answer from before a pause can overtake the resent save, which would be doubtful without the row.
     guard !custody.awaitsSaves(of: expected, shards: backend.shards) else {
+      step.reach(.logoutAnsweredBeforeResend)
       return logOut(expected, isKnown: true, &backend, &step)
     }
     remove(player.account, &backend, &step)
@@ -508,6 +509,7 @@ struct Sessions {
       return
     }
     if let door = door(of: account).flatMap({ doors[$0] }), door.request != nil || door.isOnHisWay { return }
+    step.reach(.crossingTakenBack)
     set(PresenceRow(player: row.player, reign: reign), &step)
   }
 

@@ -330,7 +330,11 @@ struct Upstream {
       return wasSent && PaidRequests.isUnrepeatable(frame.command, settings)
     }
     let verdict = storedMail.judge(frame, from: reign.shard, wasSent: wasSent, madeAt: wall, layout: step.dialect.mail)
-    if verdict == .unknown { PaidRequests.record(unanswered: frame, of: reign, &step) }
+    switch verdict {
+    case .missing: step.reach(.mailRepeated)
+    case .arrived: step.reach(.mailLeftOut)
+    case .unknown: PaidRequests.record(unanswered: frame, of: reign, &step)
+    }
     return verdict != .missing
   }
 

@@ -8,9 +8,6 @@ import Wire
 /// restore an item that a player already owns. So a shard's messages wait, in order, for the log to acknowledge each batch.
 /// During a cut for a backup, those behind the shard's marker also wait for the cut's end.
 struct BridgeOutlet {
-  /// With this much waiting, the shard's map-server is not read.
-  private static let waitingLimit: Int = 8 << 20
-
   private struct Gate {
     var messages: MessageQueue = MessageQueue()
     /// For each message.
@@ -28,7 +25,7 @@ struct BridgeOutlet {
 
   var isWaiting: Bool { !gates.isEmpty }
 
-  func isFull(_ shard: ShardID) -> Bool { !gates.isEmpty && gates[shard]?.bytes ?? 0 >= BridgeOutlet.waitingLimit }
+  func isFull(_ shard: ShardID, limit: Int) -> Bool { !gates.isEmpty && gates[shard]?.bytes ?? 0 >= limit }
 
   /// A link to a bridge begins or ends. Waiting messages are dropped, as if they had been lost with the link.
   mutating func reset(isRemote: Bool = false) {
