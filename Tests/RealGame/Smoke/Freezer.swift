@@ -49,9 +49,7 @@ struct Freezer {
   /// The number of the event with which home has last reported a pause of the bridge, or 0.
   private func lastPause() throws -> UInt64 {
     let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
-    let pause = reply.events.last {
-      $0.origin == nil && $0.name.rawValue == "shard.held" && $0.text.hasPrefix("@bridge ")
-    }
+    let pause = reply.events.last { $0.origin == nil && $0.name.rawValue == "bridge.standby" }
     return pause?.sequence ?? 0
   }
 }
