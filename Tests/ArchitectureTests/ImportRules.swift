@@ -108,7 +108,7 @@ private let allowedImports: [String: Set<String>] = [
     "RathenaProtocol", "StandIn", "StandInLoop",
   ],
   "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol", "Glibc"],
-  "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "Wire", "Gossip", "Glibc", "FoundationEssentials"],
+  "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "RathenaBridge", "Wire", "Gossip", "Glibc", "FoundationEssentials"],
 ]
 
 /// Rooms that are pure state machines (DESIGN 3.1), and what may not stand in them.

@@ -43,7 +43,7 @@ import Wire
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }
 
-  @Test(arguments: [GameSoak.Kind.economy, .moves]) func valueIsNeitherDuplicatedNorTorn(kind: GameSoak.Kind) {
+  @Test(arguments: [GameSoak.Kind.economy, .moves, .mail]) func valueIsNeitherDuplicatedNorTorn(kind: GameSoak.Kind) {
     for seed in 1...tier(quick: 4, full: 40) as ClosedRange<UInt64> {
       let result = GameSoak.run(seed: seed, kind: kind)
       #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
@@ -102,10 +102,11 @@ import Wire
   /// 61043: a host stops while it has no link to the next owner of its shards.
   /// 61818: a player crosses into an emptied shard whose move waits for a link.
   /// 991005: a player re-enters from the cache with a save that the database then rejects, and the bridge stops.
+  /// 176: a crossing is answered after a pause of the bridge, while its repetition waits in the backlog.
   @Test(
     arguments: [
       (.economy, 85), (.moves, 6_026), (.moves, 60_078), (.breaks, 60_392), (.breaks, 61_043), (.breaks, 61_818),
-      (.moves, 991_005),
+      (.moves, 991_005), (.mail, 176),
     ] as [(GameSoak.Kind, UInt64)])
   func rareRacesPassAllChecks(kind: GameSoak.Kind, seed: UInt64) {
     let result = GameSoak.run(seed: seed, kind: kind)

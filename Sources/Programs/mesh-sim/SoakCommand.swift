@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import MeshSim
+import RathenaBridge
 import ShardSim
 
 struct SoakCommand: ParsableCommand {
@@ -19,8 +20,10 @@ struct SoakCommand: ParsableCommand {
     /// Ownership alone.
     case shards
     /// Whole nodes that serve a game.
-    case game, breaks, crowd, economy, moves
+    case game, breaks, crowd, economy, moves, mail
   }
+
+  private static let seedsForAllBranches: Int = 300
 
   static let configuration = CommandConfiguration(
     commandName: "soak",
@@ -32,6 +35,8 @@ struct SoakCommand: ParsableCommand {
       game: 3 to 5 whole nodes with map-servers, doors and bridges, a char-server and ten players, about 3 minutes.
       breaks: the same with stops and moves only, in the middle of which links break. crowd: stops and moves of 300 players.
       economy: drops, trades and boss kills with the extension, under all faults. moves: the same with stops and moves only.
+      mail: the same with mail, guild-bound items, late answers, stalled hosts and small queues. \
+      From \(seedsForAllBranches) seeds on, it also fails if no seed reaches one of the bridge's rare branches.
       gossip: membership of 5 to 48 nodes, 10 simulated minutes. shards: ownership of 3 to 6 hosts, 40 simulated seconds.
       """)
 
@@ -52,7 +57,7 @@ struct SoakCommand: ParsableCommand {
 
   func validate() throws {
     if seeds < 1 { throw ValidationError("--seeds must be at least 1") }
-    if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves].contains(world) || seeds > 1 || json {
+    if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves, .mail].contains(world) || seeds > 1 || json {
       throw ValidationError("--trace is for one world: --seeds 1 of shards, or of a world with a game")
     }
   }
@@ -62,14 +67,23 @@ struct SoakCommand: ParsableCommand {
     let began = clock.now
     var report = SoakReport(world: world.rawValue, firstSeed: firstSeed)
     var failed: String?
+    var reached: [RareBranch: Int] = [:]
     for seed in firstSeed..<(firstSeed &+ UInt64(seeds)) {
       let result = play(seed)
       report.add(result)
+      for branch in result.rareBranches { reached[branch, default: 0] += 1 }
       if seeds == 1, !json { printWorld(result) }
       if report.seeds % 50 == 0 { complain("\(report.seeds) of \(seeds) seeds") }
       if let violation = result.violation {
         failed = violation.description
         break
+      }
+    }
+    if world == .mail, failed == nil {
+      complain(RareBranch.allCases.map { "\($0) was reached by \(reached[$0, default: 0]) seeds" }.joined(separator: "\n"))
+      if seeds >= SoakCommand.seedsForAllBranches, let missed = RareBranch.allCases.first(where: { reached[$0] == nil }) {
+        failed = "no seed has reached the branch \(missed)"
+        report.failures += [failed].compactMap { $0 }
       }
     }
     report.wallSeconds = Double((clock.now - began) / .milliseconds(1)) / 1_000
@@ -99,6 +113,7 @@ struct SoakCommand: ParsableCommand {
     case .breaks: SoakOutcome(GameSoak.run(seed: seed, kind: .breaks), isTraced: trace)
     case .economy: SoakOutcome(GameSoak.run(seed: seed, kind: .economy), isTraced: trace)
     case .moves: SoakOutcome(GameSoak.run(seed: seed, kind: .moves), isTraced: trace)
+    case .mail: SoakOutcome(GameSoak.run(seed: seed, kind: .mail), isTraced: trace)
     case .crowd: SoakOutcome(GameSoak.run(seed: seed, kind: .crowd), isTraced: trace)
     }
   }
@@ -119,6 +134,7 @@ struct SoakOutcome {
   let hashText: String
   let faults: [String]
   var acknowledged = 0
+  var rareBranches: Set<RareBranch> = []
   /// One line per event, where it was asked for.
   var trace: [String] = []
   /// In full, and in one line.
@@ -143,6 +159,7 @@ struct SoakOutcome {
       seed: result.seed, nodes: result.hosts, events: result.events, hash: result.hash,
       hashText: result.hashText, faults: result.faults, trace: (isTraced ? result.diary : []) + [result.figures],
       violation: result.violation.map { ("\($0)", $0.summary) })
+    rareBranches = result.rareBranches
   }
 
   init(_ result: ShardSoakResult) {

@@ -1,4 +1,5 @@
 import NodeCore
+import RathenaBridge
 import RathenaMapHost
 package import RathenaProtocol
 import StandIn
@@ -16,21 +17,30 @@ package struct GameSettings: Sendable {
   /// Players stay on their maps.
   var isSedentary: Bool = false
   var prefersNearDoors: Bool = true
+  /// If false, all hosts are of class 0.
+  var hasVolunteers: Bool = true
+  /// Nil: the product's own.
+  var limits: QueueLimits?
+  /// A `Transcript` speaks for the players.
+  var isTranscribed: Bool = false
 
   package init() {}
 
-  var players: Int { scenario?.players ?? (kind == .crowd ? 300 : 10) }
+  var players: Int { scenario?.players ?? (isTranscribed ? Transcript.players : kind == .crowd ? 300 : 10) }
 
   /// Map-servers have the extension, and players move value around instead of gaining it.
-  var isEconomy: Bool { kind == .economy || kind == .moves }
+  var isEconomy: Bool { kind == .economy || kind == .moves || kind == .mail }
+
+  func checksDatabase(on machine: Int) -> Bool { kind == .mail && machine == 0 }
 
   func roles(of machine: Int) -> Roles {
     if scenario != nil { return machine < bridges ? [.door, .bridge] : scenario?.hasDoorsEverywhere == true ? [.host, .door] : .host }
+    if isTranscribed, machine == 0 { return [.host, .bridge] }
     return machine < bridges ? [.host, .door, .bridge] : [.host, .door]
   }
 
   /// Bridges belong to the operator, and all other machines to volunteers.
-  func trustClass(of machine: Int) -> UInt8 { machine < bridges ? 0 : 1 }
+  func trustClass(of machine: Int) -> UInt8 { machine < bridges || !hasVolunteers ? 0 : 1 }
 }
 
 /// What a world of whole nodes has beside them when they serve a game: players, a char-server, map-servers, and the TCP
@@ -49,6 +59,12 @@ final class Game {
   /// By player. Nothing in the simulated game changes a save point.
   var savePoints: [Place] = []
   var characters: [GameCharacter] = []
+  var mail: MailTable = MailTable()
+  var guild: FakeGuild = FakeGuild()
+  /// Each waits for the char-server's next such answer.
+  var lateAnswers: [LateAnswer] = []
+  /// Of the nodes that have ended.
+  var rareBranches: Set<RareBranch> = []
   /// Characters whose writes fail.
   var rejected: [UInt32] = []
   var players: [GamePart] = []
@@ -109,6 +125,10 @@ final class GamePart {
   var edition: UInt32 = 0
   /// It loads until then.
   var beginsAt: UInt64 = 0
+  /// It neither reads nor acts until then.
+  var stalledUntil: UInt64 = 0
+  /// What it sends at the end of the stall.
+  var unsent: [PartStep] = []
   /// Of its next deadline, in world time.
   var scheduled = UInt64.max
 
@@ -177,6 +197,7 @@ enum GameInput {
   /// The node ends: whether its players have gone is looked at again.
   case finalSaves
   case doorClosing
+  case databaseAnswers(withMail: Bool)
   /// The shell's tick.
   case second
   /// And then whether logs have their saves.

@@ -22,6 +22,13 @@ package enum GameFault: Hashable, Sendable {
   case stopHost(Int, for: UInt64)
   case startHost(Int)
   case freezeNode(Int, for: UInt64)
+  /// The node and its map-servers stand still, and on home also the char-server.
+  case stallHost(Int, for: UInt64)
+  /// All disks take up to this long for a write.
+  case slowDisks(UInt64, for: UInt64)
+  case late(LateAnswer)
+  /// The guild expels the player, whose bound items then belong in its storage.
+  case expel(player: Int)
   /// From all others, from players and from the char-server.
   case cutOff(Int, for: UInt64)
   /// Its links to all others break, and can be made again at once.
@@ -76,6 +83,12 @@ extension GameFault: CustomStringConvertible {
     case .stopHost(let host, let span): "stop host \(host) for \(seconds(span)) s"
     case .startHost(let host): "start host \(host)"
     case .freezeNode(let host, let span): "freeze node \(host) for \(seconds(span)) s"
+    case .stallHost(let host, let span): "stall host \(host) for \(seconds(span)) s"
+    case .slowDisks(let latency, let span): "disks take \(seconds(latency)) s for \(seconds(span)) s"
+    case .late(let late):
+      "the next \(String(late.command, radix: 16)) is \(seconds(late.delay)) s late"
+        + late.faults.map { "; after \(seconds($0.after)) s, \($0.fault)" }.joined()
+    case .expel(let player): "expel player \(player)"
     case .cutOff(let host, let span): "cut off host \(host) for \(seconds(span)) s"
     case .drain(let host, let span): "drain host \(host) for \(seconds(span)) s"
     case .pin(let shard, let host, let span): "pin shard \(shard) on host \(host) for \(seconds(span)) s"
@@ -105,6 +118,7 @@ extension Simulation {
   func apply(_ fault: GameFault, _ game: Game) {
     trace.note(fault: "\(fault)", host: 0, at: time)
     game.verdicts.lastFault = time
+    game.ledger.note("fault: \(fault)", at: time)
     switch fault {
     case .killMapServer(let shard):
       guard let part = mapServer(playing: shard) else { return }
@@ -126,12 +140,14 @@ extension Simulation {
     case .killCharServer(let span):
       guard let part = game.charServer else { return }
       game.ledger.unrest(until: time + span)
+      game.economy.mayLoseBoundItems = true
       end(part, .signal(9), game)
       queue.insert(.whole(.game(.fault(.startCharServer))), at: time + span)
     case .startCharServer: startCharServer(game)
     case .killHost(let host, let span, let losesPower):
       guard isRunning(host) else { return }
       game.ledger.trouble(until: time + span, at: host)
+      if host < game.settings.bridges { game.economy.mayLoseBoundItems = true }
       apply(losesPower ? .powerLoss(host) : .crash(host))
       schedule(.restart(host), at: time + span)
     case .stopHost(let host, let span):
@@ -150,6 +166,23 @@ extension Simulation {
       game.ledger.trouble(until: time + span, at: host)
       game.ledger.nodeFreezes.append(time..<time + span)
       apply(.freeze(host, for: span))
+    case .stallHost(let host, let span):
+      apply(.freezeNode(host, for: span), game)
+      for part in game.parts.values where part.machine == host || host == 0 && part === game.charServer {
+        part.stalledUntil = max(part.stalledUntil, time + span)
+      }
+    case .slowDisks(let latency, let span):
+      game.ledger.unrest(until: time + span)
+      for host in machines.indices {
+        apply(.slowStore(host, latency))
+        schedule(.mendStore(host), at: time + span)
+      }
+    case .late(let late): game.lateAnswers.append(late)
+    case .expel(let player):
+      guard let charServer = game.charServer else { return }
+      direct(charServer, game) { (server: inout StockCharServer, effects) in
+        server.announceExpulsion(of: game.characters[player].player, into: &effects)
+      }
     case .cutOff(let host, let span):
       game.ledger.trouble(until: time + span, at: host)
       apply(.split(1 << UInt64(host)))
@@ -271,7 +304,7 @@ extension Simulation {
     direct(part, game) { (server: inout StockCharServer, _) in server.rejected = Set(characters) }
   }
 
-  private var servingBridge: Int? { running.first { machines[$0].process?.node.rathena.isActive == true } }
+  var servingBridge: Int? { running.first { machines[$0].process?.node.rathena.isActive == true } }
 
   /// Of the host that acts for the shard.
   func mapServer(playing shard: Int) -> GamePart? {

@@ -104,6 +104,8 @@ enum GameRule: Int {
   case nothingDuplicated = 51
   case batchesWhole = 52
   case acknowledgedSavesCount = 53
+  case answersGiven = 54
+  case transcriptHolds = 55
   case verdictTrue = 60
   case playersCounted = 61
 
@@ -123,6 +125,8 @@ enum GameRule: Int {
     case .verdictTrue: "the verdict is OK only while players can play"
     case .playersCounted: "every host counts all players"
     case .acknowledgedSavesCount: "an acknowledged save is written or superseded"
+    case .answersGiven: "a kept answer reaches its player"
+    case .transcriptHolds: "a transcript gets what it expects"
     case .batchesWhole: "a trade, drop or kill counts whole or not at all"
     }
   }
@@ -227,7 +231,9 @@ extension Simulation {
     if case .bridge(.firewall) = event { return }
     if case .bridge(.refusedSave(let save)) = event {
       game.saves.note(save)
-      let stamp = GameCharacter.stamp(ofSave: save.frame).map { " with stamp \($0)" } ?? ""
+      game.economy.note(save)
+      let command = String(save.frame.withUnsafeBytes(Command.of), radix: 16)
+      let stamp = GameCharacter.stamp(ofSave: save.frame).map { " with stamp \($0)" } ?? " (\(command))"
       return game.ledger.note(
         "node \(machine): save of \(save.account ?? 0)\(stamp) from \(save.reign) is refused: \(save.refusal)", at: time
       )
@@ -239,7 +245,7 @@ extension Simulation {
     case .bridge(.multiplexer(.refused(_, let refusal, let command))):
       checkRefusal(refusal, of: "frame \(String(command, radix: 16))", machine)
     case .bridge(.multiplexer(.leftSaveRefused(_, let refusal, _))):
-      checkRefusal(refusal, of: "a recovered save", machine)
+      if !game.economy.isLastRecordUnprovenMail { checkRefusal(refusal, of: "a recovered save", machine) }
     case .mapHost(.mapState(_, .reduced(let reason, _))): game.economy.excuse = "\(reason)"
     case .door(.mapDoor(_, .limbo(let cause, _))): game.ledger.limbos[cause, default: 0] += 1
     case .door(.mapDoor(_, .reentered(let cause, _))): game.ledger.reentries[cause, default: 0] += 1

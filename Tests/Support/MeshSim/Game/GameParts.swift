@@ -8,6 +8,9 @@ import WorldData
 /// Runs the stand-ins.
 extension Simulation {
   func handle(_ input: PartInput, _ part: GamePart, _ game: Game) {
+    if !part.unsent.isEmpty, time >= part.stalledUntil {
+      for step in exchange(&part.unsent, with: []) { perform(step, of: part, game) }
+    }
     var effects = PartEffects()
     part.part.handle(input, now: time + GamePart.clockBegins, into: &effects)
     for step in effects.steps {
@@ -29,8 +32,8 @@ extension Simulation {
   }
 
   func schedule(_ part: GamePart) {
-    guard !part.isFrozen, let deadline = part.part.deadline else { return }
-    let at = max(time, part.beginsAt, deadline > GamePart.clockBegins ? deadline - GamePart.clockBegins : 0)
+    guard !part.isFrozen, let deadline = part.unsent.isEmpty ? part.part.deadline : 0 else { return }
+    let at = max(time, part.beginsAt, part.stalledUntil, deadline > GamePart.clockBegins ? deadline - GamePart.clockBegins : 0)
     guard deadline != .max, at < part.scheduled else { return }
     part.scheduled = at
     queue.insert(.whole(.game(.due(part: part.number, at: at))), at: at)
@@ -39,11 +42,14 @@ extension Simulation {
   func due(_ number: Int32, at: UInt64, _ game: Game) {
     guard let part = game.parts[number], part.scheduled == at else { return }
     part.scheduled = .max
+    if time < part.stalledUntil { return schedule(part) }
     if !part.isFrozen { handle(.due, part, game) }
   }
 
   private func perform(_ step: PartStep, of part: GamePart, _ game: Game) {
     switch step {
+    case .send(_, let bytes) where part === game.charServer && delays(bytes, of: part, game): part.unsent.append(step)
+    case .close where !part.unsent.isEmpty: part.unsent.append(step)
     case .send(let id, let bytes): say(.bytes(bytes), from: .part(part.number, id), game)
     case .connect(let id, let address): connect(part, id, to: address, game)
     case .close(let id): leave(.part(part.number, id), game)
@@ -93,6 +99,7 @@ extension Simulation {
       game.charServer = nil
       if let server = part.part as? StockCharServer {
         game.characters = server.characters.values.sorted { $0.player.account < $1.player.account }
+        (game.mail, game.guild) = (server.mail, server.guild)
       }
     case .mapServer(let server, let machine, let life):
       // A node may hear of it before it has read the last words.
@@ -118,7 +125,9 @@ extension Simulation {
     guard game.charServer == nil else { return }
     var settings = StockCharServer.Settings()
     settings.towns = whole?.document.world.maps.compactMap { LinkMapName($0.name.text) } ?? []
-    let part = game.add(StockCharServer(settings: settings, characters: game.characters), .charServer)
+    var server = StockCharServer(settings: settings, characters: game.characters)
+    (server.mail, server.guild) = (game.mail, game.guild)
+    let part = game.add(server, .charServer)
     game.charServer = part
     reject(game.rejected, game)
     schedule(part)

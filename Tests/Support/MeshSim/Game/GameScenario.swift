@@ -55,7 +55,6 @@ package struct GameScenario: Sendable {
     for round in rounds where world.violation == nil {
       for fault in round {
         world.run(for: chance.below(Nanoseconds.seconds(1)))
-        game.ledger.note("fault: \(fault)", at: world.time)
         world.apply(fault, game)
       }
       world.awaitRecovery(game)

@@ -68,10 +68,21 @@ extension Simulation {
       #endif
       duties.bridge = bridge
     }
+    if let limits = game.settings.limits {
+      duties.bridge?.waitingLimit = limits.backlog
+      // A full queue waits for the next proof, which would now be once per save.
+      duties.bridge?.proofWait = Nanoseconds.milliseconds(5)
+      duties.bridge?.flushSlice = limits.backlogSlice
+      duties.bridge?.commitLimit = limits.commit
+      duties.queueLimits.waitingForLog = limits.waitingForLog
+      duties.queueLimits.resentAtOnce = limits.resentAtOnce
+    }
     handle(.rathena(.begin(duties)), on: machine, process)
+    if game.settings.checksDatabase(on: machine) { beginDatabaseChecks(on: machine, process) }
   }
 
   func endGame(on machine: Int, _ process: Process<Channel>, losesPower: Bool, _ game: Game) {
+    game.rareBranches.formUnion(process.node.rathena.bridgeCounters?.rareBranches ?? [])
     // Its doors go with it; who has said goodbye has nobody left at his map-servers.
     if process.saysGoodbye {
       game.ledger.troubles[machine] = time
@@ -86,6 +97,10 @@ extension Simulation {
     }
     end(own, losesPower: losesPower, game)
     for number in game.parts.keys.sorted() where game.parts[number]?.machine == machine { game.parts[number] = nil }
+  }
+
+  func reachedBranches(_ game: Game) -> Set<RareBranch> {
+    game.rareBranches.union(running.flatMap { machines[$0].process?.node.rathena.bridgeCounters?.rareBranches ?? [] })
   }
 
   // MARK: What the node wants
@@ -119,6 +134,7 @@ extension Simulation {
       for (_, server) in links where server.shard == shard {
         keep(.news(.serving, of: server), machine, process, game)
       }
+    case .bridge(.databaseCheck): askDatabase(on: machine, process)
     default: noted(event, by: machine, game)
     }
   }
@@ -187,7 +203,9 @@ extension Simulation {
       keep(.exited(server, exit), machine, process, game)
     case .keeper(let timer): keep(.deadline(timer), machine, process, game)
     case .empty(let shard): handle(.rathena(.empty(shard)), on: machine, process)
+    case .databaseAnswers(let withMail): takeDatabaseAnswer(withMail: withMail, on: machine, process, game)
     case .second:
+      if game.settings.checksDatabase(on: machine) { handle(.rathena(.checkDatabase), on: machine, process) }
       var site = DoorSite()
       if whole?.draining.contains(machine) == true { site.drained = [directory.identities[machine].host] }
       handle(.rathena(.site(site)), on: machine, process)

@@ -1,3 +1,4 @@
+package import RathenaBridge
 package import RathenaProtocol
 import SecureChannel
 import StandIn
@@ -21,7 +22,23 @@ package struct GameSoakResult: Sendable {
   package let figures: String
   package let violation: Violation?
 
+  package let rareBranches: Set<RareBranch>
+
   package var hashText: String { hexadecimal(hash) }
+
+  init(of world: SecureSimulation, _ game: Game, seed: UInt64, faults: [String], replay: String) {
+    let ledger = game.ledger
+    (self.seed, self.faults, diary) = (seed, faults, ledger.diary)
+    (hosts, hash, events) = (world.settings.hosts, world.trace.hash, world.counters.events)
+    (redirects, logouts) = (ledger.redirects, ledger.limbos[.moved] ?? 0)
+    figures =
+      "\(ledger.entries) logins, \(ledger.disconnects) disconnects, \(ledger.mapChanges) changes of map, \(ledger.gains) gains, "
+      + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
+      + "longest gap \(seconds(ledger.longestGap)) s"
+      + (game.settings.isEconomy ? ", \(game.economy.deeds) deeds" : "")
+    violation = world.explainedViolation(game, seed: seed, replay: replay)
+    rareBranches = world.reachedBranches(game)
+  }
 }
 
 /// Whole nodes that serve a game: players on stock clients, doors, map-servers, bridge and char-server. They settle, faults
@@ -38,6 +55,8 @@ package enum GameSoak {
     case economy
     /// The same play under stops and moves only. Nothing may be lost.
     case moves
+    /// The same play with mail and guild-bound items, a late char-server, stalled hosts and small queues.
+    case mail
   }
 
   private static let settling = Nanoseconds.seconds(25)
@@ -62,6 +81,7 @@ package enum GameSoak {
     game.bridges = whole.voters == 1 ? 1 : 2
     game.kind = kind
     game.planted = planted
+    if kind == .mail { MailPlan.choose(&game, voters: whole.voters, &chance) }
     whole.game = game
     settings.whole = whole
     return play(settings, whole, seed: seed, faults, &chance)
@@ -72,13 +92,19 @@ package enum GameSoak {
   ) -> GameSoakResult {
     let (world, game) = SecureSimulation.playing(settings, &chance)
     // Brief runs, so that many seeds are cheap.
-    let isBrief = game.settings.kind == .economy
+    let isBrief = game.settings.kind == .economy || game.settings.kind == .mail
     let faulty = isBrief ? Nanoseconds.seconds(6) : faulty
     world.run(until: isBrief ? game.ledger.isCalmFrom : settling)
     var faults: [String] = []
     if world.violation == nil {
-      let all = wanted ?? (0..<(1 + chance.below(isBrief ? 3 : 6))).map { _ in fault(settings, whole, &chance) }
+      let isMail = wanted == nil && game.settings.kind == .mail
+      let count = wanted != nil || isMail ? 0 : 1 + chance.below(isBrief ? 3 : 6)
+      let all = wanted ?? (0..<count).map { _ in fault(settings, whole, &chance) }
       var plan = all.map { (at: world.time + chance.below(faulty), fault: $0) }
+      if isMail {
+        plan = MailPlan.faults(hosts: settings.hosts, shards: whole.shards, game.settings, &chance)
+          .map { (world.time + $0.after, $0.fault) }
+      }
       if game.settings.kind == .breaks {
         // Within a millisecond as often as within seconds.
         plan += plan.map {
@@ -88,7 +114,7 @@ package enum GameSoak {
           )
         }
       }
-      if wanted == nil, game.settings.kind != .game, game.settings.kind != .crowd {
+      if wanted == nil, [.breaks, .economy, .moves].contains(game.settings.kind) {
         plan += bridgeChange(from: world.time + chance.below(faulty), mayKill: isBrief, &chance)
         if chance.below(2) == 0, let last = plan.last {
           let start = max(world.time, last.at - chance.below(Nanoseconds.seconds(8)))
@@ -103,33 +129,11 @@ package enum GameSoak {
         world.queue.insert(.whole(.game(.fault(fault))), at: at)
       }
       world.run(until: max(world.time + faulty, plan.map(\.at).max() ?? 0))
-      let end = max(world.time, game.ledger.isCalmFrom) + calm
-      if isBrief {
-        world.run(until: max(world.time, game.ledger.isCalmFrom))
-        world.run(until: end) { world.astray(game) == nil }
-      } else {
-        world.run(until: max(end, game.replacementEnd))
-      }
-      world.expectEverybodyIn(game)
     }
-    if world.violation == nil {
-      world.endPlay(game)
-      world.run(until: world.time + leaving) { isBrief && world.isAtRest(game) }
-      world.expectNobodyLeft(game, isSaved: !game.settings.isEconomy)
-      if !isBrief { world.expectStandbys(game) }
-      if game.settings.isEconomy { world.expectTotalsKept(game) }
-    }
-    let violation = world.explainedViolation(
-      game, seed: seed, replay: "mesh-sim soak --world \(game.settings.kind) --seeds 1 --first-seed \(seed)")
-    let ledger = game.ledger
+    if isBrief { world.finishBriefly(game) } else { world.finish(game) }
     return GameSoakResult(
-      seed: seed, hosts: settings.hosts, hash: world.trace.hash, events: world.counters.events, faults: faults,
-      diary: ledger.diary, redirects: ledger.redirects, logouts: ledger.limbos[.moved] ?? 0,
-      figures:
-        "\(ledger.entries) logins, \(ledger.disconnects) disconnects, \(ledger.mapChanges) changes of map, \(ledger.gains) gains, "
-        + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
-        + "longest gap \(seconds(ledger.longestGap)) s"
-        + (game.settings.isEconomy ? ", \(game.economy.deeds) deeds" : ""), violation: violation)
+      of: world, game, seed: seed, faults: faults,
+      replay: "mesh-sim soak --world \(game.settings.kind) --seeds 1 --first-seed \(seed)")
   }
 
   /// In two of three worlds the bridge ends while saves are unwritten, or while its state cannot be written.
@@ -192,6 +196,37 @@ extension SecureSimulation {
 }
 
 extension Simulation {
+  /// After the last fault: all is well for a while, and everybody leaves.
+  func finish(_ game: Game) {
+    run(until: max(max(time, game.ledger.isCalmFrom) + GameSoak.calm, game.replacementEnd))
+    expectEverybodyIn(game)
+    guard violation == nil else { return }
+    endPlay(game)
+    run(for: GameSoak.leaving)
+    expectNobodyLeft(game, isSaved: !game.settings.isEconomy)
+    expectStandbys(game)
+    if game.settings.isEconomy { expectTotalsKept(game) }
+  }
+
+  /// The same, but each phase ends as soon as it can.
+  func finishBriefly(_ game: Game) {
+    game.lateAnswers = []
+    let end = max(time, game.ledger.isCalmFrom) + GameSoak.calm
+    run(until: max(time, game.ledger.isCalmFrom))
+    run(until: end) { astray(game) == nil && (game.settings.kind != .mail || isEverybodyServed(game)) }
+    expectEverybodyIn(game)
+    if game.settings.kind == .mail { expectAnswersGiven(game) }
+    guard violation == nil else { return }
+    endPlay(game)
+    run(until: time + GameSoak.leaving) { isAtRest(game) }
+    expectNobodyLeft(game, isSaved: false)
+    expectTotalsKept(game)
+  }
+
+  private func isEverybodyServed(_ game: Game) -> Bool {
+    game.ledger.players.allSatisfy { $0.servedAt > game.ledger.isCalmFrom }
+  }
+
   /// With what led to it, and how to repeat it.
   func explainedViolation(_ game: Game, seed: UInt64, replay: String) -> Violation? {
     guard var explained = violation else { return nil }
@@ -200,11 +235,17 @@ extension Simulation {
     return explained
   }
 
+  func maps(ofShard index: Int) -> [LinkMapName] {
+    guard let world = whole?.document.world, let shard = world.shards.first(where: { $0.id == whole?.shards[index] })
+    else { preconditionFailure("the world has no shard \(index)") }
+    return shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
+  }
+
   func startGame(_ game: Game, _ chance: inout Chance) {
     guard let whole else { return }
     let world = whole.document.world
-    let town = world.shards.first { game.settings.kind == .crowd && $0.id == whole.shards[0] }
-    let maps = (town?.maps.map { world.maps[$0] } ?? world.maps).compactMap { LinkMapName($0.name.text) }
+    let isTown = game.settings.kind == .crowd
+    let maps = isTown ? maps(ofShard: 0) : world.maps.compactMap { LinkMapName($0.name.text) }
     game.characters = (0..<game.settings.players).map { index in
       let account = Game.firstAccount + UInt32(index)
       return GameCharacter(
@@ -214,15 +255,18 @@ extension Simulation {
     }
     for index in game.characters.indices where game.settings.isEconomy {
       (game.characters[index].zeny, game.characters[index].items) = (Economy.startingZeny, Economy.startingItems)
+      if game.settings.kind == .mail { game.characters[index].boundItems = Economy.startingBoundItems }
+      if game.settings.isTranscribed { game.characters[index].place.map = self.maps(ofShard: index)[0] }
     }
     game.savePoints = game.characters.map(\.savePoint)
-    game.noSaveMaps = Set(stride(from: 0, to: maps.count, by: 2).map { maps[$0] })
+    if !game.settings.isTranscribed { game.noSaveMaps = Set(stride(from: 0, to: maps.count, by: 2).map { maps[$0] }) }
     startCharServer(game)
     for index in 0..<game.settings.players {
       var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(index))
-      settings.words = (0..<40).map { _ in game.settings.isEconomy ? Economy.words(maps, &chance) : words(maps, &chance) }
+      settings.words = (0..<40).map { _ in words(maps, game.settings, &chance) }
+      if game.settings.isTranscribed { settings.words = [] }
       if game.settings.isSedentary { settings.words = ["@zeny 1"] }
-      if town != nil { settings.interval = Nanoseconds.seconds(2) }
+      if isTown { settings.interval = Nanoseconds.seconds(2) }
       settings.repeatsWords = true
       settings.seed = chance.next()
       let player = game.add(Players(settings: settings), .player(index))
@@ -234,9 +278,11 @@ extension Simulation {
     queue.insert(.whole(.game(.check)), at: Nanoseconds.seconds(1))
   }
 
-  private func words(_ maps: [LinkMapName], _ chance: inout Chance) -> String {
-    switch chance.below(10) {
-    case 0, 1: "@warp \(maps[chance.below(maps.count)]) \(10 + chance.below(100)) \(10 + chance.below(100))"
+  private func words(_ maps: [LinkMapName], _ settings: GameSettings, _ chance: inout Chance) -> String {
+    if settings.kind == .mail { return MailPlan.words(maps, players: settings.players, &chance) }
+    if settings.isEconomy { return Economy.words(maps, &chance) }
+    return switch chance.below(10) {
+    case 0, 1: Economy.warp(maps, &chance)
     case 2: "@item 501 1"
     case 3: "@count 1"
     case 4: "@fight"

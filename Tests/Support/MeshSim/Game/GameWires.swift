@@ -61,6 +61,10 @@ extension Simulation {
 
   func arrives(on number: Int32, at side: Int, _ game: Game) {
     guard let wire = game.wires[number], let words = wire.lines[side].first else { return }
+    if case .part(let part, _) = wire.ends[side], let end = game.parts[part]?.stalledUntil, time < end {
+      queue.insert(.whole(.game(.arrives(wire: number, side: side))), at: end)
+      return
+    }
     if isHeld(wire, side, words, game) {
       queue.insert(.whole(.game(.arrives(wire: number, side: side))), at: time + retry)
       return

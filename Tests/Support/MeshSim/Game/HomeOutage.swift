@@ -75,7 +75,6 @@ package struct HomeOutage: Sendable {
     var owners = currentOwners()
     let back = world.time + span
     let fault: GameFault = kind == .cutOff ? .cutOff(0, for: span) : .killHost(0, for: span, losesPower: true)
-    game.ledger.note("fault: \(fault)", at: world.time)
     world.apply(fault, game)
     while world.time < back + HomeOutage.aftermath, world.violation == nil {
       world.run(for: HomeOutage.sampling)
