@@ -121,12 +121,14 @@ import Wire
   mutating func everyHostWithACopyKeepsASaveThatIsRejectedLater(number: UInt32, crashes: Int) {
     self = CachedEntryTests(checksSaves: true)
     let player = Made.player(number)
-    var reigns = [reign]
+    var (reigns, unread) = ([reign], [[UInt8]]())
     for _ in 0..<crashes {
       crash()
       reEnter(player)
       reigns.append(reign)
+      unread += rig.upstream
     }
+    rig.upstream = unread
     let failure = SQLFailure(number: 1_449, table: "inventory", message: "no such definer")
     rig.work { $0.command == Command.saveStorage ? failure : nil }
     let inventory = SaveTarget(Command.saveStorage, of: player.character)
