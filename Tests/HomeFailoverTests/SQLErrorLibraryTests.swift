@@ -7,8 +7,8 @@ import Testing
 final class SQLErrorLibraryTests {
   private let begin: String = "SELECT `key`, `index`, `value` FROM `variables` WHERE `account_id`='2147483646'"
   private let end: String = "SELECT `key`, `index`, `value` FROM `variables` WHERE `account_id`='2147483645'"
-  private let clean: String = "mesh_sql|0|"
-  private let duplicate: String = "INSERT INTO `items`(`from`) VALUES (1)"
+  private let clean: String = "mesh_sql|0|ok"
+  private let duplicate: String = "INSERT INTO `items`(`from`, `nameid`) VALUES (1, 512)"
   private let folder: String
   private let database: LabDatabase
 
@@ -25,7 +25,8 @@ final class SQLErrorLibraryTests {
   /// One test, because a database takes seconds to make.
   @Test func markersReportErrorsAndLostWritesEndTheClient() throws {
     try database.rows(
-      "CREATE DATABASE game; CREATE TABLE game.items (`from` INT PRIMARY KEY); INSERT INTO game.items VALUES (1), (2)")
+      "CREATE DATABASE game; CREATE TABLE game.items (`from` INT PRIMARY KEY, nameid INT); "
+        + "INSERT INTO game.items (`from`) VALUES (1), (2)")
     let tests = URL(fileURLWithPath: #filePath).deletingLastPathComponent().path
     let source = tests + "/../../Sources/Programs/mesh-sql-errors/sql_errors.c"
     for words in [
@@ -37,6 +38,55 @@ final class SQLErrorLibraryTests {
     try checkLookalikes()
     try checkExits()
     try checkSharedLogin()
+    for engine in ["MyISAM", "InnoDB"] {
+      for mode in ["STRICT_TRANS_TABLES", "TRADITIONAL"] { try checkUnfitValues(engine: engine, mode: mode) }
+    }
+    try checkLimitsOfFitting()
+  }
+
+  private func checkUnfitValues(engine: String, mode: String) throws {
+    for value in UnfitValue.all {
+      for form in [value.statement, "?" + value.statement] {
+        let table = "CREATE TEMPORARY TABLE t (\(value.columns)) CHARSET ascii ENGINE \(engine)"
+        let lines = try client(
+          [
+            table, value.setUp, "SET sql_mode = '\(mode)'", "SET @mode = @@sql_mode", begin, form, end,
+            "SELECT @mode = @@sql_mode", "SELECT * FROM t",
+          ], program: value.columns.contains("`key`") ? "./login-server" : "./client")
+        let comment: Comment = "\(engine), \(mode), \(form): \(lines)"
+        let answers = Array(lines.dropFirst(value.error == 0 ? 1 : 2))
+        try #require(answers.count >= 2 && lines.contains("failed") == (value.error != 0), comment)
+        #expect(answers[0].hasPrefix("mesh_sql|\(value.error)|t\t") && answers[0].contains(value.report), comment)
+        #expect(answers[1] == "1" && (value.error != 0 || Array(answers.dropFirst(2)) == value.rows), comment)
+      }
+    }
+  }
+
+  private func checkLimitsOfFitting() throws {
+    func reports(_ statements: String...) throws -> [String] {
+      try client(statements).filter { $0 != clean }.map { String($0.prefix { $0 != "\t" }) }
+    }
+    try database.rows(
+      """
+      USE game; CREATE TABLE bag (nameid SMALLINT, refine TINYINT); CREATE TABLE delays (skill INT PRIMARY KEY, tick INT);
+      CREATE TABLE small (n INT) ENGINE MEMORY MAX_ROWS 1; CREATE TABLE audited (n INT);
+      CREATE TRIGGER audit BEFORE INSERT ON audited FOR EACH ROW INSERT INTO bag VALUES (1, 300)
+      """)
+    #expect(try reports("INSERT INTO bag VALUES (1, 300)") == ["failed"], "outside a save")
+    #expect(try reports(begin, "INSERT INTO delays (skill, tick) VALUES (1, 1), (1, 1)", end) == [])
+    #expect(
+      try reports(begin, "INSERT INTO small SELECT * FROM seq_1_to_100000", end) == ["failed", "mesh_sql|1114|small"])
+    let names = "CREATE TEMPORARY TABLE names (`key` CHAR(9)) CHARSET latin1"
+    #expect(try reports(names, begin, "DELETE FROM names WHERE `key` = '가'", end) == ["mesh_sql|0|names"])
+    for verb in ["INSERT", "REPLACE"] {
+      #expect(try reports(begin, verb + " INTO audited VALUES (1)", end) == ["failed", "mesh_sql|1264|audited"])
+    }
+    // The database lists only 64 warnings at first.
+    for (item, second) in [(512, ["mesh_sql|0|bag"]), (70_000, ["failed", "mesh_sql|1264|bag"])] {
+      let many =
+        "INSERT INTO bag (nameid, refine) VALUES " + String(repeating: "(1, 300), ", count: 70) + "(\(item), 0)"
+      #expect(try reports(begin, many, begin, many, end) == ["failed", "mesh_sql|2000|bag"] + second)
+    }
   }
 
   /// Another game's save comes between a failed statement and the end of its save. A marker has two queries.
@@ -48,7 +98,7 @@ final class SQLErrorLibraryTests {
   }
 
   private func checkReports() throws {
-    #expect(try client([begin, "SELECT * FROM items", "?SELECT 1", end]) == [clean, "1", "2", clean])
+    #expect(try client([begin, "SELECT `from` FROM items", "?SELECT 1", end]) == [clean, "1", "2", clean])
     // The second row fails, after the query has succeeded.
     let late = "SELECT `from`, (SELECT 1 FROM items b WHERE b.`from` <= a.`from`) FROM items a"
     let failures = [
@@ -113,5 +163,6 @@ final class SQLErrorLibraryTests {
     let ending = process.waitForEnding(within: 120)
     try #require(ending == .exited(exit), "\(process.logTail())")
     return try String(contentsOfFile: log, encoding: .utf8).split(separator: "\n").map(String.init)
+      .filter { !$0.hasPrefix("[Notice]: athena-mesh: ") }
   }
 }

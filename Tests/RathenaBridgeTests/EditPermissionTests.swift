@@ -72,6 +72,38 @@ import Wire
     #expect(!mayEdit(rig))
   }
 
+  /// The next bridge must repeat the kept save, and only that one.
+  @Test(arguments: [false, true]) func anotherAccountsKeptSaveDelaysNoEdit(hasNewOwner: Bool) {
+    let (victim, reign) = (Made.player(2), BridgeRig.reign)
+    var rig = BridgeRig(checksSaves: true)
+    rig.startMapServer()
+    for person in [victim, player] { rig.enter(person, group: 0) }
+    for (ticket, person) in zip(UInt32(1)..., [victim, player]) {
+      rig.up(Made.save(person, final: true))
+      rig.down(Made.saveAnswer(person))
+      let failure = SQLFailure(number: 1_644, table: "char", message: "no")
+      rig.down(SQLMarker(.after, .char, ticket: ticket).answer(person == victim ? failure : nil))
+    }
+    let owner = Reign(shard: reign.shard, host: reign.host, epoch: Epoch(reign.epoch.rawValue + (hasNewOwner ? 1 : 0)))
+    rig.mesh.placements = [ShardPlacement(shard: reign.shard, owner: owner, members: [], succession: [])]
+    rig.handle(.ownerChanged(owner.shard))
+    for person in [victim, player] { rig.handle(.editWanted(account: person.account)) }
+    #expect([victim, player].map { rig.bridge.multiplexer.mayEdit(account: $0.account) } == [false, true])
+
+    var stored: [[UInt8]: [UInt8]] = [:]
+    for write in rig.effects.writes { stored[write.key] = write.value }
+    var mesh = rig.mesh
+    mesh.stored = stored.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+    var next = BridgeRig { $0 = mesh }
+    for (sequence, person) in zip(UInt64(4)..., [victim, player]) {
+      Made.save(person, final: true).withUnsafeBytes {
+        next.receive(.left(reign, by: reign.epoch, sequence: sequence, $0))
+      }
+      #expect(next.bridge.multiplexer.counters.leftSavesPassed == 1)
+    }
+    #expect(next.bridge.multiplexer.counters.repeated == 1)
+  }
+
   /// The bridge crashes before the periodic write of its acknowledgements.
   @Test func theNextBridgeRepeatsNoSaveAfterAPermission() {
     let save = Made.save(player, final: true)

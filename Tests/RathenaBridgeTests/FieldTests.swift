@@ -201,7 +201,7 @@ extension [UInt8] {
     var rig = stage(class: trustClass)
     let hotkeyLevel = 13 + 8_192
     #expect(rig.send(save.with(UInt16(300), at: hotkeyLevel)) == .passed)
-    #expect(rig.upstream == [save.with(UInt16(trustClass == 0 ? 300 : 255), at: hotkeyLevel)])
+    #expect(rig.upstream == [save.with(UInt16(300), at: hotkeyLevel)])
   }
 
   @Test func anItemAnnouncementNamesAKnownMonsterOrNone() throws {

@@ -91,6 +91,24 @@ import Wire
     #expect(content.answers.map(\.number) == (isGiven ? [] : [number]))
   }
 
+  @Test(arguments: [false, true]) mutating func aKeptSaveLeavesItsShardInTheCut(isOfItems: Bool) throws {
+    rig = BridgeRig(checksSaves: true)
+    start()
+    rig.up(isOfItems ? Made.saveStorage(player, table: 3, item: 501) : Made.save(player, final: true))
+    if !isOfItems { rig.down(Made.saveAnswer(player)) }
+    rig.down(SQLMarker(.after, .char, ticket: 1).answer(SQLFailure(number: 1_644, table: "", message: "no")))
+    makeReady()
+    rig.handle(.endCut(7))
+    guard case .ended(.success(let content))? = events.last else { throw CutFailure.tooSlow }
+    #expect(content.shards.map(\.reign) == [reign] && content.keptOwners == 1)
+    func record(_ type: MapRecordType, _ lists: [UInt64: [[UInt8]]] = [15: [[1]]]) -> MapRecordChange {
+      MapRecordChange(MapRecordKey(type, name: [1]), RecordFields(numbers: [3: 50], lists: lists).encoded)
+    }
+    let all: [MapRecordChange] = [record(.shop), record(.monster), record(.groundItem)]
+    let wanted: [MapRecordChange] = isOfItems ? [record(.shop), record(.monster, [:])] : all
+    #expect(content.consistentRecords(all, of: reign.shard) == wanted)
+  }
+
   @Test mutating func aCutWaitsForTheCommitOfAnAttachment() {
     rig = BridgeRig(isReplicated: true)
     start()

@@ -6,7 +6,6 @@ import Wire
 @testable import RathenaTestSupport
 
 private let trigger = SQLFailure(number: 1_449, table: "char", message: "no such definer")
-private let unfitText = SQLFailure(number: 1_366, table: "", message: "incorrect string value")
 
 extension Rig {
   /// Plays home's servers for all frames that they have been sent. Returns the saves that the database has accepted.
@@ -341,31 +340,34 @@ extension Rig {
     #expect(rig.multiplexer.hasKeptSaves == (error != 1_062))
   }
 
-  @Test(arguments: [0, 1] as [UInt8], [true, false])
-  func onlyAVolunteersUnfitVariableIsLeftOut(trustClass: UInt8, isAboutText: Bool) {
-    let entries = ["coins", "clé"].map { Array(player.variable($0).dropFirst(VariableChange.headerSize)) }
-    let save = VariableChange.frame(entries, for: player.key)
-    var rig = stage(class: trustClass)
-    rig.send(save)
-    rig.work { _ in isAboutText ? unfitText : trigger }
-    rig.tick()
-    let isRepaired = trustClass == 1 && isAboutText
-    #expect(rig.work() == [isRepaired ? player.variable("coins") : save])
-    #expect(rig.journal.map(\.bytes) == (isRepaired ? [save] : []) && !rig.multiplexer.hasKeptSaves)
+  @Test func aSaveWithAnAdjustedValueIsWrittenAndReported() {
+    let cause = SQLFailure(number: 0, table: "hotkey", message: "out of range")
+    let rig = rejected(player.save(final: true), for: cause)
+    #expect(!rig.multiplexer.hasKeptSaves && rig.row(player.key) == nil)
+    #expect(rig.multiplexer.adjustedSaves.map(\.cause) == [cause])
   }
 
-  @Test func aVolunteersPetIsWrittenWithoutItsUnfitName() throws {
-    let record = try #require(LinkDialect.stock.fields[0x3082]?.record)
-    let name = try #require(record["name"])
-    let saves = ["René", "Ren??"].map {
-      Made.frame(0x3082, size: 8 + record.size, [4: player.account, 16: player.things], text: [8 + name.offset: $0])
-    }
-    var rig = stage(class: 1)
-    rig.down(player.possessions[0])
-    rig.send(saves[0])
-    rig.work { _ in unfitText }
+  @Test func aSaveThatAnOutdatedLibraryHasRejectedIsWrittenAfterTheRestart() {
+    var rig = rejected(player.save(), for: SQLFailure(number: 1_264, table: "hotkey", message: "out of range"))
+    var withoutText = SQLMarker(.after, .char, ticket: 0).answer(nil)
+    withoutText[withoutText.count - 3] = 0
+    rig.down(withoutText)
+    #expect(rig.multiplexer.outdatedServers == [.char] && rig.multiplexer.hasKeptSaves)
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    rig.work()
     rig.tick()
-    #expect(rig.work() == [saves[1]] && !rig.multiplexer.hasKeptSaves)
+    rig.work { _ in SQLFailure(number: 0, table: "hotkey", message: "out of range") }
+    #expect(rig.multiplexer.outdatedServers.isEmpty && !rig.multiplexer.hasKeptSaves)
+  }
+
+  @Test func anotherPlayersBoundItemsDoNotWait() {
+    var rig = rejected(player.save())
+    rig.send(other.save(final: true))
+    let retrieval = Made.frame(Command.returnBoundItems, [2: other.character, 6: other.account], u16: [10: 7])
+    rig.send(retrieval)
+    rig.work(until: retrieval)
+    #expect(rig.upstream.contains(retrieval) && rig.multiplexer.hasKeptSaves)
   }
 
   @Test func theOperatorCanGiveASaveUp() {

@@ -252,6 +252,7 @@ struct Suite {
         try NetworkScenes(game, usesConnect: false).play(
           game.options.isFull ? NetworkScene.allCases.filter { $0 != .killOwner } : NetworkScene.quick)
       },
+      Suite("extreme-values", .quick, plan: { _ in ExtremeValueRun.plan }) { try ExtremeValueRun(game: $0).play() },
       Suite("two-games", .quick, plan: { _ in TwoGames.plan }, play: { try TwoGames($0).play() }),
       Suite("shops", .quick) { _ in
         ShopSurvival.plan(hosts: [0, 1], shards: true)

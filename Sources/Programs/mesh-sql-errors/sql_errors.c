@@ -2,11 +2,12 @@
 //
 // It wraps the database's client library and remembers the first error. Before and after a save, the bridge reads the
 // variables of a reserved account. Such a marker never reaches the database. Its result is one row: `mesh_sql`, the number
-// of the first error since the previous marker or 0, and "TABLE\tMESSAGE" or nothing.
+// of the first error since the previous marker or 0, and "TABLE\tMESSAGE" or "ok".
+//
+// Within a save, it has the database store the nearest value where one does not fit. The row then has 0 and that message.
 //
 // With $MESH_EXIT_ON_LOST_WRITE, a transient error outside a save ends the server before it can answer.
 #define _GNU_SOURCE
-#include <ctype.h>
 #include <dlfcn.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -16,6 +17,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "value_rules.h"
+
 // Handles stay opaque and symbols have no version, so one build fits both libmariadb and libmysqlclient.
 typedef struct connection connection;
 typedef struct statement statement;
@@ -24,10 +27,16 @@ unsigned mysql_errno(connection *handle);
 const char *mysql_error(connection *handle);
 unsigned mysql_stmt_errno(statement *handle);
 const char *mysql_stmt_error(statement *handle);
+unsigned mysql_warning_count(connection *handle);
+int mysql_real_query(connection *handle, const char *query, unsigned long size);
+int mysql_stmt_execute(statement *handle);
+result *mysql_store_result(connection *handle);
+char **mysql_fetch_row(result *rows);
+void mysql_free_result(result *rows);
+unsigned long long mysql_affected_rows(connection *handle);
+unsigned long long mysql_insert_id(connection *handle);
 
 enum {
-  // 64 characters, if they are ASCII.
-  table_size = 65,
   // A frame states a value's length in one byte.
   report_limit = 250,
   // The servers use one or two prepared statements at a time. An older one's error is reported without its table.
@@ -37,7 +46,22 @@ enum {
   queries_per_marker = 2,
   // In seconds. The bridge repeats a save that has had no answer for so long.
   answer_time = 10,
+  // The client library's number for it.
+  unknown_error = 2000,
+  // The client library's longest message.
+  message_size = 512,
+  // Bytes of a line in the server's log. The longest UPDATE of a character fits.
+  log_limit = 2048,
 };
+
+// A statement on its way to the database.
+typedef struct {
+  connection *link;
+  // Only one of these two is set.
+  statement *prepared;
+  text query;
+  summary about;
+} request;
 
 // Each thread has its own, so a fork's background queries are never taken for a part of a save.
 static _Thread_local struct {
@@ -49,12 +73,16 @@ static _Thread_local struct {
   // One more byte than is sent shows whether the limit cuts a character.
   char report[report_limit + 2];
   char query_table[table_size];
-  struct {
-    const statement *handle;
-    char table[table_size];
-  } prepared[prepared_limit];
+  request prepared[prepared_limit];
   unsigned prepared_count;
 } seen;
+
+// What the server's last write has returned, because this library's own queries replace it in the connection.
+static _Thread_local struct {
+  const connection *link;
+  unsigned long long affected_rows;
+  unsigned long long insert_id;
+} written;
 
 // The result of a marker.
 static _Thread_local struct {
@@ -83,63 +111,6 @@ static void *find_original(const char *name) {
 // A server with AddressSanitizer would refuse to start behind another library. This one replaces nothing of the C library.
 const char *__asan_default_options(void) { return "verify_asan_link_order=0"; }
 
-// MARK: Reading statements
-
-typedef struct {
-  const char *at;
-  const char *end;
-} text;
-
-static bool take(text *rest, const char *expected) {
-  const size_t size = strlen(expected);
-  if ((size_t)(rest->end - rest->at) < size || memcmp(rest->at, expected, size) != 0) return false;
-  rest->at += size;
-  return true;
-}
-
-static bool is_word_part(char byte) { return isalnum((unsigned char)byte) || byte == '_' || byte == '$'; }
-
-// Takes a word, a quoted text with its quotes, or one other byte.
-static text take_token(text *rest) {
-  while (rest->at < rest->end && isspace((unsigned char)*rest->at)) rest->at++;
-  if (rest->at == rest->end) return *rest;
-  const char *start = rest->at++;
-  if (*start == '`' || *start == '\'' || *start == '"') {
-    while (rest->at < rest->end) {
-      const char byte = *rest->at++;
-      if (byte == *start) break;
-      if (byte == '\\' && *start != '`' && rest->at < rest->end) rest->at++;
-    }
-  } else if (is_word_part(*start)) {
-    while (rest->at < rest->end && is_word_part(*rest->at)) rest->at++;
-  }
-  return (text){start, rest->at};
-}
-
-// Takes a table's name, and returns it without its quotes and its database.
-static text take_name(text *rest) {
-  text name = take_token(rest);
-  if (take(rest, ".")) name = take_token(rest);
-  if (name.end - name.at >= 2 && *name.at == '`') return (text){name.at + 1, name.end - 1};
-  return name.at < name.end && is_word_part(*name.at) ? name : (text){name.at, name.at};
-}
-
-static bool is_keyword(text token, const char *word) {
-  return (size_t)(token.end - token.at) == strlen(word) && strncasecmp(token.at, word, strlen(word)) == 0;
-}
-
-static void find_table(text rest, char table[table_size]) {
-  table[0] = '\0';
-  while (rest.at < rest.end) {
-    const text token = take_token(&rest);
-    if (is_keyword(token, "FROM") || is_keyword(token, "INTO") || is_keyword(token, "UPDATE")) {
-      const text name = take_name(&rest);
-      snprintf(table, table_size, "%.*s", (int)(name.end - name.at), name.at);
-      return;
-    }
-  }
-}
-
 // The whole statement must match, so that a player's text inside another one cannot.
 static bool is_marker(text rest, bool *begins_save) {
   if (!take(&rest, "SELECT `key`, `index`, `value` FROM ")) return false;
@@ -165,6 +136,14 @@ static int exit_code(unsigned error) {
   }
 }
 
+static void set_report(const char *table, const char *message) {
+  if (snprintf(seen.report, sizeof seen.report, "%s\t%s", table, message) > report_limit) {
+    size_t size = report_limit;
+    while (size > report_limit - 3 && (seen.report[size] & 0xc0) == 0x80) size--;
+    seen.report[size] = '\0';
+  }
+}
+
 static void note(unsigned error, const char *table, const char *message) {
   if (!seen.is_in_save && exit_code(error) != 0 && getenv("MESH_EXIT_ON_LOST_WRITE") != NULL) {
     dprintf(STDERR_FILENO, "[Fatal Error]: athena-mesh: ending, because a write may be lost. Table `%s`, error %u: %s\n",
@@ -173,37 +152,38 @@ static void note(unsigned error, const char *table, const char *message) {
     _exit(exit_code(error));
   }
   if (seen.error != 0) return;
-  // A failure without a number must not read as a success. 2000 is the client's "unknown error".
-  seen.error = error != 0 ? error : 2000;
+  // A failure without a number must not read as a success.
+  seen.error = error != 0 ? error : unknown_error;
   seen.error_time = time(NULL);
-  if (snprintf(seen.report, sizeof seen.report, "%s\t%s", table, message) > report_limit) {
-    size_t size = report_limit;
-    while (size > report_limit - 3 && (seen.report[size] & 0xc0) == 0x80) size--;
-    seen.report[size] = '\0';
-  }
+  set_report(table, message);
 }
 
 static void note_query(connection *handle) {
   note(ORIGINAL(mysql_errno)(handle), seen.query_table, ORIGINAL(mysql_error)(handle));
 }
 
-static const char *table_of(const statement *handle) {
+// NULL for a statement that is no longer remembered.
+static request *request_of(const statement *handle) {
   // Newest first, because a closed statement's address is used again.
   for (unsigned age = 1; age <= prepared_limit; age++) {
-    const unsigned slot = (seen.prepared_count - age) % prepared_limit;
-    if (seen.prepared[slot].handle == handle) return seen.prepared[slot].table;
+    request *entry = &seen.prepared[(seen.prepared_count - age) % prepared_limit];
+    if (entry->prepared == handle) return entry;
   }
-  return "";
+  return NULL;
 }
 
 static int checked(statement *handle, int status) {
-  if (status != 0) note(ORIGINAL(mysql_stmt_errno)(handle), table_of(handle), ORIGINAL(mysql_stmt_error)(handle));
+  if (status == 0) return 0;
+  const request *entry = request_of(handle);
+  note(ORIGINAL(mysql_stmt_errno)(handle), entry != NULL ? entry->about.table : "", ORIGINAL(mysql_stmt_error)(handle));
   return status;
 }
 
+static bool is_login_server(void) { return strcmp(program_invocation_short_name, "login-server") == 0; }
+
 // Several games can share a login-server, where their saves can overlap. An error may then belong to any of them.
 static bool is_other_save_open(bool begins_save) {
-  if (strcmp(program_invocation_short_name, "login-server") != 0) return false;
+  if (!is_login_server()) return false;
   // A char-server can end between its markers.
   if (seen.error != 0 && time(NULL) - seen.error_time > answer_time) seen.open_queries = 0;
   if (begins_save) return seen.open_queries++ >= queries_per_marker;
@@ -215,7 +195,8 @@ static void answer_marker(const connection *asker, bool begins_save) {
   answer.asker = asker;
   answer.is_fetched = false;
   snprintf(answer.number, sizeof answer.number, "%u", seen.error);
-  memcpy(answer.report, seen.report, sizeof answer.report);
+  // The library of 0.3.0, which adjusts no values, sends an empty text.
+  snprintf(answer.report, sizeof answer.report, "%s", seen.report[0] != '\0' ? seen.report : "ok");
   answer.row[0] = key;
   answer.row[1] = answer.number;
   answer.row[2] = answer.report;
@@ -226,21 +207,169 @@ static void answer_marker(const connection *asker, bool begins_save) {
   seen.report[0] = '\0';
 }
 
+// MARK: Values that do not fit
+
+typedef struct {
+  // 0 for a success.
+  unsigned code;
+  char message[message_size];
+} outcome;
+
+// The log keeps the original values. They may be a player's text, so only printable ASCII reaches a terminal.
+static void log_remedy(const request *write, remedy chosen, const char *message) {
+  const char *action = chosen == keep_save ? "kept a save" : chosen == omit_row ? "left out a row" : "adjusted a value";
+  char line[log_limit];
+  snprintf(line, sizeof line, "%s of table `%s`: %s. %.*s", action, write->about.table, message,
+           (int)(write->query.end - write->query.at), write->prepared != NULL ? "" : write->query.at);
+  for (char *at = line; *at != '\0'; at++) {
+    if (*at < ' ' || *at > '~') *at = '?';
+  }
+  dprintf(STDERR_FILENO, "[Notice]: athena-mesh: %s\n", line);
+}
+
+// Returns the status for the server. After a failure, the char-server goes on with its older copy of the character,
+// which is right only if the bridge repeats the save.
+static int apply_remedy(const request *write, remedy chosen, unsigned code, const char *message) {
+  log_remedy(write, chosen, message);
+  if (chosen == keep_save) {
+    note(code, write->about.table, message);
+    return 1;
+  }
+  // rAthena inserts cooldowns without deleting the stored ones, so a repeated save meets its own rows.
+  const bool is_expected = write->about.is_cooldown && code == duplicate_key;
+  if (!is_expected && seen.report[0] == '\0') set_report(write->about.table, message);
+  return 0;
+}
+
+static bool run_own(connection *link, const char *query) {
+  if (ORIGINAL(mysql_real_query)(link, query, strlen(query)) == 0) return true;
+  note_query(link);
+  return false;
+}
+
+// The caller frees the result. NULL if the statement stays as it is; without memory, an unfit value then keeps the save.
+static char *insert_ignore(text *query, size_t offset) {
+  static const char word[] = " IGNORE ";
+  const size_t size = (size_t)(query->end - query->at);
+  char *copy = offset != 0 ? malloc(size + sizeof word) : NULL;
+  if (copy == NULL) return NULL;
+  char *end = mempcpy(stpcpy(mempcpy(copy, query->at, offset), word), query->at + offset, size - offset);
+  *query = (text){copy, end};
+  return copy;
+}
+
+static outcome attempt(const request *write, bool is_lenient) {
+  text query = write->query;
+  statement *prepared = write->prepared;
+  char *copy = is_lenient && prepared == NULL ? insert_ignore(&query, write->about.ignore_offset) : NULL;
+  const int status = prepared != NULL
+                         ? ORIGINAL(mysql_stmt_execute)(prepared)
+                         : ORIGINAL(mysql_real_query)(write->link, query.at, (unsigned long)(query.end - query.at));
+  free(copy);
+  written.link = write->link;
+  written.affected_rows = status == 0 ? ORIGINAL(mysql_affected_rows)(write->link) : 0;
+  written.insert_id = status == 0 ? ORIGINAL(mysql_insert_id)(write->link) : 0;
+  outcome ending = {0};
+  if (status == 0) return ending;
+  ending.code = prepared != NULL ? ORIGINAL(mysql_stmt_errno)(prepared) : ORIGINAL(mysql_errno)(write->link);
+  if (ending.code == 0) ending.code = unknown_error;
+  snprintf(ending.message, sizeof ending.message, "%s",
+           prepared != NULL ? ORIGINAL(mysql_stmt_error)(prepared) : ORIGINAL(mysql_error)(write->link));
+  return ending;
+}
+
+// Applies the remedy for the worst warning of a successful write.
+static int review_warnings(const request *write, bool is_lenient) {
+  const unsigned count = ORIGINAL(mysql_warning_count)(write->link);
+  if (count == 0) return 0;
+  if (!run_own(write->link, "SHOW WARNINGS")) return 1;
+  result *rows = ORIGINAL(mysql_store_result)(write->link);
+  if (rows == NULL) {
+    note_query(write->link);
+    return 1;
+  }
+  remedy worst = unrelated;
+  outcome cause = {0};
+  unsigned listed = 0;
+  for (char **row; (row = ORIGINAL(mysql_fetch_row)(rows)) != NULL; listed++) {
+    const unsigned code = (unsigned)strtoul(row[1], NULL, 10);
+    const remedy found = strcmp(row[0], "Note") == 0 ? unrelated : remedy_for_warning(&write->about, code, row[2]);
+    if (found <= worst) continue;
+    worst = found;
+    cause.code = code;
+    snprintf(cause.message, sizeof cause.message, "%s", row[2]);
+  }
+  ORIGINAL(mysql_free_result)(rows);
+  // An unlisted warning may be about an item. The bridge's repetition gets the whole list.
+  if (worst != keep_save && is_lenient && write->about.has_goods && listed < count) {
+    run_own(write->link, "SET SESSION max_error_count = 65535");
+    return apply_remedy(write, keep_save, unknown_error, "more warnings than max_error_count");
+  }
+  return worst == unrelated ? 0 : apply_remedy(write, worst, cause.code, cause.message);
+}
+
+static int conclude(const request *write, const outcome *ending, bool is_lenient) {
+  if (ending->code == 0) return review_warnings(write, is_lenient);
+  if (remedy_for_error(&write->about, ending->code, ending->message) != omit_row) {
+    note(ending->code, write->about.table, ending->message);
+    return 1;
+  }
+  // This clears the connection's error, which rAthena reads again.
+  return run_own(write->link, "DO 0") ? apply_remedy(write, omit_row, ending->code, ending->message) : 1;
+}
+
+// An INSERT must run only once, and a prepared UPDATE cannot get IGNORE later.
+static bool starts_lenient(const request *write) {
+  return write->about.verb == insert_verb || (write->about.verb == update_verb && write->prepared != NULL);
+}
+
+static int write_fitting(const request *write) {
+  const bool is_lenient = starts_lenient(write);
+  outcome ending = attempt(write, is_lenient);
+  if (ending.code == 0 || remedy_for_error(&write->about, ending.code, ending.message) != adjust_value) {
+    return conclude(write, &ending, is_lenient);
+  }
+  // REPLACE takes no IGNORE. The one mode that stays decides how the server has escaped its texts.
+  if (!run_own(write->link, "SET @mesh_sql_mode = @@sql_mode, sql_mode = "
+                            "IF(FIND_IN_SET('NO_BACKSLASH_ESCAPES', @@sql_mode), 'NO_BACKSLASH_ESCAPES', '')")) {
+    return 1;
+  }
+  ending = attempt(write, true);
+  const int status = conclude(write, &ending, true);
+  if (status != 0 && ending.code != 0) log_remedy(write, keep_save, ending.message);
+  // A new connection has no such variable.
+  return run_own(write->link, "SET sql_mode = IFNULL(@mesh_sql_mode, @@sql_mode)") ? status : 1;
+}
+
 // MARK: Calls that can fail
 
+// libmariadb takes the largest size for "up to the null byte".
+static text text_of(const char *query, unsigned long size) {
+  return (text){query, query + (size == (unsigned long)-1 ? strlen(query) : size)};
+}
+
+static summary summary_of(text query) {
+  summary about = summarize(query, seen.is_in_save);
+  // The login-server saves only variables, and serves logins between the markers.
+  if (!about.is_variable && is_login_server()) about.verb = other_verb;
+  return about;
+}
+
 int mysql_real_query(connection *handle, const char *query, unsigned long size) {
-  // libmariadb takes the largest size for "up to the null byte".
-  const text whole = {query, query + (size == (unsigned long)-1 ? strlen(query) : size)};
+  const text whole = text_of(query, size);
   bool begins_save = false;
   if (is_marker(whole, &begins_save)) {
     answer_marker(handle, begins_save);
     return 0;
   }
   if (answer.asker == handle) answer.asker = NULL;
-  const int status = ORIGINAL(mysql_real_query)(handle, query, size);
+  written.link = NULL;
+  const request asked = {.link = handle, .query = whole, .about = summary_of(whole)};
+  const bool is_plain = asked.about.verb == other_verb;
+  const int status = is_plain ? ORIGINAL(mysql_real_query)(handle, query, size) : write_fitting(&asked);
   // Afterwards, because a reconnection runs queries of its own.
-  find_table(whole, seen.query_table);
-  if (status != 0) note_query(handle);
+  memcpy(seen.query_table, asked.about.table, table_size);
+  if (is_plain && status != 0) note_query(handle);
   return status;
 }
 
@@ -248,21 +377,47 @@ static bool has_asked(const connection *handle) { return handle != NULL && answe
 
 result *mysql_store_result(connection *handle) {
   if (has_asked(handle)) return (result *)&answer;
+  // A write has no rows, and those of SHOW WARNINGS are already taken.
+  if (written.link == handle) return NULL;
   result *rows = ORIGINAL(mysql_store_result)(handle);
   if (ORIGINAL(mysql_errno)(handle) != 0) note_query(handle);
   return rows;
 }
 
-int mysql_stmt_prepare(statement *handle, const char *query, unsigned long size) {
-  const unsigned slot = seen.prepared_count++ % prepared_limit;
-  seen.prepared[slot].handle = handle;
-  find_table((text){query, query + (size == (unsigned long)-1 ? strlen(query) : size)}, seen.prepared[slot].table);
-  return checked(handle, ORIGINAL(mysql_stmt_prepare)(handle, query, size));
+statement *mysql_stmt_init(connection *link) {
+  statement *handle = ORIGINAL(mysql_stmt_init)(link);
+  seen.prepared[seen.prepared_count++ % prepared_limit] = (request){.link = link, .prepared = handle};
+  return handle;
 }
 
-int mysql_stmt_execute(statement *handle) { return checked(handle, ORIGINAL(mysql_stmt_execute)(handle)); }
+int mysql_stmt_prepare(statement *handle, const char *query, unsigned long size) {
+  text whole = text_of(query, size);
+  request *entry = request_of(handle);
+  if (entry != NULL) entry->about = summary_of(whole);
+  char *copy = entry != NULL && starts_lenient(entry) ? insert_ignore(&whole, entry->about.ignore_offset) : NULL;
+  const int status = ORIGINAL(mysql_stmt_prepare)(handle, whole.at, (unsigned long)(whole.end - whole.at));
+  free(copy);
+  return checked(handle, status);
+}
+
+int mysql_stmt_execute(statement *handle) {
+  written.link = NULL;
+  const request *entry = request_of(handle);
+  if (entry != NULL && entry->about.verb != other_verb) return write_fitting(entry);
+  return checked(handle, ORIGINAL(mysql_stmt_execute)(handle));
+}
 
 int mysql_stmt_store_result(statement *handle) { return checked(handle, ORIGINAL(mysql_stmt_store_result)(handle)); }
+
+// MARK: Calls that read a write's result
+
+unsigned long long mysql_affected_rows(connection *handle) {
+  return written.link == handle ? written.affected_rows : ORIGINAL(mysql_affected_rows)(handle);
+}
+
+unsigned long long mysql_insert_id(connection *handle) {
+  return written.link == handle ? written.insert_id : ORIGINAL(mysql_insert_id)(handle);
+}
 
 // MARK: Calls that read a marker's result
 

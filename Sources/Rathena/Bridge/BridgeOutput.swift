@@ -88,7 +88,9 @@ struct BridgeOutput {
     // Not among the recent writes, whose repetition would undo the later ones of `keepTaken`.
     for taken in output.storedTaken {
       let isOfOwner = multiplexer.owner(of: taken.reign.shard) == taken.reign
-      effects.writes.append(isOfOwner ? BridgeState.write(taken, except: []) : BridgeState.write(orphans: taken))
+      let kept: [SaveTarget] = multiplexer.keptTargets(of: taken.reign)
+      effects.writes.append(
+        isOfOwner ? BridgeState.write(taken, except: kept) : BridgeState.write(orphans: taken, except: kept))
     }
     if !output.awaitingCommit.isEmpty || output.commitTicket != nil, effects.writes.count > firstWrite,
       !multiplexer.settings.breaks(.entryNotCommitted)

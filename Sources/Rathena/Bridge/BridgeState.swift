@@ -11,6 +11,7 @@ package import Wire
 /// | "@taken/" shard 8 | host 8, epoch 8, sequence 8 |
 /// | "@orphans/" shard 8 | the same, for an earlier owner |
 /// | "@written/" shard 8 | the same, and the `SaveTarget`s that are excepted |
+/// | "@written-orphans/" shard 8 | the same, for an earlier owner |
 /// | "@last/" character 4 | shard 8, host 8, epoch 8: who had him last, while older saves may still come |
 /// | "@castle/" castle 2 | shard 8: where it was conquered last |
 /// | "@guild/" guild 4 | shard 8: where its storage was opened last |
@@ -36,6 +37,7 @@ package enum BridgeState {
   private static let quarantine: [UInt8] = Array("@quarantine/".utf8)
   private static let variable: [UInt8] = Array("@var/".utf8)
   private static let partlyTaken: [UInt8] = Array("@written/".utf8)
+  private static let partlyTakenOrphans: [UInt8] = Array("@written-orphans/".utf8)
   private static let mark: [UInt8] = Array("@mark/".utf8)
   private static let created: [UInt8] = Array("@created/".utf8)
   private static let answer: [UInt8] = Array("@answer/".utf8)
@@ -105,8 +107,9 @@ package enum BridgeState {
     )
   }
 
-  static func write(orphans taken: MultiplexerEffects.Taken) -> StateWrite {
-    (shard, key(orphans) { $0.shardID(taken.reign.shard) }, write(taken, except: []).value)
+  static func write(orphans taken: MultiplexerEffects.Taken, except targets: [SaveTarget]) -> StateWrite {
+    let prefix: [UInt8] = targets.isEmpty ? orphans : partlyTakenOrphans
+    return (shard, key(prefix) { $0.shardID(taken.reign.shard) }, write(taken, except: targets).value)
   }
 
   static func write(quarantineOf host: HostID, since: UInt64?) -> StateWrite {
@@ -284,11 +287,13 @@ package enum BridgeState {
       }
     }
     if key.starts(with: answer) { return .answer }
-    guard let prefix = [taken, orphans, partlyTaken].first(where: key.starts) else { throw .invalid }
+    guard let prefix = [taken, orphans, partlyTaken, partlyTakenOrphans].first(where: key.starts) else {
+      throw .invalid
+    }
     return try parse(key.dropFirst(prefix.count), value) { name, reader throws(WireError) in
       let reign = Reign(shard: try name.shardID(), host: try reader.hostID(), epoch: Epoch(try reader.u64()))
       let sequence = try reader.u64()
-      if prefix != partlyTaken { return .input(.handled(reign, sequence: sequence)) }
+      if prefix == taken || prefix == orphans { return .input(.handled(reign, sequence: sequence)) }
       var targets: Set<SaveTarget> = []
       while !reader.isAtEnd { targets.insert(try SaveTarget(from: &reader)) }
       return .input(.written(reign, sequence: sequence, except: targets))

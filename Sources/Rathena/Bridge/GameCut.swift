@@ -23,6 +23,14 @@ package struct CutContent: Sendable {
   package let shards: [Shard]
   package let variables: [SavedGame.Variable]
   package let answers: [KeptAnswer]
+  /// How many accounts and guilds have kept saves, which the database lacks.
+  package let keptOwners: Int
+  fileprivate let shardsWithKeptItems: Set<ShardID>
+
+  /// The records to back up. While a list of items is not written, the database may still have what a player has dropped.
+  package func consistentRecords(_ records: [MapRecordChange], of shard: ShardID) -> [MapRecordChange] {
+    shardsWithKeptItems.contains(shard) ? records.compactMap(\.withoutDroppedItems) : records
+  }
 }
 
 package enum CutEvent: Sendable {
@@ -50,7 +58,7 @@ struct GameCut {
     case pausingSQL(until: UInt64)
     case marking(until: UInt64)
     case draining
-    case ready(variables: [SavedGame.Variable], answers: [KeptAnswer])
+    case ready(CutContent)
   }
 
   private struct Mark {
@@ -102,8 +110,11 @@ struct GameCut {
       let variables = multiplexer.sharedVariables(after: 0).compactMap { variable in
         variable.encoded.map { SavedGame.Variable(key: variable.key, value: $0) }
       }
-      phase = .ready(variables: variables, answers: multiplexer.parts.answers.all)
-      let reigns = standing(multiplexer).map(\.reign)
+      let content = CutContent(
+        shards: standing(multiplexer), variables: variables, answers: multiplexer.parts.answers.all,
+        keptOwners: Set(multiplexer.keptSaves.map(\.owner)).count, shardsWithKeptItems: multiplexer.shardsWithKeptItems)
+      phase = .ready(content)
+      let reigns = content.shards.map(\.reign)
       return .report(.ready(shards: reigns.map(\.shard), hasMailInFlight: multiplexer.hasMailInFlight(in: reigns)))
     default: return nil
     }
@@ -122,10 +133,15 @@ struct GameCut {
   /// What the caller has, if it has fixed its view of the database since `ready`.
   func outcome(_ multiplexer: Multiplexer, _ mesh: any MeshView) -> Result<CutContent, CutFailure> {
     if let failure = failure(multiplexer, at: mesh.now.monotonic) { return .failure(failure) }
-    guard case .ready(let variables, let answers) = phase else { return .failure(.tooSlow) }
+    guard case .ready(let content) = phase else { return .failure(.tooSlow) }
     // A shard that has not stood still may have saved an answer's value into the caller's view.
-    let owed: [KeptAnswer] = answers.filter { multiplexer.parts.answers.contains($0.number, of: $0.player.character) }
-    return .success(CutContent(shards: standing(multiplexer), variables: variables, answers: owed))
+    let owed: [KeptAnswer] = content.answers.filter {
+      multiplexer.parts.answers.contains($0.number, of: $0.player.character)
+    }
+    return .success(
+      CutContent(
+        shards: standing(multiplexer), variables: content.variables, answers: owed, keptOwners: content.keptOwners,
+        shardsWithKeptItems: content.shardsWithKeptItems.union(multiplexer.shardsWithKeptItems)))
   }
 
   func releaseHosts(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -152,12 +168,10 @@ struct GameCut {
 
   /// A shard that has failed over, or has sent a frame after its marker, may be ahead of its records.
   private func standing(_ multiplexer: Multiplexer) -> [CutContent.Shard] {
-    // The database lacks these shards' kept saves.
-    let behind = Set(multiplexer.keptSaves.map(\.reign.shard))
-    return marks.values.filter { mark in
+    marks.values.filter { mark in
       let entry = multiplexer.parts.backend.shards[mark.shard.reign.shard]
       return entry.owner == mark.shard.reign && entry.serving == mark.stream && entry.handled == mark.handled
-        && !entry.isFull && !behind.contains(mark.shard.reign.shard)
+        && !entry.isFull
     }.map(\.shard).sorted { $0.reign.shard < $1.reign.shard }
   }
 

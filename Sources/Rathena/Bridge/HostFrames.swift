@@ -19,7 +19,10 @@ struct HostFrames {
   }
 
   mutating func restore(writtenOf reign: Reign, _ sequence: UInt64, except targets: Set<SaveTarget>) {
-    written[reign] = (sequence, targets)
+    // A reign can have one entry from its time as the owner, and a later one.
+    let other = written[reign] ?? (sequence: sequence, except: targets)
+    guard other.sequence <= sequence else { return }
+    written[reign] = (sequence, other.sequence == sequence ? targets.intersection(other.except) : targets)
   }
 
   mutating func restore(castle: UInt16, conqueredIn shard: ShardID) { castles.restore(castle, conqueredIn: shard) }

@@ -67,21 +67,8 @@ enum SaveKeeping {
     let changes = parts.backend.upstream.checks.expire(now: step.now, identify: parts.identifier)
     follow(changes, &parts, &step)
     parts.sessions.reviewUnreported(&parts.backend, &step)
-    repairVolunteersTexts(&parts, &step)
     parts.backend.upstream.retryRejected(presence: parts.presence, &step)
     resumeLoads(&parts, &step)
-  }
-
-  /// A volunteer could otherwise lock any visitor out. The operator finds the original in `refused-saves.log`.
-  private static func repairVolunteersTexts(_ parts: inout BridgeParts, _ step: inout Step) {
-    parts.backend.upstream.checks.repairTexts { [policy = parts.policy] save, reign in
-      guard policy.isVolunteer(reign.host) else { return nil }
-      return try? save.unpacked(table: .toCharServer) { frame -> PackedFrame? in
-        guard let repaired = UnfitText.removed(from: frame, step.dialect.fields) else { return nil }
-        Refusals().journal(frame, of: reign, from: nil, .unauthorised(.badValue), &step)
-        return repaired
-      }
-    }
   }
 
   private static func follow(_ changes: [UnwrittenSaves.Change], _ parts: inout BridgeParts, _ step: inout Step) {
@@ -127,10 +114,22 @@ extension Multiplexer {
 
   /// What an acknowledgement for this reign must leave out.
   package func keptTargets(of reign: Reign) -> [SaveTarget] {
-    guard hasKeptSaves else { return [] }
-    let rejected = parts.backend.upstream.checks.unwritten.rejectedTargets(of: reign)
-    return rejected.union(parts.sessions.unjudged.targets(of: reign)).sorted()
+    hasKeptSaves ? parts.sessions.keptTargets(of: reign, parts.backend).sorted() : []
   }
+
+  /// The shards with a kept save of an inventory, cart or storage.
+  var shardsWithKeptItems: Set<ShardID> {
+    let unwritten = parts.backend.upstream.checks.unwritten
+    let commands: [UInt16] = [Command.saveStorage, Command.saveGuildStorage]
+    let rejected: [Reign] = unwritten.rejections.keys.filter { commands.contains($0.command) }.flatMap(unwritten.reigns)
+    let unjudged = parts.sessions.unjudged.cases.values.flatMap(\.saves).filter { commands.contains($0.target.command) }
+    return Set(rejected.map(\.shard) + unjudged.map(\.reign.shard))
+  }
+
+  package var adjustedSaves: [AdjustedSave] { parts.backend.upstream.checks.watch.adjusted }
+
+  /// Home's servers that have run since before an upgrade, and adjust no values.
+  package var outdatedServers: Set<SQLMarker.Server> { parts.backend.upstream.checks.watch.outdated }
 
   /// Home's servers that cannot report SQL errors.
   package var unwatchedServers: Set<SQLMarker.Server> { parts.backend.upstream.checks.watch.unwatched }

@@ -32,8 +32,17 @@ package struct SQLMarker: Hashable, Sendable {
     case unknown
   }
 
+  /// What a clean answer can add.
+  package enum Remark: Hashable, Sendable {
+    /// The database has stored the nearest value, or left out a row. The number is 0.
+    case adjusted(SQLFailure)
+    /// The server still runs with the library of 0.3.0, which adjusts nothing.
+    case outdatedLibrary
+  }
+
   package static let size: Int = 13
   package static let ticketLimit: UInt32 = 1 << 30
+  private static let noRemark: String = "ok"
   private static let variable: [UInt8] = Array("mesh_sql".utf8) + [0]
 
   package let side: Side
@@ -67,21 +76,25 @@ package struct SQLMarker: Hashable, Sendable {
   }
 
   /// An answer has a frame of texts and then one of numbers. Nil for the second.
-  package static func outcome(in answer: Frame) throws(WireError) -> Outcome? {
+  package static func outcome(in answer: Frame) throws(WireError) -> Outcome? { try read(answer)?.outcome }
+
+  package static func read(_ answer: Frame) throws(WireError) -> (outcome: Outcome, remark: Remark?)? {
     var reader = Reader(answer.bytes)
     _ = try reader.take(13)
     guard try reader.u8() == 1 else { return nil }
-    guard try reader.u16() > 0, try reader.shortBytes() == variable else { return .unknown }
+    guard try reader.u16() > 0, try reader.shortBytes() == variable else { return (.unknown, nil) }
     let (number, text) = try (reader.u32(), reader.shortBytes().prefix { $0 != 0 })
-    guard number != 0 else { return .clean }
+    if number == 0, text.elementsEqual(noRemark.utf8) { return (.clean, nil) }
+    if number == 0, text.isEmpty { return (.clean, .outdatedLibrary) }
     let table = text.prefix { $0 != UInt8(ascii: "\t") }
     let message = String(decoding: text.dropFirst(table.count + 1), as: UTF8.self)
-    return .failed(SQLFailure(number: number, table: String(decoding: table, as: UTF8.self), message: message))
+    let failure = SQLFailure(number: number, table: String(decoding: table, as: UTF8.self), message: message)
+    return number == 0 ? (.clean, .adjusted(failure)) : (.failed(failure), nil)
   }
 
   /// The frame of texts, as a server with the library sends it.
   package func answer(_ failure: SQLFailure?) -> [UInt8] {
-    let text = Array((failure.map { "\($0.table)\t\($0.message)" } ?? "").utf8.prefix(250)) + [0]
+    let text = Array((failure.map { "\($0.table)\t\($0.message)" } ?? SQLMarker.noRemark).utf8.prefix(250)) + [0]
     let size = 22 + SQLMarker.variable.count + text.count
     return written(size) {
       $0.command(Command.registry)

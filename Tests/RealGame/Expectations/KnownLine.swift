@@ -50,9 +50,6 @@ extension KnownLine {
 // MARK: The database
 
 extension KnownLine {
-  static let cooldownRepeated: Self = Self(
-    #"\[SQL\]: DB error - Duplicate entry '\d+-5014' for key 'PRIMARY'"#,
-    because: "a new bridge repeats unconfirmed saves, and the char-server refuses the second copy of a cooldown")
   static let databaseReadOnly: Self = Self(
     #"\[SQL\]: DB error - The MariaDB server is running with the --read-only option so it cannot execute this statement"#,
     because: "the test has made the database read-only")
@@ -73,6 +70,8 @@ extension KnownLine {
     Self(#"\[SQL\]: DB error - "# + text, because: "the test has made the database reject a save in this way")
   }
 
+  static let zenyTooLarge: Self = Self(
+    #"\[SQL\]: DB error - Out of range value for column 'zeny' at row 1"#, because: "the test has narrowed that column")
   static let triggerObjects: Self = rejection("the audit objects")
   static let definerMissing: Self = rejection(#"The user specified as a definer \('departed'@'%'\) does not exist"#)
   static let columnMissing: Self = rejection("Unknown column 'favorite' in '[^']+'")

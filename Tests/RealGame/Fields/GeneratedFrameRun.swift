@@ -67,6 +67,13 @@ final class GeneratedFrameRun {
   }
 
   func play() throws {
+    // The bridge leaves these values to `mesh-sql-errors.so`, which this char-server lacks.
+    try rathena.query(
+      """
+      ALTER TABLE hotkey MODIFY skill_lvl SMALLINT UNSIGNED NOT NULL DEFAULT 0;
+      ALTER TABLE `char` MODIFY hair SMALLINT UNSIGNED NOT NULL DEFAULT 0, MODIFY karma SMALLINT NOT NULL DEFAULT 0;
+      ALTER TABLE quest \((1...3).map { "MODIFY count\($0) INT UNSIGNED NOT NULL DEFAULT 0" }.joined(separator: ", "))
+      """)
     let bystanders = try Bystanders(on: game.single)
     let before = try bystanders.rows()
     do { try visit(count: game.options.isFull ? 500 : 10) } catch { problems.append("\(error)") }

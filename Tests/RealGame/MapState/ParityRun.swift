@@ -146,7 +146,7 @@ final class ParityRun {
     if isLate { try disturber.diagnose(players).forEach(Report.note) }
     game.record(
       "\(disturbance.rawValue).return", problems: isLate ? ["the players are back after \(wait.shown) s"] : [],
-      tolerating: disturbance == .restart ? [.bridgeLost, .cooldownRepeated] : [])
+      tolerating: disturbance == .restart ? [.bridgeLost] : [])
     try loop.elapse(ParityRun.entryTime)
     return (observations.filter { !$0.waits } + observations.filter(\.waits)).map(\.observe)
   }

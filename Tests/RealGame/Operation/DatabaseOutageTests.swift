@@ -55,7 +55,7 @@ struct DatabaseOutageTests {
     }
     test("database.start", expecting: [.startWithoutDatabase], tolerating: [.databaseUnreachable], startMapServer)
     test("database.renewed-quest", expecting: [.databaseReadOnly], renewQuest)
-    test("database.repeated-save", expecting: [.cooldownRepeated], repeatSave)
+    test("database.repeated-save", repeatSave)
     game.test("database.mail", expecting: [.databaseReadOnly, .bridgeLost], refusedMail)
   }
 
@@ -134,6 +134,10 @@ struct DatabaseOutageTests {
     for process in [try writeCheck()] + [mesh.home.node].compactMap(\.self) { kill(process, SIGKILL) }
     try game.loop.wait(for: "the end of home's node", every: 0.1) { mesh.home.node == nil }
     try mesh.home.startNode()
+    let line = "Duplicate entry '\(players[0].character)-\(DatabaseOutageTests.skill)'"
+    try game.loop.wait(for: "the repeated cooldown", upTo: 120, every: 0.5) {
+      mesh.rathena.tree.text(of: "log/char-server.log").contains(line)
+    }
   }
 
   private func writeCheck() throws -> pid_t {

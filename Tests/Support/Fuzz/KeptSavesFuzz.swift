@@ -12,6 +12,7 @@ enum KeptSavesFuzz {
     let inbox: [UInt8] = [0x48, 0x38, 0x12, 0x04] + [UInt8](repeating: 1, count: 1_038)
     return [
       SQLMarker(.after, .char, ticket: 1).answer(SQLFailure(number: 1_146, table: "char", message: "missing")),
+      SQLMarker(.after, .char, ticket: 2).answer(SQLFailure(number: 0, table: "hotkey", message: "out of range")),
       VariableMark.answer.frame(for: player, value: 7), answer.bytes, answer.stored(secret: "p1"), inbox,
     ]
   }

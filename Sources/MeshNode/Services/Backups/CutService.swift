@@ -99,6 +99,7 @@ final class CutService: Service {
     let shards = worldShards.map { (id: $0.id, name: $0.name.text) }
     var reply = CutStateReply(holdSeconds: holdSeconds)
     (reply.file, reply.variables) = (path, collected.content.variables.count)
+    if collected.content.keptOwners > 0 { reply.keptOwners = collected.content.keptOwners }
     let write: @Sendable () throws(UVError) -> [SavedShard] = { () throws(UVError) in
       let game = collected.game
       try Files.replace(path, with: game.bytes)

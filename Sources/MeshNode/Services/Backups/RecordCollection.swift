@@ -18,7 +18,8 @@ final class RecordCollection {
           return nil
         }
         return SavedGame.Shard(
-          id: shard.reign.shard, authorClass: shard.authorClass, isDistrusted: shard.isDistrusted, records: records)
+          id: shard.reign.shard, authorClass: shard.authorClass, isDistrusted: shard.isDistrusted,
+          records: content.consistentRecords(records, of: shard.reign.shard))
       }
       return game
     }

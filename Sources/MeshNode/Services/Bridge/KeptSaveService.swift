@@ -10,6 +10,7 @@ import Wire
 /// Tells the operator of saves that the bridge keeps, and passes on the operator's decisions.
 final class KeptSaveService: Service {
   private static let strayNoticeTime: UInt64 = Nanoseconds.seconds(60)
+  private static let adjustedNoticeTime: UInt64 = Nanoseconds.seconds(600)
   /// Different errors that `status` names.
   private static let reasonLimit: Int = 4
 
@@ -67,7 +68,12 @@ final class KeptSaveService: Service {
         ?? Warning(.savesUnjudged, ["owners": owners])
     }
     if let server = SQLMarker.Server.allCases.first(where: multiplexer.unwatchedServers.contains) {
-      warnings.append(Warning(.sqlErrorsUnseen, ["server": server == .char ? "char-server" : "login-server"]))
+      warnings.append(Warning(.sqlErrorsUnseen, ["server": server.name]))
+    } else if let server = SQLMarker.Server.allCases.first(where: multiplexer.outdatedServers.contains) {
+      warnings.append(Warning(.sqlLibraryOutdated, ["server": server.name]))
+    }
+    for save in multiplexer.adjustedSaves where loop.now.monotonic &- save.time < KeptSaveService.adjustedNoticeTime {
+      warnings.append(Warning(.valueAdjusted, ["owner": "\(save.target.owner)", "reason": save.cause.text]))
     }
     if let stray = multiplexer.strayFailure, loop.now.monotonic &- stray.at < KeptSaveService.strayNoticeTime {
       let folder = settings.supervisor.rathenaDirectory
@@ -75,6 +81,10 @@ final class KeptSaveService: Service {
     }
     return warnings
   }
+}
+
+extension SQLMarker.Server {
+  fileprivate var name: String { self == .char ? "char-server" : "login-server" }
 }
 
 extension SQLFailure {

@@ -94,6 +94,8 @@ package struct CutStateReply: Reply, Hashable {
   package var file: String?
   package var shards: [SavedShard] = []
   package var variables: Int = 0
+  /// How many accounts and guilds have saves that the database lacks. `nil` if none has.
+  package var keptOwners: Int?
   /// How long saves have waited.
   package var holdSeconds: Double
 

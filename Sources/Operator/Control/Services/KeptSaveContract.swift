@@ -5,6 +5,7 @@ extension ServiceContract {
     replies: [ReplySchema(KeptSavesReply.self, "bridge saves")],
     errors: [
       .savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept, .keptSaveRefused, .framesRefused,
+      .valueAdjusted, .sqlLibraryOutdated,
     ])
 }
 
@@ -37,7 +38,8 @@ extension ErrorCode {
     severity: .degraded,
     """
     The database has returned an error for these saves, for example because of a trigger, a crashed table, a missing \
-    column, a full disk or a missing right. The mesh keeps the saves and tries again every 3 seconds, or every 5 minutes \
+    column, a column too small for zeny or an item, a full disk or a missing right. \
+    The mesh keeps the saves and tries again every 3 seconds, or every 5 minutes \
     after a lock timeout. Fix the error in the database; no further command is needed. Until then these players can play \
     on, but cannot log in again or change shards. If the database can never accept a save, give it up with \
     `mesh-ctl bridge saves --discard ACCOUNT`.
@@ -70,6 +72,25 @@ extension ErrorCode {
     """
     The statement was not part of a save, so the mesh does not repeat it. It may belong to a guild, a party, a mail or a \
     login. The server's log has the whole statement. The notice ends after a minute without errors.
+    """)
+
+  package static let valueAdjusted: ErrorCode = ErrorCode(
+    "M540", "value did not fit", "a save of {owner} is written, except for a value that did not fit: {reason}",
+    help: "mesh-ctl explain M540", severity: .notice,
+    """
+    The number is a character, an account or a guild. The database has stored the nearest value that the column can \
+    hold, or has left out a row that it cannot hold. Nobody is locked out. Ordinary play can cause this, such as a \
+    hotkey for more than 255 items. If the value matters, widen the column. The log of the char-server or the \
+    login-server has the original statement. The notice ends after ten minutes.
+    """)
+
+  package static let sqlLibraryOutdated: ErrorCode = ErrorCode(
+    "M541", "restart needed after upgrade",
+    "a value that does not fit its column locks its player out until you restart the {server}",
+    help: "mesh-ctl rathena start --restart  # at home", severity: .notice,
+    """
+    This server still runs with the `mesh-sql-errors.so` of release 0.3.0. Players stay in the game during the restart. \
+    Afterwards, the bridge writes the saves that it has kept for such a value.
     """)
 
   package static let nothingKept: ErrorCode = ErrorCode(

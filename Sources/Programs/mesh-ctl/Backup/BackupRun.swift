@@ -71,6 +71,10 @@ struct BackupRun {
     if !snapshot.isComplete, reply.problem == nil {
       reply.notes.append("note: a mail was under way at each attempt, so its content may be missing")
     }
+    if let owners = snapshot.state.keptOwners {
+      reply.notes.append(
+        "warning: this backup lacks the kept saves of \(Plural.of(owners, "account")); see `mesh-ctl bridge saves`")
+    }
     if snapshot.lockSeconds ?? 0 > BackupRun.longLock {
       reply.notes.append("note: logins waited for that lock, which InnoDB tables would not need")
     }

@@ -163,7 +163,11 @@ struct AttachmentClaims {
     step.sendUp(upTo: claim.request.count) { $0.append(claim.request) }
     guard again else { return .removing(keepalive: upstream.requests.ping(&step) ?? upstream.requests.asked + 1) }
     step.sendUp(upTo: SQLMarker.size, Self.marker.write)
-    defer { step.sendUp(upTo: SQLMarker.size, Self.marker.write) }
+    defer {
+      step.sendUp(upTo: SQLMarker.size, Self.marker.write)
+      // Otherwise the library would take the following statements for a save.
+      step.sendUp(upTo: SQLMarker.size, SQLMarker(.after, .char, ticket: 0).write)
+    }
     return readInbox(of: character, &upstream, &step)
   }
 

@@ -41,9 +41,10 @@ enum SaveSettlement {
   ) -> UInt64? {
     guard !backend.shards.mayHoldSaves(of: reign) else { return nil }
     if mayRepeatSaves(of: reign, backend.shards) {
+      // The stored acknowledgement lists other players' kept saves as exceptions.
+      let kept: Set<SaveTarget> = sessions.keptTargets(of: reign, backend)
       guard let taken = backend.upstream.acknowledgement(of: reign, backend.shards), taken.sequence >= sequence,
-        backend.upstream.checks.unwritten.rejectedTargets(of: reign).isEmpty,
-        sessions.unjudged.targets(of: reign).isEmpty
+        kept.count <= SaveTarget.listLimit, !kept.contains(where: { $0.owner == character })
       else { return nil }
       step.effects.taken.append(taken)
       step.effects.storedTaken.append(taken)

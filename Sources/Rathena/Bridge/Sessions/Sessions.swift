@@ -160,6 +160,10 @@ struct Sessions {
     return custody.awaitsSaves(of: row, shards: backend.shards)
   }
 
+  func keptTargets(of reign: Reign, _ backend: Backend) -> Set<SaveTarget> {
+    backend.upstream.checks.unwritten.rejectedTargets(of: reign).union(unjudged.targets(of: reign))
+  }
+
   func hasKeptSaves(of account: UInt32, _ backend: Backend) -> Bool {
     backend.upstream.checks.unwritten.isRejected(account: account) || unjudged.holdsEntry(of: account)
   }

@@ -77,8 +77,6 @@ struct SaveChecks {
     preludes.forget(target)
   }
 
-  mutating func repairTexts(_ repair: (PackedFrame, Reign) -> PackedFrame?) { unwritten.repairTexts(repair) }
-
   /// Once a second.
   mutating func retry(presence: Presence, _ requests: inout UpstreamRequests, _ link: UpstreamLink, _ step: inout Step)
   {

@@ -21,7 +21,6 @@ struct UnwrittenSaves {
     var ticket: UInt32 = 0
     var missingReports: Int = 0
     var isAccepted: Bool = false
-    var hasUnfitText: Bool = false
   }
 
   private struct Queue {
@@ -92,9 +91,6 @@ struct UnwrittenSaves {
     queues[target]?.saves[index].missingReports -= 1
     if let failure = failure(in: report) {
       queues[target]?.saves[index].isAccepted = false
-      if case .failed = report.outcome, UnfitText.isCause(of: failure) {
-        queues[target]?.saves[index].hasUnfitText = true
-      }
       return reject(target, for: failure, now: now, identify: identify)
     }
     // The obstacle seems gone, so the repetition need not wait.
@@ -172,22 +168,6 @@ struct UnwrittenSaves {
     }
     queues[target] = queue
     return size
-  }
-
-  /// Offers each save that was rejected for its text to `repair`, once per attempt.
-  mutating func repairTexts(_ repair: (PackedFrame, Reign) -> PackedFrame?) {
-    for target in rejections.keys.filter({ queues[$0]?.saves.contains(where: \.hasUnfitText) == true }).sorted() {
-      guard var queue = queues[target], let reign = queue.reigns.last else { continue }
-      // An older save must not undo a variable that is written, and that the repair takes out.
-      if target.command == Command.saveRegistry { dropOverwrittenVariables(in: &queue) }
-      for index in queue.saves.indices where queue.saves[index].hasUnfitText {
-        queue.saves[index].hasUnfitText = false
-        guard let frame = repair(queue.saves[index].frame, reign) else { continue }
-        bytes += frame.bytes.count - queue.saves[index].frame.bytes.count
-        queue.saves[index].frame = frame
-      }
-      queues[target] = queue
-    }
   }
 
   /// Leaves each variable only in the last save that changes it.

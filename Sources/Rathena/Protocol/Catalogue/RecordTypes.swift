@@ -1,13 +1,13 @@
-/// The structs that travel in frames. A range is what the SQL column holds and the char-server can read back, unless a
-/// map-server needs a narrower one.
+/// The structs that travel in frames. A range is what the char-server can write and read back, unless a map-server needs a
+/// narrower one. The database fits a save to its columns, but not a request that creates a companion.
 extension RecordType {
   static let character: Self = Self(
     "mmo_charstatus",
     [
       .id("char_id account_id partner_id father mother child"), .number("base_exp job_exp", 8), .value("zeny", 4),
       .clamped("class_", 2), .clamped("status_point skill_point trait_point", 4),
-      .number("hp max_hp sp max_sp ap max_ap", 4), .clamped("option", 4), .number("manner", 2), .clamped("karma", 1),
-      .clamped("hair", 2, upTo: 255), .clamped("hair_color clothes_color body", 2),
+      .number("hp max_hp sp max_sp ap max_ap", 4), .clamped("option", 4), .number("manner", 2), .number("karma", 1),
+      .clamped("hair hair_color clothes_color body", 2),
       .id("party_id guild_id pet_id hom_id mer_id ele_id clan_id"), .clamped("fame", 4),
       .number("arch_faith arch_calls spear_faith spear_calls sword_faith sword_calls", 4),
       .clamped("weapon shield head_top head_mid head_bottom robe", 2), .clamped("body_direction", 1, upTo: 7),
@@ -27,7 +27,7 @@ extension RecordType {
   private static let friend: Self = Self(
     "s_friend", key: "char_id", isUnique: true, [.id("account_id char_id"), .name("name")])
   private static let hotkey: Self = Self(
-    "hotkey", [.number("id", 4), .clamped("lv", 2, upTo: 255), .number("type", 1)])
+    "hotkey", [.number("id", 4), .number("lv", 2), .number("type", 1)])
 
   static let statusChange: Self = Self(
     "status_change_data", key: "type", isUnique: true,
@@ -38,7 +38,7 @@ extension RecordType {
     "bonus_script_data", [.text("script_str", 512), .number("tick", 8), .number("flag icon", 2), .number("type", 1)])
   static let quest: Self = Self(
     "quest", key: "quest_id", isUnique: true,
-    [.id("quest_id"), .number("time", 4), .clamped("count", 4, upTo: 0xff_ffff).times(3), .number("state", 1, 0...2)])
+    [.id("quest_id"), .number("time", 4), .clamped("count", 4).times(3), .number("state", 1, 0...2)])
   static let achievement: Self = Self(
     "achievement", key: "achievement_id", isUnique: true,
     [

@@ -43,6 +43,7 @@ package struct MapRecordKey: Hashable, Comparable, Sendable {
 /// A record's new value, or its removal.
 package struct MapRecordChange: Hashable, Sendable {
   package static let valueLimit: Int = 60_000
+  private static let lootField: UInt64 = 15
 
   package let key: MapRecordKey
   package let value: [UInt8]?
@@ -54,6 +55,15 @@ package struct MapRecordChange: Hashable, Sendable {
 
   /// An upper bound for the change in a message or a journal entry.
   package var size: Int { ExtensionMessage.headerSize + key.size + (value?.count ?? 0) }
+
+  /// Nil for an item on the ground. A monster loses what it has picked up.
+  package var withoutDroppedItems: MapRecordChange? {
+    guard key.type != .groundItem else { return nil }
+    guard key.type == .monster || key.type == .boss, let value, var fields = try? RecordFields(bytes: value),
+      fields.lists.removeValue(forKey: MapRecordChange.lootField) != nil
+    else { return self }
+    return MapRecordChange(key, fields.encoded)
+  }
 }
 
 /// The fields of a boss record that the node shows to operators.

@@ -72,6 +72,14 @@ final class CompanionScene: ParityScene {
     for id in try ids(of: owner) { try owner.ask("team_buff \(id)") }
   }
 
+  static func hatchPet(for owner: GameClient, on stage: Stage) throws {
+    try owner.ask("team_egg")
+    let hatching = GamePacket(0x01a7, .u16(try owner.slot(of: CompanionScene.egg)))
+    try owner.ask("team_hatch")
+    owner.send(hatching)
+    try stage.awaitText("1002") { try owner.insist("team_loot") }
+  }
+
   static func buffs(of owner: GameClient) throws -> String {
     let shown = try ids(of: owner).map { "\(owner.view.units[$0].map { $0.options & 0x800 != 0 } ?? false)" }
     return try "\(shown.joined(separator: " ")), \(owner.ask("team_flee")) more flee"
@@ -108,11 +116,7 @@ final class CompanionScene: ParityScene {
     owner = try stage.newPlayer(.init(place: .init("prontera", 60, 205), items: [CompanionScene.prize: 3]))
     try CompanionScene.hire(for: owner, on: stage)
     try owner.ask("team_summon")
-    try owner.ask("team_egg")
-    let hatching = GamePacket(0x01a7, .u16(try owner.slot(of: CompanionScene.egg)))
-    try owner.ask("team_hatch")
-    owner.send(hatching)
-    try stage.awaitText("1002") { try owner.insist("team_loot") }
+    try CompanionScene.hatchPet(for: owner, on: stage)
   }
 
   func prepare() throws {
