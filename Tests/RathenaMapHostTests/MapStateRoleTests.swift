@@ -207,6 +207,54 @@ private struct HostRig {
     #expect(successor.takeSent() == [mails[0], mails[2], buyer])
   }
 
+  /// The first player pays for a request while the bridge is away. Returns the request, and its refund's receipt.
+  private func payWithoutABridge(_ command: UInt16, _ rig: inout HostRig) throws -> (request: [UInt8], receipt: [UInt8]) {
+    let player = Made.player(1)
+    let sender = command == Command.sendMail ? [4: player.account] : [command == Command.bid ? 4 : 8: player.character]
+    let request = paid(command, size: 1_032, sender)
+    rig.start()
+    rig.commit([written(14) { $0.userListFrame([player]) }])
+    rig.handle(.bridgeClosed(isLost: true))
+    rig.announce(command)
+    rig.commit([request, Made.save(player, value: 1, size: 8_856)], state)
+    let refunds = rig.written.compactMap {
+      $0.withUnsafeBytes { if case .relay(let message)? = try? ExtensionMessage($0) { message } else { nil } }
+    }
+    try #require(refunds.map(\.actor) == [player.character])
+    let number = refunds[0].body.withUnsafeBytes { $0.loadUnaligned(as: UInt64.self) }
+    return (request, VariableMark.answer.frame(for: player, value: number))
+  }
+
+  @Test(arguments: [Command.sendMail, Command.openAuction, Command.bid], [true, false])
+  func aPaymentCountsOnlyWithTheHostsRefund(command: UInt16, isRefunded: Bool) throws {
+    var rig = HostRig()
+    let receipt = try payWithoutABridge(command, &rig).receipt
+    rig.commit([buyer])
+    if isRefunded { rig.commit([receipt, seller]) }
+    rig.end(hasCrashed: true)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == (isRefunded ? [buyer, receipt, seller] : []))
+    #expect(successor.start().count == (isRefunded ? state.count : 0))
+  }
+
+  @Test func aRefundThatCannotBeCarriedDelaysNobody() throws {
+    var rig = HostRig()
+    _ = try payWithoutABridge(Command.sendMail, &rig)
+    rig.commit([written(2) { $0.command(Command.keepalive) }, seller])
+    rig.end(hasCrashed: true)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [seller])
+  }
+
+  @Test func aMailIsDeliveredIfItsSenderLeavesBeforeTheRefund() throws {
+    var rig = HostRig()
+    let (mail, logout) = (try payWithoutABridge(Command.sendMail, &rig).request, Made.save(Made.player(1), final: true))
+    rig.commit([logout])
+    rig.end(hasCrashed: true)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [logout, mail])
+  }
+
   @Test func mailsToOneCharacterGetDifferentDates() {
     func mail(to receiver: UInt32, at time: UInt32) -> [UInt8] {
       paid(Command.sendMail, size: 1_032, [8 + 32: receiver, 8 + 624: time])

@@ -108,7 +108,8 @@ extension HostLink {
       counters.droppedAway &+= 1
       return
     }
-    if SaveKind.isKept(frame.command) || PaidRequest.isAnnouncedCompanion(frame, by: announcements) {
+    let isAnnounced: Bool = PaidRequest.isAnnounced(frame, by: announcements)
+    if SaveKind.isKept(frame.command) || isAnnounced && PaidRequest(frame.command)?.isForCompanion == true {
       let sequence = nextSequence()
       let isSent = bridge == .there
       counters.saves &+= 1
@@ -126,7 +127,8 @@ extension HostLink {
       guard PaidRequest(frame.command)?.isForCompanion == false, let sent = effects.toBridge.last else { return }
       return effects.paid.append(HostLinkEffects.Save(message: sent.message, sequence: sent.sequence, isSent: true))
     }
-    if let refund = Refund.answer(to: frame) {
+    // `HostRefunds` leaves an announced request in its batch only if the sender has left, so a refund would be lost.
+    if !isAnnounced, let refund = Refund.answer(to: frame) {
       counters.answeredHere &+= 1
       return refund.withUnsafeBytes { sendToMapServer($0, into: &effects) }
     }

@@ -13,6 +13,7 @@ package struct MapServerLinks {
   private struct Entry {
     var link: HostLink
     var extensionLink: ExtensionLink = ExtensionLink()
+    var refunds: HostRefunds = HostRefunds()
     let process: ProcessNumber
     /// Of its stream at the bridge.
     let number: UInt32
@@ -149,7 +150,9 @@ package struct MapServerLinks {
       case .announced(.absent): break
       case .announced(.active): describeExtension(id, &effects)
       case .announced(.mismatch(let version)): events.append(.mapState(shard, .versionMismatch(version)))
-      case .batch(let batch): batch.link.withUnsafeBytes { handle(.mapServer($0), id, batch: batch, mesh, &effects) }
+      case .batch(let received):
+        guard let batch = refundRequests(in: received, id, mesh, &effects) else { continue }
+        batch.link.withUnsafeBytes { handle(.mapServer($0), id, batch: batch, mesh, &effects) }
       case .restored(let applied, let dropped, let microseconds):
         states[shard]?.noteRestored(applied: applied, dropped: dropped, microseconds: microseconds, now: mesh.now)
       case .report(let text): states[shard]?.noteReport(text)
@@ -160,6 +163,22 @@ package struct MapServerLinks {
       }
     }
     takeEvents(of: shard)
+  }
+
+  /// Returns the batch that counts now, or nil while it waits for its refunds.
+  private mutating func refundRequests(
+    in batch: ExtensionLink.Batch, _ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> ExtensionLink.Batch? {
+    let isAlone: Bool = entries[id]?.link.state == .serving && entries[id]?.link.bridge != .there
+    guard isAlone && !batch.relays.isEmpty || entries[id]?.refunds.isIdle == false, let link = entries[id]?.link,
+      let refunds = entries[id]?.refunds.receive(batch, on: link, now: mesh.now)
+    else { return batch }
+    for refund in refunds {
+      counted.toMapServer[refund.command, default: 0] &+= 1
+      effects.write(ExtensionMessage.relay(refund.message), to: id)
+    }
+    if !refunds.isEmpty { handle(.probe, id, mesh, &effects) }
+    return entries[id]?.refunds.takeBatch()
   }
 
   private mutating func close(_ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {

@@ -32,13 +32,14 @@ package enum PaidRequest: Sendable {
   /// The bridge stores such a request, and repeats it until it has an answer.
   package var isForCompanion: Bool { self == .creation || self == .load }
 
-  /// Whether the frame asks for a companion, and the extension has announced it with one of these messages.
-  package static func isAnnouncedCompanion(_ frame: Frame, by announcements: [RelayMessage]) -> Bool {
-    guard !announcements.isEmpty, PaidRequest(frame.command)?.isForCompanion == true else { return false }
+  /// Whether the frame is a paid request, and the extension has announced it with one of these messages.
+  package static func isAnnounced(_ frame: Frame, by messages: [RelayMessage]) -> Bool {
+    guard !messages.isEmpty, PaidRequest(frame.command) != nil else { return false }
     // The load at another player's entry, if handed in later, could hatch a pet that is back in its egg.
     let character = frame.command == loadPet ? try? frame.subject().character : nil
-    return announcements.contains {
-      $0.body.withUnsafeBytes(Command.of) == Command.mirrored(frame.command) && $0.actor == character ?? $0.actor
+    return messages.contains {
+      $0.topic == RelayTopic.answer.rawValue && $0.body.withUnsafeBytes(Command.of) == Command.mirrored(frame.command)
+        && $0.actor == character ?? $0.actor
     }
   }
 }

@@ -11,6 +11,15 @@ struct ExtensionLink {
     var changes: [MapRecordChange] = []
     var relays: [RelayMessage] = []
     var replacesAll: Bool = false
+    var size: Int = 0
+
+    mutating func append(_ next: Batch) {
+      if next.replacesAll { (changes, replacesAll) = ([], true) }
+      link += next.link
+      changes += next.changes
+      relays += next.relays
+      size += next.size
+    }
   }
 
   enum Output {
@@ -29,7 +38,6 @@ struct ExtensionLink {
   private var login: [UInt8] = []
   private var cutter: ExtensionCutter = ExtensionCutter()
   private var batch: Batch = Batch()
-  private var batchSize: Int = 0
   private var hasFailed: Bool = false
 
   /// The bytes are stock frames, which need not pass through `receive`.
@@ -68,8 +76,8 @@ struct ExtensionLink {
   }
 
   private mutating func take(_ message: ExtensionMessage) throws(WireError) -> Output? {
-    batchSize += message.sizeLimit
-    guard batchSize <= ExtensionLink.batchLimit else { throw .tooLarge }
+    batch.size += message.sizeLimit
+    guard batch.size <= ExtensionLink.batchLimit else { throw .tooLarge }
     switch message {
     case .link(let bytes): batch.link += bytes
     case .change(let change): batch.changes.append(change)
@@ -78,7 +86,7 @@ struct ExtensionLink {
       batch.relays.append(message)
     case .miss(let call): batch.relays.append(RelayMessage(.miss, body: call.encoded))
     case .commit(let replacesAll):
-      defer { (batch, batchSize) = (Batch(), 0) }
+      defer { batch = Batch() }
       batch.replacesAll = replacesAll
       return .batch(batch)
     case .restored(let applied, let dropped, let microseconds):
