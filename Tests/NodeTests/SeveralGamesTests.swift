@@ -87,7 +87,10 @@ private struct SeveralGames {
     try succeed(["setup", scene.tree(0), "--yes"])
     try end(scene.node(0) + "/data/lock")
     try refuse(setup + ["--shared-login", "--set", "network.port_range=7500-7600"], "ports of the range 7500-7600")
-    let report = try succeed(setup + ["--shared-login"])
+    let outcome = try scene.run(scene.command(0, setup + ["--shared-login"]))
+    try #require(outcome.code == 0, outcome.comment)
+    #expect(outcome.errors.contains("spend the same `##` variables"), outcome.comment)
+    let report = outcome.token
     #expect(report.contains("8000 UDP") && report.contains("mesh-ctl --game low invite"), "\(report)")
     try succeed(["rathena", "start", "--game", "low"])
     #expect(!FileManager.default.fileExists(atPath: tree + "/.login-server.pid"))

@@ -108,6 +108,7 @@ struct HomeSetup: SetupPlan {
           : "Stop the map-server, and restart \(tree.servers.restartedNames). This disconnects all players once")
     }
     steps += conflicts.loginSteps(claims, isShared: tree.servers.sharesLogin)
+    if tree.servers.sharesLogin || !conflicts.sharers(of: claims).isEmpty { console.say(SharedLogin.warning) }
     steps.append(timeZone.step)
     steps.append("Serve players at \(addresses.charAddress), through the char door on \(addresses.charDoor.host)")
     steps += addresses.proxy.map { ["Send players to home's map door through the proxy at \($0.text)"] } ?? []
