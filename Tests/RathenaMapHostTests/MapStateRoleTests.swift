@@ -208,7 +208,8 @@ private struct HostRig {
   }
 
   /// The first player pays for a request while the bridge is away. Returns the request, and its refund's receipt.
-  private func payWithoutABridge(_ command: UInt16, _ rig: inout HostRig) throws -> (request: [UInt8], receipt: [UInt8]) {
+  private func payWithoutABridge(_ command: UInt16, _ rig: inout HostRig) throws -> (request: [UInt8], receipt: [UInt8])
+  {
     let player = Made.player(1)
     let sender = command == Command.sendMail ? [4: player.account] : [command == Command.bid ? 4 : 8: player.character]
     let request = paid(command, size: 1_032, sender)

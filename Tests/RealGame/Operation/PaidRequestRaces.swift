@@ -21,6 +21,36 @@ struct PaidRequestRaces {
   func play() {
     game.test("paid.char-server", expecting: [.charServerLost]) { try buyEgg(restartingBridge: false) }
     game.test("paid.bridge", expecting: [.charServerLost]) { try buyEgg(restartingBridge: true) }
+    game.test("paid.refund", expecting: [.bridgeLost]) { try crashAfterRefund() }
+  }
+
+  /// The host refunds a mail because the bridge is away, and the map-server crashes before its next regular checkpoint.
+  private func crashAfterRefund() throws {
+    defer { game.meshed.dismissAll() }
+    let shard: String = try mesh.shard(of: "prontera")
+    try mesh.pin(shard, to: mesh.hosts[1])
+    try mesh.settle()
+    let receiver: GameClient = try game.meshed.newPlayer(.init(place: .prontera))
+    let sender: GameClient = try game.meshed.newPlayer(.init(place: .prontera))
+    try sender.ask("parcel")
+    let mapServer: pid_t = try mesh.mapServer(of: shard)
+    try Host.stopNodes(of: [mesh.home])
+    let refund = Result {
+      // Home's stop can send them to another door.
+      for player in [receiver, sender] { _ = try player.insist("zeny") }
+      sender.send(try sender.writeMail("Apple", to: receiver.name, zeny: 0, item: PaidRequestRaces.apple, amount: 1))
+      try sender.receive(0x09ed) { $0.u8(at: 2) != 0 }
+    }
+    try sender.awaitMap {
+      kill(mapServer, SIGKILL)
+      try mesh.home.startNode()
+    }
+    try mesh.settle()
+    try mesh.unpin(shard)
+    try refund.get()
+    let apples: String = try sender.insist("count \(PaidRequestRaces.apple)")
+    let mails: Int = try mesh.rathena.query("SELECT id FROM mail WHERE send_id = \(sender.character)").count
+    guard apples == "1", mails == 0 else { throw LabError("the sender has \(apples) apples, and \(mails) mails exist") }
   }
 
   private func buyEgg(restartingBridge: Bool) throws {
