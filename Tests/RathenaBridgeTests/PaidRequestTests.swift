@@ -153,6 +153,29 @@ import Wire
     #expect(rig.journal.map(\.bytes) == (isFirst ? [] : [request(Command.takeAttachment)]))
   }
 
+  @Test func theOnlyBridgeRecordsNoRecoveredRequestForAnAttachment() {
+    var rig = Rig.stage(serving: 0)
+    rig.handle(.onlyBridge(true))
+    rig.handle(.owner(Rig.reign(2).shard, Rig.reign(2)))
+    handIn(request(Command.takeAttachment), &rig)
+    #expect(!rig.commandsUp.contains(Command.takeAttachment) && rig.journal.isEmpty && !rig.taken.isEmpty)
+  }
+
+  @Test(arguments: [true, false]) func aCollectedAttachmentWithdrawsItsRecord(isKept: Bool) {
+    let requests = [1, 2].map { Made.frame(Command.takeAttachment, [2: player.character, 6: 5], u8: [10: $0]) }
+    let records = ["zeny", "items"].map { "\($0) of mail 5 for character \(player.character)" }
+    var rig = stage()
+    for request in requests { rig.send(request) }
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    if isKept { rig.relay(announcement(Command.takeAttachment), from: 2) }
+    rig.send(requests[0])
+    #expect(rig.recordedRequests == records)
+    rig.down(answer(Command.takeAttachment))
+    for kept in rig.answers.values { rig.send(VariableMark.answer.frame(for: player.key, value: kept.number)) }
+    #expect(rig.recordedRequests == [records[1]])
+  }
+
   @Test func anAnswerFromAFailingDatabaseDoesNotCount() {
     var rig = stage(asking: pet)
     answer(pet).withUnsafeBytes { rig.handle(.upstreamAbandoned($0)) }

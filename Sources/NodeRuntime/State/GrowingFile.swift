@@ -1,6 +1,6 @@
 package import EventLoop
 
-/// A file that is only added to. When it is full it becomes `….1`, in the place of the one before.
+/// A file that is added to. When it is full it becomes `….1`, in the place of the one before.
 package struct GrowingFile: Sendable {
   package let path: String
   /// Of each of the two files, in bytes; something larger than that has a file to itself.
@@ -29,6 +29,23 @@ package struct GrowingFile: Sendable {
     try file.synchronizeData()
     if size == 0 { try Files.synchronizeDirectory(of: path) }
   }
+
+  /// By path, for those of the two files that exist. On the pool.
+  package func lines() throws(UVError) -> [String: [ArraySlice<UInt8>]] {
+    var lines: [String: [ArraySlice<UInt8>]] = [:]
+    for path in [path + ".1", path] {
+      guard let size = try? Files.information(path).size else { continue }
+      lines[path] = try Files.read(path, atMost: Int(size)).split(separator: 0x0a)
+    }
+    return lines
+  }
+
+  fileprivate func removeLines(where isRemoved: (ArraySlice<UInt8>) -> Bool) throws(UVError) {
+    for (path, lines) in try lines() {
+      let kept: [ArraySlice<UInt8>] = lines.filter { !isRemoved($0) }
+      if kept.count < lines.count { try Files.replace(path, with: kept.flatMap { $0 + [0x0a] }) }
+    }
+  }
 }
 
 /// Adds to a file on the pool, so that whoever writes never waits for the disk.
@@ -43,6 +60,7 @@ package final class GrowingFileWriter {
   /// What stands in the file for so many bytes that were left out.
   private let gap: (Int) -> [UInt8]
   private var waiting: [UInt8] = []
+  private var removals: [@Sendable (ArraySlice<UInt8>) -> Bool] = []
   private var isWriting = false
   private var leftOut = 0
   private var isFailing = false
@@ -62,8 +80,14 @@ package final class GrowingFileWriter {
     writeNext()
   }
 
+  /// Includes the lines that still wait for the disk.
+  package func removeLines(where isRemoved: @escaping @Sendable (ArraySlice<UInt8>) -> Bool) {
+    removals.append(isRemoved)
+    writeNext()
+  }
+
   private func writeNext() {
-    guard !isWriting, !waiting.isEmpty else { return }
+    guard !isWriting, !waiting.isEmpty || !removals.isEmpty else { return }
     var bytes = waiting
     waiting.removeAll(keepingCapacity: true)
     if leftOut > 0 {
@@ -71,8 +95,11 @@ package final class GrowingFileWriter {
       leftOut = 0
     }
     isWriting = true
-    let hasBegun = lane.run({ [file, bytes] in
-      Result { () throws(UVError) in try file.append(bytes) }
+    let hasBegun = lane.run({ [file, bytes, removals = exchange(&removals, with: [])] in
+      Result { () throws(UVError) in
+        if !bytes.isEmpty { try file.append(bytes) }
+        if !removals.isEmpty { try file.removeLines { line in removals.contains { $0(line) } } }
+      }
     }) { [weak self] result in self?.ended(result) }
     if !hasBegun { isWriting = false }
   }

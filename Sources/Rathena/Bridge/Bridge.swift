@@ -494,6 +494,7 @@ package struct Bridge {
     let exposed = outgoing.sendFrames(of: output, multiplexer, streams, doors, mesh, &effects)
     outgoing.record(output, isActive: isActive, multiplexer, streams, mesh, &effects)
     for save in output.refusedSaves { events.append(.refusedSave(save)) }
+    for request in output.succeeded { events.append(.requestSucceeded(request)) }
     if drill?.follow(output.presence, in: multiplexer, now: mesh.now) == true { endDrill() }
     for effect in output.firewall { events.append(.firewall(effect)) }
     for event in output.events { events.append(.multiplexer(event)) }

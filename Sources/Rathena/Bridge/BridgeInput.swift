@@ -51,6 +51,8 @@ package enum BridgeEvent: Sendable {
   case multiplexer(MultiplexerEvent)
   case active(Bool)
   case refusedSave(RefusedSave)
+  /// Withdraws the refused saves that have this `request`.
+  case requestSucceeded(String)
   /// A host has sent a message that its certificate does not allow.
   case missingRole(HostID, Roles)
   /// For the shell, from a host with the host role.
@@ -73,5 +75,7 @@ package struct RefusedSave: Sendable {
   /// As far as the frame names them.
   package var account: UInt32?
   package var character: UInt32?
+  /// Set for a mail or an attachment that can still succeed.
+  package var request: String?
   package var frame: [UInt8]
 }

@@ -134,7 +134,7 @@ extension MultiplexerEffects {
   var refusedSaves: [RefusedSave] {
     journal.map {
       RefusedSave(
-        reign: $0.reign, refusal: $0.refusal, account: $0.account, character: $0.character,
+        reign: $0.reign, refusal: $0.refusal, account: $0.account, character: $0.character, request: $0.request,
         frame: [UInt8](bytes($0.message)))
     }
   }

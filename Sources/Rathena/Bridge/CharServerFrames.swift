@@ -335,6 +335,7 @@ struct CharServerFrames {
         parts.backend.upstream.send(mail, stream: nil, reign: nil, &step)
       }
     case Command.attachment:
+      step.effects.succeeded += RequestLabel.all(answeredBy: frame)
       if let row { AnswerDelivery.noteForwarded(attachment: frame, to: row, &parts, &step) }
       guard let row, stream.flatMap({ parts.backend.servers[$0] })?.hasExtension == true,
         let mail = ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)

@@ -94,6 +94,7 @@ struct HostFrames {
         !PaidRequests.mayRecover(frame, mayCheckMail: mayCheckMail, parts, layout: step.dialect.mail)
         && !parts.backend.shards.isWitnessed(sequence, of: reign)
       refusal = handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &parts, &step)
+      if PaidRequests.isAccountedFor(frame, parts, layout: step.dialect.mail) { refusal = nil }
     }
     if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }
     if let refusal {

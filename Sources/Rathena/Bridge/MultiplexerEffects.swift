@@ -32,6 +32,7 @@ package struct MultiplexerEffects {
     /// Whose it is, as far as the frame says.
     package var account: UInt32?
     package var character: UInt32?
+    package var request: String?
     package var message: MessageRange
   }
 
@@ -74,6 +75,8 @@ package struct MultiplexerEffects {
   package var creationMarks: [(shard: ShardID, mark: HandledMark)] = []
   /// To be kept ahead of `answers`.
   package var finishedMail: [(serial: UInt64, mail: MailIdentity)] = []
+  /// The `RequestLabel` of each request whose record is to be withdrawn, if it has one.
+  package var succeeded: [String] = []
   /// To be kept like `presence`; nil erases one.
   package var answers: [(number: UInt64, answer: KeptAnswer?)] = []
   /// Hosts that must hear nothing more until the replicas have these changes.
@@ -120,6 +123,7 @@ package struct MultiplexerEffects {
     marks.clear()
     creationMarks.clear()
     finishedMail.clear()
+    succeeded.clear()
     answers.clear()
     awaitingCommit.clear()
     shardsAwaitingCommit.clear()

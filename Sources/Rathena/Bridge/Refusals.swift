@@ -65,6 +65,6 @@ struct Refusals {
     step.effects.journal.append(
       MultiplexerEffects.Journal(
         stream: stream, reign: reign, refusal: refusal, account: ids?.account, character: ids?.character,
-        message: message))
+        request: RequestLabel.of(recorded: frame, layout: step.dialect.mail), message: message))
   }
 }

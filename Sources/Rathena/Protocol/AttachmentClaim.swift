@@ -47,6 +47,14 @@ package struct AttachmentClaim: Equatable, Sendable {
     answer = Array(kept.frame[start...])
   }
 
+  /// The mail of a 384a, and the parts that the frame has. Nil for another frame.
+  package static func content(of answer: Frame) -> (mail: UInt32, parts: UInt8)? {
+    guard answer.command == Command.attachment, let mail = try? answer.u32(at: 8), let zeny = try? answer.u32(at: 12)
+    else { return nil }
+    let hasItems: Bool = answer.bytes.dropFirst(answerHeader).contains { $0 != 0 }
+    return (mail, (zeny > 0 ? zenyPart : 0) | (hasItems ? itemPart : 0))
+  }
+
   package var bytes: [UInt8] { request + date + answer }
   package var isEmpty: Bool { request.last == 0 }
 

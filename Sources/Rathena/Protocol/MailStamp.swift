@@ -11,6 +11,8 @@ package struct MailStamp: Hashable, Sendable {
 
   /// Scripts on two shards can write to one receiver in the same second.
   package var isUnique: Bool { sender != 0 }
+  /// For the operator. Nil unless the stamp is unique.
+  package var label: String? { isUnique ? "mail from character \(sender) at \(time)" : nil }
 
   package init(sender: UInt32, receiver: UInt32, time: UInt32) {
     (self.sender, self.receiver, self.time) = (sender, sender == 0 ? receiver : 0, time)

@@ -13,6 +13,8 @@ struct Rig {
   var downstream: [StreamID: [[UInt8]]] = [:]
   var events: [MultiplexerEvent] = []
   var journal: [(refusal: FrameRefusal, bytes: [UInt8])] = []
+  /// Without the withdrawn ones.
+  var recordedRequests: [String] = []
   var taken: [MultiplexerEffects.Taken] = []
   var presence: [MultiplexerEffects.PresenceChange] = []
   var doors: [DoorAnswer] = []
@@ -74,6 +76,7 @@ struct Rig {
     for send in effects.downstream {
       downstream[send.stream, default: []].append([UInt8](buffer.bytes(of: send.message)))
     }
+    recordedRequests = (recordedRequests + effects.journal.compactMap(\.request)).filter { !effects.succeeded.contains($0) }
     for entry in effects.journal { journal.append((entry.refusal, [UInt8](buffer.bytes(of: entry.message)))) }
     events += effects.events
     savesAlong += effects.comeAlong.count

@@ -66,7 +66,7 @@ struct RathenaAnnouncer {
     // Told by `FirewallDesk`.
     case .bridge(.firewall): nil
     case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave),
-      .bridge(.request), .bridge(.databaseCheck), .bridge(.cut), .mapHost(.marked),
+      .bridge(.request), .bridge(.databaseCheck), .bridge(.cut), .mapHost(.marked), .bridge(.requestSucceeded),
       .reply:
       nil
     case .missingRole(let host, let role, let count):

@@ -20,7 +20,8 @@ final class BridgeService: Service {
     self.shell = shell
     self.mapServers = mapServers
     let isBridge = shell.rathena?.duties.bridge != nil
-    refusedSaves = isBridge ? RefusedSaves(shell.loop, folder: shell.settings.node.dataDirectory) : nil
+    refusedSaves =
+      isBridge ? RefusedSaves(shell.loop.lane(atOnce: 1, waiting: 1), folder: shell.settings.node.dataDirectory) : nil
   }
 
   func start() {
@@ -38,6 +39,7 @@ final class BridgeService: Service {
     if case .bridge(.refusedSave(let save)) = event {
       refusedSaves?.keep(save, shard: name(of: save.reign.shard), host: hostName(save.reign.host))
     }
+    if case .bridge(.requestSucceeded(let request)) = event { refusedSaves?.withdraw(request) }
   }
 
   /// The serving bridge's other troubles are part of `GameHealth`, and a standby home's are part of `HomeStatus`.

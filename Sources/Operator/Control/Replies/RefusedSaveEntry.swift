@@ -11,6 +11,8 @@ package struct RefusedSaveEntry: Codable, Hashable, Sendable {
   package var epoch: UInt64
   package var account: UInt32?
   package var character: UInt32?
+  /// Names a mail or an attachment. The line is removed if that request succeeds later.
+  package var request: String?
   /// Of the char-link, in hexadecimal digits.
   package var command: String
   /// The frame as the map-server sent it, in base 64.
@@ -18,7 +20,7 @@ package struct RefusedSaveEntry: Codable, Hashable, Sendable {
 
   package init(
     at: Timestamp, reason: RefusalReason, shard: String, host: HostName, epoch: UInt64, account: UInt32?,
-    character: UInt32?, frame: [UInt8]
+    character: UInt32?, request: String?, frame: [UInt8]
   ) {
     self.at = at
     self.reason = reason
@@ -27,6 +29,7 @@ package struct RefusedSaveEntry: Codable, Hashable, Sendable {
     self.epoch = epoch
     self.account = account
     self.character = character
+    self.request = request
     command = String(frame.prefix(2).reversed().reduce(0) { $0 << 8 | UInt16($1) }, radix: 16)
     self.frame = Data(frame).base64EncodedString()
   }

@@ -121,6 +121,7 @@ enum AnswerDelivery {
     }
     if let answer = parts.answers.answer(number, of: character) {
       parts.backend.upstream.storedMail.note(given: answer, &step)
+      step.effects.succeeded += answer.frame.asFrame(.toMapServer, RequestLabel.all) ?? []
     }
     guard parts.answers.noteReceipt(number, of: character, &step) else { return true }
     parts.creations.cancelLoad(number)

@@ -23,6 +23,14 @@ enum PaidRequests {
         && ReturnedAttachment.receiver(of: frame, layout: layout) == nil
   }
 
+  /// Whether a refusal of this recovered frame costs nothing, so that a refund by the operator would double something.
+  ///
+  /// An attachment is still in its mail, or has a claim or an escrow.
+  static func isAccountedFor(_ frame: Frame, _ parts: BridgeParts, layout: MailLayout) -> Bool {
+    frame.command == Command.takeAttachment && parts.claims.isExclusive
+      || parts.backend.upstream.storedMail.hasArrived(frame, layout: layout)
+  }
+
   static func record(unanswered request: Frame, of reign: Reign, _ step: inout Step) {
     step.counters.count(.staleReign)
     Refusals().journal(request, of: reign, from: nil, .staleReign, &step)

@@ -70,6 +70,7 @@ struct StoredMail {
     let serial: UInt64 = (lastSerials[mail.stamp.isUnique] ?? 0) &+ 1
     lastSerials[mail.stamp.isUnique] = serial
     step.effects.finishedMail.append((serial, mail))
+    if let label = mail.stamp.label { step.effects.succeeded.append(label) }
   }
 
   mutating func restore(finished mail: MailIdentity, serial: UInt64) {
@@ -85,10 +86,15 @@ struct StoredMail {
 
   /// The mark after which the database no longer puts this 384a back into its mail. Nil for another frame.
   static func endOfEscrow(for answer: Frame, of player: PlayerKey) -> [UInt8]? {
-    guard answer.command == Command.attachment, let mail = try? answer.u32(at: 8), let zeny = try? answer.u32(at: 12)
-    else { return nil }
-    let hasItems = answer.bytes.dropFirst(16).contains { $0 != 0 }
-    return VariableMark.mail.frame(for: player, index: mail, value: (zeny > 0 ? 5 : 4) + (hasItems ? 2 : 0))
+    AttachmentClaim.content(of: answer).map {
+      VariableMark.mail.frame(for: player, index: $0.mail, value: 4 + UInt64($0.parts))
+    }
+  }
+
+  /// Whether the frame is a player's mail that is known to be delivered or refunded.
+  func hasArrived(_ frame: Frame, layout: MailLayout) -> Bool {
+    guard let stamp = MailStamp(frame, layout: layout), stamp.isUnique else { return false }
+    return answered[MailIdentity(stamp, from: ShardID.bridge)] != nil
   }
 
   /// For a mail that is recovered, or that this bridge has sent on an earlier link.

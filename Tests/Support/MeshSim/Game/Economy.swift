@@ -15,25 +15,34 @@ struct Economy {
   var deeds: Int = 0
   /// Why map state may have been given up, if it may.
   var excuse: String?
-  /// Requests and answers that the bridge has left to the operator, by command. Each may or may not have had its effect.
-  private(set) var records: [UInt16: Int] = [:]
+  /// Requests and answers that the bridge has left to the operator. Each may or may not have had its effect.
+  private var records: [RefusedSave] = []
   /// A single map-server, too, loses the bound items that are on their way when it or its char-server crashes.
   var mayLoseBoundItems: Bool = false
-  /// A new bridge cannot tell that a volunteer has had a sender who has crossed since.
-  private var unprovenMails: Int = 0
   private(set) var isLastRecordUnprovenMail: Bool = false
 
   mutating func note(_ record: RefusedSave) {
-    let command: UInt16 = record.frame.withUnsafeBytes(Command.of)
-    isLastRecordUnprovenMail = command == Command.sendMail && record.refusal == .unauthorised(.notVisitor)
-    if isLastRecordUnprovenMail { unprovenMails += 1 } else { records[command, default: 0] += 1 }
+    isLastRecordUnprovenMail = Economy.isUnprovenMail(record)
+    records.append(record)
+  }
+
+  /// A withdrawn record explains no loss.
+  mutating func withdraw(_ request: String) { records.removeAll { $0.request == request } }
+
+  func recorded(_ command: UInt16) -> Int {
+    records.count { $0.frame.withUnsafeBytes(Command.of) == command && !Economy.isUnprovenMail($0) }
+  }
+
+  /// A new bridge cannot tell that a volunteer has had a sender who has crossed since.
+  private static func isUnprovenMail(_ record: RefusedSave) -> Bool {
+    record.frame.withUnsafeBytes(Command.of) == Command.sendMail && record.refusal == .unauthorised(.notVisitor)
   }
 
   /// Only a second bridge may leave other requests to the operator. See "Paid requests" in `across-shards.md`.
   func recordedMails(bridges: Int) -> Int {
     let refund: UInt16 = Command.mirrored(Command.sendMail)
     let commands: [UInt16] = bridges > 1 ? [refund, Command.sendMail, Command.takeAttachment] : [refund]
-    return commands.reduce(unprovenMails) { $0 + records[$1, default: 0] }
+    return commands.map(recorded).reduce(records.count(where: Economy.isUnprovenMail), +)
   }
 
   static func warp(_ maps: [LinkMapName], _ chance: inout Chance) -> String {
@@ -94,7 +103,7 @@ extension Simulation {
       - (game.settings.kind == .mail ? characters.count * Int(Economy.startingBoundItems) : 0)
     let isRecorded =
       zeny == items * Int(Mail.attachedZeny) && -items <= game.economy.recordedMails(bridges: game.settings.bridges)
-    let boundRecorded = game.economy.records[Command.boundItems, default: 0] * Int(Economy.startingBoundItems)
+    let boundRecorded = game.economy.recorded(Command.boundItems) * Int(Economy.startingBoundItems)
     let deeds = grounds.reduce(0) { $0 + Int($1.deeds) }
     let summary =
       "\(zeny) zeny, \(items) items and \(bound) bound items more than there should be, "

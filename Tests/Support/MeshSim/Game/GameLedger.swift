@@ -229,6 +229,7 @@ extension Simulation {
   func noted(_ event: RathenaEvent, by machine: Int, _ game: Game) {
     // The firewall reports each save, which would crowd everything else out of the diary.
     if case .bridge(.firewall) = event { return }
+    if case .bridge(.requestSucceeded(let request)) = event { return game.economy.withdraw(request) }
     if case .bridge(.refusedSave(let save)) = event {
       game.saves.note(save)
       game.economy.note(save)
