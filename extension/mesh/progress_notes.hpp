@@ -23,12 +23,11 @@ class ProgressNotes {
     sigaction(SIGVTALRM, &action, &earlier_);
     // This timer counts only the process's own computing, so it interrupts no wait for the database.
     const itimerval interval = {{0, 100'000}, {0, 100'000}};
-    setitimer(ITIMER_VIRTUAL, &interval, nullptr);
+    setitimer(ITIMER_VIRTUAL, &interval, &earlier_timer_);
   }
 
   ~ProgressNotes() {
-    const itimerval never = {};
-    setitimer(ITIMER_VIRTUAL, &never, nullptr);
+    setitimer(ITIMER_VIRTUAL, &earlier_timer_, nullptr);
     sigaction(SIGVTALRM, &earlier_, nullptr);
   }
 
@@ -51,6 +50,8 @@ class ProgressNotes {
 
   static inline volatile std::sig_atomic_t last_note_ = 0;
   struct sigaction earlier_ = {};
+  /// A reload can run scripts that reload something else.
+  itimerval earlier_timer_ = {};
 };
 
 }  // namespace mesh

@@ -16,6 +16,7 @@ TEST(a_computing_process_prints_a_note_and_leaves_no_timer) {
   char text[100] = {};
   {
     const mesh::ProgressNotes notes;
+    static_cast<void>(mesh::ProgressNotes());
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(120);
     while (read(ends[0], text, sizeof text - 1) < 0 && std::chrono::steady_clock::now() < end) {
       for (volatile int step = 0; step < 1'000'000;) step = step + 1;

@@ -5,7 +5,6 @@
 
 #include <csignal>
 
-#include "../progress_notes.hpp"
 #include "../start_up.hpp"
 #include "access/client_holds.hpp"
 #include "access/link.hpp"
@@ -99,7 +98,6 @@ class Runtime : private Link::Listener {
   }
 
   int32 reload(const AtCall& call) {
-    const ProgressNotes notes;
     for (auto& module : modules_) module->before_reload();
     const int32 result = call.run();
     for (auto& module : modules_) module->after_reload();

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "../../at_command_table.hpp"
+#include "../../progress_notes.hpp"
 #include "../scripts/other_shards.hpp"
 
 namespace mesh {
@@ -26,6 +27,7 @@ class ReloadCommands : public Module {
           clif_displaymessage(call.fd, is_refused ? refusal : advice);
         }
         if (is_refused) report(std::string("Refused @") + name + ": it would load scripts that are not deployed");
+        const ProgressNotes notes;
         return is_refused ? -1 : call.run();
       });
     }
