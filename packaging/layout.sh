@@ -105,11 +105,16 @@ write_completions() {
 
 # install_release PROGRAMS PREFIX ZSH_FOLDER: the layout of the Debian package and of bootstrap/install.
 install_release() {
-  local home=$2/lib/athena-mesh share=$2/share program
+  local home=$2/lib/athena-mesh share=$2/share program part
   rm -rf "$home.new" "$share/doc/athena-mesh"
   copy_release "$1" "$home.new"
-  rm -rf "$home"
-  mv "$home.new" "$home"
+  # The folder may also be a node's, as it is with the prefix /var.
+  mkdir -p "$home/conf"
+  for part in bin bootstrap extension conf/{p2p_athena.conf,import-tmpl}; do
+    rm -rf "${home:?}/$part"
+    mv "$home.new/$part" "$home/$part"
+  done
+  rmdir "$home.new/conf" "$home.new"
   mkdir -p "$2/bin" "$share/doc/athena-mesh"
   for program in mesh-ctl mesh-node; do ln -sfn "../lib/athena-mesh/bin/$program" "$2/bin/$program"; done
   write_manuals "$1" "$share"

@@ -265,9 +265,10 @@ struct DatabaseMoveTests {
         try new.run("INSERT INTO char_reg_num VALUES (2, 'mesh_mail', 1, 3)")
         content = try new.content()
       }
-      for _ in 0..<2 {
+      for round in 0..<2 {
         // As after an interrupted undo.
         try move.retire()
+        if round == 1 { try site.run("CREATE TABLE only_here SELECT 5 id") }
         try move.copyBack(from: replica) { step in
           // An empty table would confirm this statement.
           if step.hasPrefix("copying") { #expect(throws: (any Error).self) { try site.run("DELETE FROM votes") } }
@@ -278,7 +279,8 @@ struct DatabaseMoveTests {
       #expect(site.isFenced("DELETE FROM votes"))
       try lab.running(replica) { new throws in #expect(try new.content() == content) }
       try move.cleanUp()
-      try site.run("INSERT DELAYED INTO picklog VALUES ()")
+      try site.run("INSERT DELAYED INTO picklog VALUES (); INSERT INTO only_here VALUES (6)")
+      #expect(try site.values("SELECT id FROM only_here") == ["5", "6"])
       #expect(try site.values(DatabaseMoveTests.traces) == [])
     }
   }

@@ -57,8 +57,17 @@ package struct ReleaseInstaller: Sendable {
 
   /// Makes the tree equal to the release, whatever was edited in it. Returns the folder with the replaced rules.
   package func restore(_ release: Release) throws(Fault) -> String? {
-    let backup = try copyRules(of: release)
-    try write(release.files.filter { includesProgram && $0.path == ReleasePath.program })
+    var backup = try copyRules(of: release)
+    guard includesProgram, let program = release[ReleasePath.program] else { return backup }
+    // The store has no copy of a program or wrapper that was never deployed.
+    if let own = try TreePath.content(program.path, in: root, limit: Release.fileSizeLimit),
+      !PrivateFile.exists(store.path(of: Digest(ofFile: own)))
+    {
+      let folder = if let backup { backup } else { try RuleCopy.makeBackupFolder(in: root) }
+      try TreeWriter.write(own, to: "\(folder)/\(program.path)", mode: 0o700)
+      backup = folder
+    }
+    try write([program])
     return backup
   }
 

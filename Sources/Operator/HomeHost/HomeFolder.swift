@@ -12,6 +12,7 @@ import Wire
 ///   change/           while `home enable` or `home undo` is under way (`HomeChange`)
 ///   promise           the newest term that this host has voted in
 ///   database/         MariaDB's files; incoming/ is a clone under way, and previous/ the files that the last one replaced
+///   kept-DATE-ID/     a database from before a `home enable`
 ///   admin.cnf         the operator's account, at the port that leads to the primary
 ///   server.cnf        optional: the operator's own settings for MariaDB
 ///   logs/HOST/        copies of the earlier homes' logs
@@ -73,10 +74,12 @@ package struct HomeFolder: Sendable {
     }
   }
 
-  /// Makes this host one without a database and a promise. The database's files stay as `previous`.
+  /// Makes this host one without a database and a promise. No other host need have that database, so its
+  /// files get a name that nothing deletes.
   package func setDatabaseAside() throws(Fault) {
     try PrivateFile.makeFolder(path)
-    try run("if [ -e database ]; then rm -rf previous && mv database previous; fi; rm -f promise tree-copied")
+    if hasDatabase { try run(#"mv -T database "$(mktemp -d "kept-$(date -u +%F)-XXXX")""#) }
+    try run("rm -f promise tree-copied")
   }
 
   /// Waits until no `mesh-home` uses the folder, which may still be stopping its database. Returns the lock's descriptor.

@@ -6,7 +6,7 @@ import RathenaTree
 ///
 /// The fence alone lets reads pass, and updates of rows that only the new server has.
 enum RetiredTables {
-  private static let suffix: String = "_before_failover"
+  static let suffix: String = "_before_failover"
   /// A name has up to 64 characters, and InnoDB adds `_ibfk_NN` to it for a foreign key.
   private static let stemLimit: Int = 40
 

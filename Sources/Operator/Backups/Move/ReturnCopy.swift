@@ -24,10 +24,18 @@ struct ReturnCopy {
     }
   }
 
-  /// Tables that only the operator's server has.
+  /// The tables of the operator's server that make way. One that was created there since the move has no other copy.
+  private func outdated() throws(Fault) -> [ObjectName] {
+    let returning = Set(try MovedTable.names(in: schemas, on: source))
+    return try MovedTable.names(in: schemas, on: own.session).filter {
+      returning.contains($0) || $0.name.hasSuffix(RetiredTables.suffix)
+    }
+  }
+
+  /// Old copies of tables that have been dropped from the replicated database.
   func surplus() throws(Fault) -> [ObjectName] {
     let kept = Set(try MovedTable.names(in: schemas, on: source).flatMap { [$0] + RetiredTables.names(for: $0) })
-    return try MovedTable.names(in: schemas, on: own.session).filter { !kept.contains($0) }
+    return try outdated().filter { !kept.contains($0) }
   }
 
   func copyTables(naming port: UInt16, progress: (String) -> Void) throws(Fault) {
@@ -42,7 +50,7 @@ struct ReturnCopy {
     // The placeholder of a retired table stays until that table is loaded.
     try StoredProgram.makeWay(for: [], in: schemas, on: target)
     // All go first, because foreign keys must fit their parents and have unique names.
-    for name in try MovedTable.names(in: schemas, on: target) { try target.run("DROP TABLE \(name.sql)") }
+    for name in try outdated() { try target.run("DROP TABLE \(name.sql)") }
     for schema in schemas {
       progress("copying the database \(schema.printable()) back ...")
       for table in tables where table.name.schema == schema {

@@ -27,7 +27,7 @@ struct InitCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let data = try console.setup().folder.data
       if !keyring.files.hasIdentity, PrivateFile.exists(data) {
-        console.say("note: \(data) belongs to the host whose keys were here before; remove it first:  rm -r \(data)")
+        console.say("note: \(data) belongs to the host whose keys were here before; move it away first")
       }
       let identity = try keyring.identityOrNew()
       let line = try Keyring.told(.requestDamaged) { () throws(AdmissionError) in

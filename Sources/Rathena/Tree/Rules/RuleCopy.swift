@@ -47,7 +47,7 @@ package struct RuleCopy {
     var backup: String?
     for change in changes {
       guard let old = try TreePath.content(change.path, in: root) else { continue }
-      let folder = if let backup { backup } else { try makeBackupFolder() }
+      let folder = if let backup { backup } else { try RuleCopy.makeBackupFolder(in: root) }
       backup = folder
       try TreeWriter.write(old, to: folder + "/" + change.path.replacing("../", with: "__/"), mode: 0o600)
     }
@@ -70,8 +70,8 @@ package struct RuleCopy {
     return backup
   }
 
-  private func makeBackupFolder() throws(Fault) -> String {
-    let parent = destination.root + "/.mesh-backup"
+  package static func makeBackupFolder(in root: String) throws(Fault) -> String {
+    let parent = root + "/.mesh-backup"
     try PrivateFile.makeFolder(parent)
     let last = try FolderWalk.names(in: parent).compactMap { UInt32($0) }.max() ?? 0
     return "\(parent)/\(Int(last) + 1)"
