@@ -134,6 +134,44 @@ final class ProgramTests {
     #expect(reported.map(\.kind).suffix(2) == [.codeWrite, .emptyMapQuery])
   }
 
+  @Test("a trial leaves no table, file or lock, and cannot make its session writable")
+  func trialLeavesNothing() throws {
+    _ = try database.rows(
+      """
+      CREATE TABLE bots ENGINE MyISAM SELECT 'geffen' map; CREATE TABLE parent (id INT PRIMARY KEY);
+      DELIMITER //
+      CREATE FUNCTION forget() RETURNS INT BEGIN DELETE FROM bots; RETURN 1; END//
+      """, in: "ragnarok")
+    try start("--hold-writes")
+    let (client, second) = try (connect(), connect())
+    defer { for connection in [client, second] { connection.close() } }
+    let definitions = [
+      "copy AS (SELECT * FROM bots)", "bots (other INT)", "fresh LIKE copy", "hidden (a INT) /*! SELECT forget() */",
+      "child (id INT, FOREIGN KEY (id) REFERENCES parent (id))",
+    ]
+    for definition in definitions { try client.execute("CREATE TABLE IF NOT EXISTS " + definition) }
+    for connection in [client, second] {
+      #expect(try connection.rows("SELECT COUNT(*) FROM fresh") == [["0"]])
+      #expect(try connection.rows("SELECT * FROM copy, bots") == [["geffen", "geffen"]])
+      try connection.execute("SELECT * FROM child")
+    }
+    #expect(try client.rows("SELECT GET_LOCK('event', 0)") == [["1"]])
+    #expect(try database.rows("SELECT IS_FREE_LOCK('event')", in: "ragnarok") == ["1"])
+    let attempts = [
+      "SELECT * FROM hidden", "CREATE TEMPORARY TABLE own SELECT forget()", "SET TRANSACTION READ WRITE",
+      "SET autocommit = 0", "CREATE TEMPORARY TABLE ids SELECT * FROM parent", "SET /*!GLOBAL*/ max_connections = 77",
+      "SELECT * FROM bots INTO OUTFILE '\(folder)/out'", "SELECT 1 /*!50000INTO DUMPFILE '\(folder)/out' */",
+    ]
+    for text in attempts {
+      try? client.execute(text)
+      #expect(failure { _ = try client.rows("SELECT forget()") }.contains("READ ONLY"), "after \(text)")
+    }
+    #expect(try client.rows("SELECT COUNT(*) FROM ids") == [["0"]])
+    let state = try database.rows("SHOW TABLES; SELECT * FROM bots; SELECT @@max_connections = 77", in: "ragnarok")
+    #expect(state == ["bots", "parent", "geffen", "0"])
+    #expect(access(folder + "/out", F_OK) != 0)
+  }
+
   @Test("a loading map-server's copy of the markets outlasts a restart of the database")
   func marketCopy() throws {
     try start()

@@ -14,6 +14,10 @@ MESH_SQL_KIND(write, "with", "update")
 MESH_SQL_KIND(write, "with", "delete")
 MESH_SQL_KIND(write, "begin not atomic", "")
 
+// These copy rows, which would be outdated by the time that a standby takes over.
+MESH_SQL_KIND(write, "create table", "select")
+MESH_SQL_KIND(write, "select", "outfile")
+
 // harmless: a standby may run it beside the shard's owner.
 MESH_SQL_KIND(harmless, "select", "")
 MESH_SQL_KIND(harmless, "with", "")

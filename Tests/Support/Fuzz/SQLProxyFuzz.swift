@@ -40,6 +40,7 @@ enum SQLProxyFuzz {
       ReceiptCopy(HomeRequest(SQLStatement(sql)), .done(result)).bytes,
       ProxyOrder.user(user).bytes, ProxyReport.problem(user.shard, "é").bytes, stream([]),
       ProxyReport.trial(TrialStatement(.codeWrite, sql)).bytes,
+      Array("CREATE TABLE t (WITH u AS (/*M!100 SELECT */ GET_LOCK('a', 0)) SELECT 1)".utf8),
     ]
   }
 
@@ -52,6 +53,8 @@ enum SQLProxyFuzz {
   static func run(_ bytes: UnsafeRawBufferPointer) {
     let message = [UInt8](bytes)
     keep(StatementOutline(SQLStatement(message)).tables.joined())
+    let text = TrialText(message)
+    for part in [text.query, text.asTemporary, text.withoutLocks] { keep(String(decoding: part ?? [], as: UTF8.self)) }
     if let answer = try? FromHome(message) { precondition((try? FromHome(answer.bytes)) == answer) }
     if let copy = try? ReceiptCopy(message) { precondition((try? ReceiptCopy(copy.bytes))?.bytes == copy.bytes) }
     if let order = try? ProxyOrder(message) { precondition((try? ProxyOrder(order.bytes)) == order) }

@@ -19,7 +19,7 @@ final class ProxiedServer {
   }
 
   struct Query {
-    let statement: SQLStatement
+    var statement: SQLStatement
     /// `nil` gives the statement a turn of its own.
     var turn: UInt64?
     var blocks: Bool = true
@@ -47,7 +47,7 @@ final class ProxiedServer {
   private var hasBlocked: Bool = false
   private var statements: UInt32 = 0
   private var timedOutAt: UInt64?
-  private var hold: WriteHold = WriteHold()
+  private let hold: WriteHold = WriteHold()
 
   init(_ user: ProxyUser, _ machine: any SQLMachine, _ home: HomeClient, _ routing: Routing) {
     (self.user, self.machine, self.home, self.routing) = (user, machine, home, routing)
@@ -91,12 +91,16 @@ final class ProxiedServer {
         machine.tell(.trial(TrialStatement($0, query.statement.bytes(characterSet: "binary"))))
       }
     }
-    guard let setting = hold.setting(for: outline) else {
-      if outline.kind != .session { note(channel.origin == .code ? .codeWrite : .scriptWrite) }
-      return hear(.done(SQLResult()))
+    let session: WriteHold.Session = { [self] statement, setting, answer in
+      var step = query
+      step.statement = statement
+      channel.settings.remember(setting)
+      run(step, StatementOutline(statement), at: target, on: channel) { outcome in
+        if let outcome { answer(outcome) } else { hear(nil) }
+      }
     }
-    channel.settings.remember(setting)
-    run(query, outline, at: target, on: channel) { outcome in
+    let noteWrite: () -> Void = { note(channel.origin == .code ? .codeWrite : .scriptWrite) }
+    hold.run(query.statement, outline, in: session, noteWrite: noteWrite) { outcome in
       if channel.origin == .code, case .done(let result) = outcome, result.isEmptyListOfMaps { note(.emptyMapQuery) }
       hear(outcome)
     }

@@ -8,6 +8,8 @@ package struct ProxyAccess {
 
   package init(ports: ProxyPorts, token: String) { (self.ports, self.token) = (ports, token) }
 
+  package var mysqlPort: UInt16 { ports.mysql }
+
   /// For the end of its inter configuration.
   package var interText: String {
     [("map_server", false), ("log_db", true)].map { prefix, isLog in

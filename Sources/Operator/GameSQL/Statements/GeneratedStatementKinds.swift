@@ -11,6 +11,8 @@ extension StatementKind {
     (.write, ["with"], "update"),
     (.write, ["with"], "delete"),
     (.write, ["begin", "not", "atomic"], ""),
+    (.write, ["create", "table"], "select"),
+    (.write, ["select"], "outfile"),
     (.harmless, ["select"], ""),
     (.harmless, ["with"], ""),
     (.harmless, ["show"], ""),

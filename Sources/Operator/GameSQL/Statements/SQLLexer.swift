@@ -10,10 +10,13 @@ struct SQLLexer: Sequence, IteratorProtocol {
   }
 
   private let bytes: [UInt8]
+  private let readsVersionedComments: Bool
   /// The end of the last token.
   private(set) var position: Int = 0
 
-  init(_ bytes: [UInt8]) { self.bytes = bytes }
+  init(_ bytes: [UInt8], readsVersionedComments: Bool = false) {
+    (self.bytes, self.readsVersionedComments) = (bytes, readsVersionedComments)
+  }
 
   mutating func next() -> Token? {
     while position < bytes.count {
@@ -23,6 +26,9 @@ struct SQLLexer: Sequence, IteratorProtocol {
       case "\0"..." ": break
       case "#": skipLine()
       case "-" where peek(0) == "-" && peek(1) <= " ": skipLine()
+      case "/" where readsVersionedComments && peek(0) == "*" && (peek(1) == "!" || peek(1) == "M" && peek(2) == "!"):
+        position += peek(1) == "!" ? 2 : 3
+        while ("0"..."9").contains(peek(0)) { position += 1 }
       case "/" where peek(0) == "*":
         position += 1
         while position < bytes.count, peek(0) != "*" || peek(1) != "/" { position += 1 }
