@@ -309,7 +309,9 @@ let package = Package(
       exclude: ["Golden"]
     ),
     tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
-    tests("GameFilesTests", ["GameFiles", "RathenaTree", "WorldData", "Control", "MeshLab", "Hashing", "Wire"]),
+    tests(
+      "GameFilesTests",
+      ["GameFiles", "RathenaTree", "WorldData", "Configuration", "Control", "MeshLab", "Hashing", "Wire"]),
     tests("BackupsTests", ["Backups", "RathenaTree", "Database", "Control", "MeshLab"]),
     tests("HostReportsTests", ["HostReports", "Control"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "RathenaTree", "Wire"]),

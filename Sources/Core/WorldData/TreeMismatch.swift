@@ -45,7 +45,7 @@ extension WorldTree {
 
 extension BuildProfile {
   /// The differences among the properties that both profiles know.
-  func changes(to other: BuildProfile) -> [WorldDifference.Change] {
+  package func changes(to other: BuildProfile) -> [WorldDifference.Change] {
     guard self != other else { return [] }
     var result: [WorldDifference.Change] = []
     func add(_ what: String, _ before: String, _ after: String) {

@@ -78,7 +78,7 @@ package struct ReleaseStore: Sendable {
 
   // MARK: Objects
 
-  func path(of address: Digest) -> String { "\(folder)/objects/\(address.hex)" }
+  package func path(of address: Digest) -> String { "\(folder)/objects/\(address.hex)" }
 
   package func has(_ file: Release.File) -> Bool {
     var status = stat()

@@ -64,6 +64,11 @@ package struct GameServers {
 
   package func isRunning(_ server: Server) throws(Fault) -> Bool { try !processes(of: server).isEmpty }
 
+  /// Whether the server has been running since before its program was built.
+  package func isOutdated(_ server: Server) throws(Fault) -> Bool {
+    try processes(of: server).contains { $0.isOlder(thanAnyOf: ["\(root)/\(server.rawValue)"]) }
+  }
+
   /// Nil unless the server is running.
   func environment(of server: Server) throws(Fault) -> [String: String]? {
     guard let process = try processes(of: server).first else { return nil }

@@ -124,12 +124,10 @@ struct WorldInputs {
 
 extension Console {
   /// Measures the build of a tree and prints its problems.
-  func measureBuild(of root: String, known: BuildProfile? = nil, memo: FileMemo = .unused) throws(Fault)
-    -> BuildReport?
-  {
+  func measureBuild(of root: String, measured: BuildReport? = nil) throws(Fault) -> BuildReport? {
     // A missing tree is reported when its files are read.
     guard PrivateFile.exists(root) else { return nil }
-    let report = try BuildProbe(root: root).measure(memo: memo).completed(by: known)
+    let report = if let measured { measured } else { try BuildProbe(root: root).measure() }
     for problem in report.problems {
       say("\(problem.severity == .note ? "note" : "warning"): \(problem.sentence.printable(limit: 200))")
       for line in problem.explanation { say("  " + line.printable(limit: 300)) }

@@ -29,8 +29,8 @@ struct WorldRecipe {
   var revokedSQL: [String] = []
   /// Where the analyses of the tree's files are kept for the next world.
   var analysisFolder: String?
-  /// From an earlier world with the same map-server program.
-  var knownProfile: BuildProfile?
+  /// `nil` measures the tree.
+  var measuredBuild: BuildReport?
   var memo: FileMemo = .unused
   /// An earlier reading of the tree, which counts unless the tree has changed since.
   var export: RuleExport?
@@ -114,7 +114,7 @@ struct WorldRecipe {
 
   private func measureBuild(_ console: Console) throws(Fault) -> BuildReport? {
     guard let rathena else { return nil }
-    let report = try console.measureBuild(of: rathena, known: knownProfile, memo: memo)
+    let report = try console.measureBuild(of: rathena, measured: measuredBuild)
     let profile = report?.profile
     if let profile { console.say("build: \(profile.summary)") }
     if preRenewal, profile?.isRenewal == true {

@@ -63,7 +63,7 @@ static void add(filter *program, uint16_t code, uint32_t value, size_t skip_if_t
 
 static void load(filter *program, size_t offset) { add(program, BPF_LD | BPF_W | BPF_ABS, (uint32_t)offset, 0, 0); }
 
-static void fail(filter *program, int error) {
+static void return_error(filter *program, int error) {
   add(program, BPF_RET | BPF_K, SECCOMP_RET_ERRNO | (uint32_t)error, 0, 0);
 }
 
@@ -81,7 +81,7 @@ static void deny(filter *program, uint32_t call, int error, size_t argument, uin
     add(program, BPF_JMP | BPF_JEQ | BPF_K, values[index], when == IF_LISTED ? rest : rest + 1,
         when == IF_LISTED && rest == 0);
   }
-  fail(program, error);
+  return_error(program, error);
   load(program, offsetof(struct seccomp_data, nr));
 }
 
@@ -121,21 +121,38 @@ static void restrict_processes(filter *program, int abi) {
   deny(program, SYS_fcntl, EPERM, 1, ALL_BITS, IF_LISTED, VALUES(F_SETOWN, F_SETOWN_EX));
 }
 
-int call_filter_enforce(int abi, bool allows_unix_sockets) {
+static filter new_filter(void) {
+  filter program = {.count = 0};
+  load(&program, offsetof(struct seccomp_data, arch));
+  add(&program, BPF_JMP | BPF_JEQ | BPF_K, ARCHITECTURE, 1, 0);
+  return_error(&program, ENOSYS);
+  load(&program, offsetof(struct seccomp_data, nr));
+  return program;
+}
+
+static int install(filter *program) {
   if (ARCHITECTURE == 0) {
     errno = ENOTSUP;
     return -1;
   }
-  filter program = {.count = 0};
-  load(&program, offsetof(struct seccomp_data, arch));
-  add(&program, BPF_JMP | BPF_JEQ | BPF_K, ARCHITECTURE, 1, 0);
-  fail(&program, ENOSYS);
-  load(&program, offsetof(struct seccomp_data, nr));
+  add(program, BPF_RET | BPF_K, SECCOMP_RET_ALLOW, 0, 0);
+  const struct sock_fprog whole = {program->count, program->steps};
+  return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &whole);
+}
+
+int call_filter_enforce_for_trial(void) {
+  filter program = new_filter();
+  deny(&program, SYS_socket, EACCES, 0, ALL_BITS, UNLESS_LISTED, VALUES(AF_INET, AF_INET6, AF_NETLINK));
+  return install(&program);
+}
+
+int call_filter_enforce(int abi, bool allows_unix_sockets) {
+  filter program = new_filter();
   add(&program, BPF_JMP | BPF_JGE | BPF_K, FIRST_RECENT_CALL, 0, 1);
-  fail(&program, ENOSYS);
+  return_error(&program, ENOSYS);
   for (size_t index = 0; index < COUNT(denied_calls); index++) {
     add(&program, BPF_JMP | BPF_JEQ | BPF_K, denied_calls[index], 0, 1);
-    fail(&program, EPERM);
+    return_error(&program, EPERM);
   }
   restrict_open(&program, SYS_openat, 2);
 #ifdef SYS_open
@@ -146,7 +163,5 @@ int call_filter_enforce(int abi, bool allows_unix_sockets) {
        VALUES(FIONBIO, FIONREAD, FIOCLEX, FIONCLEX, TCGETS, TIOCGWINSZ, SIOCGIFCONF));
   restrict_sockets(&program, allows_unix_sockets);
   restrict_processes(&program, abi);
-  add(&program, BPF_RET | BPF_K, SECCOMP_RET_ALLOW, 0, 0);
-  const struct sock_fprog whole = {program.count, program.steps};
-  return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &whole);
+  return install(&program);
 }

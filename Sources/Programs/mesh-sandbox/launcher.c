@@ -13,12 +13,10 @@
 
 #include "sandbox.h"
 
-enum { EXIT_USAGE = 64, EXIT_NO_SANDBOX = 125, EXIT_NO_PROGRAM = 126 };
-enum { CALL_CLOSE_RANGE = 436 };
-
 static const char usage[] =
     "Usage: mesh-sandbox [OPTION]... -- PROGRAM [ARGUMENT]...\n"
     "       mesh-sandbox [--max-abi N] --probe\n"
+    "       mesh-sandbox --trial [OPTION]... -- PROGRAM [ARGUMENT]...\n"
     "\n"
     "Runs PROGRAM with access to the given paths only. mesh-node starts map-servers this way.\n"
     "\n"
@@ -29,17 +27,33 @@ static const char usage[] =
     "  --max-abi N     Use no Landlock version above N, to test the behaviour of an older kernel.\n"
     "  --probe         Check that the kernel supports the sandbox, and print the Landlock version.\n"
     "\n"
+    "With --trial, PROGRAM has no network, and sees all files read-only. All its processes are killed when it ends,\n"
+    "or when standard input closes. mesh-ctl tries map-servers this way.\n"
+    "\n"
+    "  --scratch PATH  Accept writes, and discard them at the end.\n"
+    "  --hide PATH     Show it as empty.\n"
+    "  --read PATH     Show it, although it is in a hidden folder.\n"
+    "  --write PATH    Allow real writes.\n"
+    "  --port N        Allow connecting to this TCP port of 127.0.0.1.\n"
+    "  --no-isolation  Only kill the processes. This needs no user namespaces.\n"
+    "\n"
     "A folder includes everything below it. Paths that do not exist are skipped.\n"
     "Exit codes: 64 wrong usage, 125 no sandbox, 126 PROGRAM cannot be executed, otherwise that of PROGRAM.\n";
 
-static _Noreturn void fail(const char *what, const char *path) {
+_Noreturn void fail(const char *what, const char *path) {
   fprintf(stderr, "mesh-sandbox: %s%s: %s\n", what, path, strerror(errno));
   _exit(EXIT_NO_SANDBOX);
 }
 
-static _Noreturn void misuse(const char *what, const char *word) {
+_Noreturn void misuse(const char *what, const char *word) {
   fprintf(stderr, "mesh-sandbox: %s%s (see --help)\n", what, word);
   _exit(EXIT_USAGE);
+}
+
+_Noreturn void execute(char **words) {
+  execv(words[0], words);
+  fprintf(stderr, "mesh-sandbox: cannot execute %s: %s\n", words[0], strerror(errno));
+  _exit(EXIT_NO_PROGRAM);
 }
 
 // Returns -1 for any other word.
@@ -93,6 +107,7 @@ static int enter_sandbox(char **options, int count, int highest_abi) {
 }
 
 int main(int count, char **arguments) {
+  if (count > 1 && strcmp(arguments[1], "--trial") == 0) return trial_run(arguments + 2);
   int highest_abi = 1000;
   int end = 1;
   for (; end < count && strcmp(arguments[end], "--") != 0 && strcmp(arguments[end], "--probe") != 0; end += 2) {
@@ -111,7 +126,5 @@ int main(int count, char **arguments) {
   if (!is_probe && end + 1 >= count) misuse("no program given", "");
   const int abi = enter_sandbox(arguments + 1, end - 1, highest_abi);
   if (is_probe) _exit(dprintf(STDOUT_FILENO, "%d\n", abi) < 0);
-  execv(arguments[end + 1], arguments + end + 1);
-  fprintf(stderr, "mesh-sandbox: cannot execute %s: %s\n", arguments[end + 1], strerror(errno));
-  _exit(EXIT_NO_PROGRAM);
+  execute(arguments + end + 1);
 }

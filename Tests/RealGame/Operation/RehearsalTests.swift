@@ -19,6 +19,7 @@ struct RehearsalTests {
     }
     """
   private static let shards: String = "shard prontera: prontera\nauto 1\n"
+  private static let deploy: [String] = ["deploy", "--accept", ErrorCode.extensionLost.rawValue]
 
   static var plan: GamePlan {
     GamePlan(
@@ -42,9 +43,10 @@ struct RehearsalTests {
     // `setup` stops the plain map-server, the char-server and the login-server, in this order.
     game.record("switch", problems: [], expecting: [.bridgeLost, .charServerLost])
     game.test("deploy") {
-      try expectRefusal(of: ["deploy"])
+      try expectRefusal(of: RehearsalTests.deploy)
       try expectRows(starts: 2)
     }
+    TrialTests(game: game).play()
     // Each map-server loads for so long that it drops its first link.
     game.test("slow-load") {
       let tree = mesh.rathena.tree
@@ -52,7 +54,7 @@ struct RehearsalTests {
       try tree.append(
         "-\tscript\tSlow\t-1,{\nOnInit:\nquery_sql \"SELECT SLEEP(8)\", .@x;\nend;\n}\n", to: "npc/slow.txt")
       try tree.append("\nnpc: npc/slow.txt\n", to: "npc/scripts_custom.conf")
-      try expectRefusal(of: ["deploy"])
+      try expectRefusal(of: RehearsalTests.deploy)
     }
   }
 

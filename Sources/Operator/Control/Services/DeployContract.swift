@@ -7,7 +7,7 @@ extension ServiceContract {
     ],
     errors: [
       .deployBlocked, .trialFailed, .deployInterrupted, .rollOutFailed, .releaseRefused, .copyFailed, .cannotStart,
-      .rehearsalFailed,
+      .rehearsalFailed, .extensionLost, .buildConflict, .settingsLost, .trialNotIsolated,
     ])
 }
 
@@ -60,6 +60,40 @@ extension ErrorCode {
     One shard is always safe; with failover of home, that change needs `mesh-ctl home undo` first. \
     To keep several, let that code skip such rows. If the statement is harmless, repeat \
     the command with `--no-trial`.
+    """)
+
+  package static let extensionLost: ErrorCode = ErrorCode(
+    "M525", "extension lost", "nothing was deployed: the game uses the extension, but {reason}",
+    help: "mesh-ctl deploy --help", exit: .refused,
+    """
+    An update with git can remove the extension's lines from src/custom. Without the extension, shards become separate \
+    games, and every move resets the maps. Install it again and rebuild. To give it up, run `mesh-ctl setup --shards \
+    'auto 1'`, or keep the shards with `mesh-ctl deploy --accept M525`. Failover of home must be switched off first.
+    """)
+
+  package static let buildConflict: ErrorCode = ErrorCode(
+    "M526", "build does not fit the game", "nothing was deployed: {reason}", help: "mesh-ctl deploy --help",
+    exit: .refused,
+    """
+    The new map-server would not understand the char-server, or the mesh could not read its packets. Logins, saves or \
+    failover would stop working. The message names the repair. `mesh-ctl deploy --accept M526` deploys the build anyway.
+    """)
+
+  package static let settingsLost: ErrorCode = ErrorCode(
+    "M527", "settings lost", "nothing was deployed: {reason}", help: "mesh-ctl deploy --help", exit: .refused,
+    """
+    The running map-servers have settings that the mesh needs, and your tree no longer has them. An update can replace \
+    the files of conf/import, or the lines that import them. Put them back, or run `mesh-ctl deploy --accept M527` if \
+    you have removed them on purpose.
+    """)
+
+  package static let trialNotIsolated: ErrorCode = ErrorCode(
+    "M528", "trial not isolated", "supervisor.sandbox is required, but the trial cannot be isolated: {reason}",
+    help: "mesh-ctl deploy --no-trial", exit: .refused,
+    """
+    Isolating a trial needs Linux 5.12 and user namespaces. Debian allows them; Docker and Ubuntu 24.04 do not by \
+    default. Without them, whatever your map-server does with files or the network at its start also happens in each \
+    trial. This is only a warning, unless supervisor.sandbox is required.
     """)
 
   package static let deployInterrupted: ErrorCode = ErrorCode(

@@ -12,12 +12,14 @@ package final class Trial {
 
   package init(at site: TrialSite, observer: OpenedFiles? = nil) throws(Fault) {
     (self.site, self.observer) = (site, observer)
-    server = try TrialServer("trial", at: site, view: observer?.view)
+    server = try TrialServer("trial", at: site, observer: observer)
   }
 
   package var log: String { server.log }
+  /// Whether the extension has started; `nil` until the map-server has loaded.
+  package var hasExtension: Bool? { server.hasLoaded ? server.hasExtension : nil }
   /// The errors of the deployed files, one identity per line.
-  private var knownErrorsPath: String { site.folder + "/known-errors" }
+  private var knownErrorsPath: String { site.folder + "/trial-errors" }
 
   /// Waits until the map-server has loaded, and throws at an error that the deployed files do not have.
   ///
@@ -33,7 +35,7 @@ package final class Trial {
     }
     if let first = new.first(where: { $0.location?.line != nil }) ?? new.first {
       let reason = "the map-server reports \(Plural.of(new.count, "new error"))"
-      throw Fault(.trialFailed, ["reason": reason], at: first.place, evidence: first.lines, notes: notes)
+      throw Fault(.trialFailed, ["reason": reason], at: first.place, evidence: first.lines, notes: notes(for: first))
     }
     if let failure { throw failure }
   }
@@ -49,7 +51,7 @@ package final class Trial {
     } catch {
       return Fault(
         .trialFailed, ["reason": "the map-server does not start"], evidence: [error.sentence] + error.evidence,
-        notes: notes)
+        notes: notes(for: nil))
     }
   }
 
@@ -59,7 +61,11 @@ package final class Trial {
     return observer?.collect() ?? []
   }
 
-  private var notes: [String] { ["The game is unchanged. The map-server's output: \(log)"] }
+  private func notes(for error: LoadError?) -> [String] {
+    let mayBeCause = site.sandbox.obstacle == nil && error?.location == nil
+    let isolation = "A trial has no network, and cannot change tables. If only that causes the error, add --no-trial."
+    return ["The game is unchanged. The map-server's output: \(log)"] + (mayBeCause ? [isolation] : [])
+  }
 
   /// Once the files are deployed, their errors no longer stop a deploy. Returns how many there are.
   package func acceptErrors() throws(Fault) -> Int {
@@ -68,5 +74,5 @@ package final class Trial {
   }
 
   /// For files that were deployed without a trial.
-  package static func forgetErrors(in store: ReleaseStore) { unlink(store.folder + "/known-errors") }
+  package static func forgetErrors(in store: ReleaseStore) { unlink(store.folder + "/trial-errors") }
 }

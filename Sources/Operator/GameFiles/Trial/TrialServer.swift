@@ -14,17 +14,21 @@ package struct TrialSite {
   let timeZone: String
   /// For the map-servers' settings and output.
   let folder: String
+  package let sandbox: TrialSandbox
 
   /// - Parameters:
   ///   - hasFailover: only the tree itself names the operator's database, and `interConfiguration` the host's own.
   ///   - timeZone: a value of `TZ`, or empty for this process's.
-  package init(root: String, interConfiguration: String, hasFailover: Bool, timeZone: String, store: ReleaseStore)
-    throws(Fault)
-  {
+  ///   - writable, secrets: as for `TrialSandbox`.
+  package init(
+    root: String, interConfiguration: String, hasFailover: Bool, timeZone: String, store: ReleaseStore,
+    writable: [String], secrets: [String]
+  ) throws(Fault) {
     (self.root, self.hasFailover, self.timeZone) = (root, hasFailover, timeZone)
     interFile = interConfiguration.isEmpty ? "" : try PrivateFile.whole(interConfiguration)
     try store.create()
     folder = try PrivateFile.whole(store.folder)
+    sandbox = try TrialSandbox(root: root, writable: writable, secrets: secrets, log: folder + "/sandbox.log")
   }
 }
 
@@ -37,22 +41,23 @@ final class TrialServer {
   let log: String
   private let maps: ShardMaps?
   private let database: TrialDatabase
-  private let process: Subprocess
+  private let run: TrialSandbox.Run
   private var charServer: TrialCharServer
   private let deadline: ContinuousClock.Instant = .now + startTime
 
   /// - Parameters:
   ///   - name: of its files.
   ///   - maps: `nil` for all.
-  ///   - view: the working folder, if that is not the tree.
-  init(_ name: String, at site: TrialSite, maps: ShardMaps? = nil, view: String? = nil) throws(Fault) {
+  ///   - observer: supplies a working folder instead of the tree.
+  init(_ name: String, at site: TrialSite, maps: ShardMaps? = nil, observer: OpenedFiles? = nil) throws(Fault) {
     let path = "\(site.folder)/\(name)"
     (log, self.maps) = (path + ".log", maps)
     unlink(log)
     charServer = try TrialCharServer()
     database = try TrialDatabase(site, log: log)
     let original = site.interFile.isEmpty ? "conf/inter_athena.conf" : site.interFile
-    let inter = "import: \(original)\n" + (try database.access().interText)
+    let access = try database.access()
+    let inter = "import: \(original)\n" + access.interText
     let settings = [
       "import: conf/map_athena.conf", "bind_ip: 127.0.0.1", "map_ip: 127.0.0.1",
       "map_port: \(try PolledSocket.listen().port)", "char_ip: 127.0.0.1", "char_port: \(charServer.port)",
@@ -66,12 +71,10 @@ final class TrialServer {
     if maps != nil { variables.append("\(ExtensionState.otherShardsVariable)=1") }
     if !site.timeZone.isEmpty { variables.append("TZ=\(site.timeZone)") }
     let program = ["./map-server", "--map-config", path + ".conf", "--inter-config", path + ".inter.conf"]
-    process = try Subprocess(
-      ["setpriv", "--pdeathsig", "KILL", "env"] + variables + program, in: view ?? site.root, output: .log(log),
-      isDetached: true)
+    run = try site.sandbox.start(
+      variables + program, in: observer?.view ?? site.root, ports: [charServer.port, access.mysqlPort],
+      readable: [path + ".conf", path + ".inter.conf", site.interFile], ownFolder: observer?.folder.path, log: log)
   }
-
-  deinit { stop() }
 
   var hasLoaded: Bool { charServer.isCalled }
   var hasExtension: Bool { charServer.hasExtension }
@@ -86,18 +89,18 @@ final class TrialServer {
   func serve() throws(Fault) {
     charServer.serve()
     try database.serve()
-    if let status = process.status { throw failure("has ended with status \(status)") }
+    if let status = run.process.status { throw failure("has ended with status \(status)") }
     if timeOnline == nil, .now > deadline { throw failure("has not started within \(TrialServer.startTime.shown)") }
   }
 
   private func failure(_ reason: String) -> Fault {
-    let evidence = process.failure().evidence + (database.lastProblem.map { [$0.printable(limit: 240)] } ?? [])
+    let evidence = run.process.failure().evidence + (database.lastProblem.map { [$0.printable(limit: 240)] } ?? [])
     return Fault(.programFailed, ["program": "map-server", "reason": reason], at: log, evidence: evidence)
   }
 
   func admit() { charServer.admit(otherMaps: maps?.elsewhere ?? []) }
 
-  func stop() { process.kill() }
+  func stop() { run.stop() }
 }
 
 extension Subprocess {

@@ -2,15 +2,24 @@ import Configuration
 import Control
 import GameFiles
 import HostSetup
+import KeyStore
+import RathenaTree
 import SecureChannel
 import WorldData
 
 extension Console {
   func trialSite(_ root: String, in network: Network) throws(Fault) -> TrialSite {
     let settings = try setup().settings
-    return try TrialSite(
+    let site = try TrialSite(
       root: root, interConfiguration: settings.supervisor.interConfiguration, hasFailover: settings.home.isEnabled,
-      timeZone: settings.bridge.timeZone, store: releaseStore(of: network))
+      timeZone: settings.bridge.timeZone, store: releaseStore(of: network),
+      writable: settings.supervisor.sandboxWritable,
+      secrets: settings.secretPaths.compactMap { try? PrivateFile.whole($0) })
+    guard let obstacle = site.sandbox.obstacle else { return site }
+    guard settings.supervisor.sandbox != .required else { throw Fault(.trialNotIsolated, ["reason": obstacle]) }
+    say("warning \(ErrorCode.trialNotIsolated.rawValue): this machine cannot isolate the trial (\(obstacle))")
+    say("  Its SQL writes are held back, but it can write files, read the node's keys and use the network.")
+    return site
   }
 
   /// Also prints the warnings.

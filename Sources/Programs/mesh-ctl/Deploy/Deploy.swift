@@ -20,6 +20,7 @@ struct Deploy {
   private let inter: String
   /// The newest one.
   private let world: World
+  private let guarantees: GameGuarantees
   private let earlyUnlock: SideThread<OperatorSigner, Fault>?
 
   init(_ command: DeployCommand, _ console: Console) throws(Fault) {
@@ -39,12 +40,14 @@ struct Deploy {
     try store.lock()
     // The node drops a slow reader, so the unlocking must not compete with this long reply.
     world = try console.newestWorld()
+    guarantees = try GameGuarantees(of: world, root: root, store: store, accepting: command.accept, console)
     earlyUnlock = try Deploy.unlockEarly(command, of: network, console)
     memo = AnalysisFolder(path: store.folder).loadMemo()
   }
 
   func run() throws(Fault) -> DeployReply {
     console.say("reading \(root) ...")
+    try guarantees.checkSettings()
     var records = try TreeRecords(of: root, memo: memo, console)
     var isKept = false
     // Otherwise home's tree would differ from the world.
@@ -60,7 +63,9 @@ struct Deploy {
     let publication = try Publication(of: root, records: records, after: world, in: network, memo: memo, console)
     // The map-server loads while the world is built.
     var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records)
-    let built = try build(publication, catalogue: world.catalogue)
+    let measured = try measureBuild(publication)
+    try guarantees.check(publication, build: measured)
+    let built = try build(publication, measured, catalogue: world.catalogue)
     let changes = DeployChanges(publication, from: world, to: built.world, now: console.now)
     var reply = DeployReply(version: world.version)
     reply.changes = changes.lines
@@ -79,12 +84,15 @@ struct Deploy {
     if let trial, passed == nil {
       console.say("trying it on a standby ...")
       try trial.check(changed: Set(publication.ruleChanges.map(\.path)))
+      try guarantees.check(trial, of: publication)
       if publication.needsRehearsal(of: built.world, after: world),
         let refusal = console.rehearse(built.world, against: trial).refusal
       {
         throw refusal
       }
       if try records.add(opened: trial.end()) { return try deploy(&records, isKept: &isKept, after: trial) }
+    } else if command.noTrial {
+      try guarantees.checkByStartIfInDoubt(publication) { () throws(Fault) in try console.trialSite(root, in: network) }
     }
     let cost = try DeployForecast(publication, from: world, to: built.world)
       .cost(forcesReplacement: command.replace, console)
@@ -118,8 +126,11 @@ struct Deploy {
     console.say("reading \(root) ...")
     // The node keeps fewer worlds than releases, so the catalogue comes from the file of that deploy.
     let hasFile = PrivateFile.exists(try worldPath(target.version))
-    let catalogue = hasFile ? try WorldFile(worldPath(target.version)).world.catalogue : world.catalogue
+    let earlier: World? = hasFile ? try WorldFile(worldPath(target.version)).world : nil
+    let catalogue = (earlier ?? world).catalogue
     if !hasFile { console.say("note: the client files and the support contact stay as they are") }
+    try guarantees.checkSettings()
+    try guarantees.checkRollback(to: target, profile: earlier?.tree?.profile)
     reply.changes += DeployChanges.lines(from: world.catalogue, to: catalogue)
     let draft = try Publication(of: root, after: world, in: network, memo: memo, console).draft
     let obstacle = draft.reloadObstacle(paths, since: deployed, to: target, store)
@@ -138,7 +149,12 @@ struct Deploy {
     try LocalNode.uninterrupted { () throws(Fault) in
       reply.notes = try restore(target)
       let publication = try Publication(of: root, after: world, in: network, memo: memo, console)
-      let built = try build(publication, catalogue: catalogue)
+      var measured = try measureBuild(publication)
+      // The sources are not restored.
+      if publication.hasNewProgram, let profile = earlier?.tree?.profile {
+        measured = measured.completed(by: profile).describing(profile)
+      }
+      let built = try build(publication, measured, catalogue: catalogue)
       console.sayRestrictions(of: built.world)
       try publish(built, publication, signer, cost, previous: target.previous)
       (reply.applied, reply.version) = (true, built.world.version)
@@ -168,15 +184,20 @@ struct Deploy {
 
   private typealias Built = (world: World, objects: [MapObject], report: ScriptReport?)
 
-  /// - Parameter catalogue: the one to which the command's options apply.
-  private func build(_ publication: Publication, catalogue: ClientCatalogue?) throws(Fault) -> Built {
+  private func measureBuild(_ publication: Publication) throws(Fault) -> BuildReport {
     console.say("checking the build and the maps ...")
+    let trustsSources = command.accept.contains(ErrorCode.buildConflict.rawValue)
+    return try publication.measureBuild(of: root, after: world, trustsSources: trustsSources, memo: memo)
+  }
+
+  /// - Parameter catalogue: the one to which the command's options apply.
+  private func build(_ publication: Publication, _ measured: BuildReport, catalogue: ClientCatalogue?) throws(Fault)
+    -> Built
+  {
     var builder = WorldRecipe(
       rathena: root, shards: .automatic(shards: world.shards.count), catalogueOptions: command.catalogueOptions,
       approvedSQL: command.approvals.approveSql, revokedSQL: command.approvals.revokeSql, analysisFolder: store.folder)
-    if publication.deployed != nil, !publication.programChanges.contains(ReleasePath.program) {
-      builder.knownProfile = world.tree?.profile
-    }
+    builder.measuredBuild = measured
     builder.memo = memo
     builder.export = publication.export
     defer { AnalysisFolder(path: store.folder).save(memo) }

@@ -40,7 +40,13 @@ struct DeployCommand: ParsableCommand {
   @Flag(name: .long, help: "End once the world is published.")
   var noWait: Bool = false
 
+  @Option(name: .long, help: ArgumentHelp("Deploy despite this refusal: M525, M526 or M527.", valueName: "code"))
+  var accept: [String] = []
+
   func validate() throws {
+    guard accept.allSatisfy(GameGuarantees.codes.contains) else {
+      throw ValidationError("--accept takes one of \(GameGuarantees.codes.joined(separator: ", ")).")
+    }
     guard [rollback, discard, status].count(where: \.self) <= 1 else {
       throw ValidationError("give only one of --rollback, --discard and --status.")
     }

@@ -40,6 +40,29 @@ struct Publication {
 
   var isDeployed: Bool { deployed != nil && ruleChanges.isEmpty && programChanges.isEmpty }
 
+  /// Also if the running one is unknown.
+  var hasNewProgram: Bool { deployed == nil || programChanges.contains(ReleasePath.program) }
+
+  /// A measurement describes the sources. After an update without a rebuild, or after a rollback, the deployed program
+  /// comes from others.
+  ///
+  /// - Parameter trustsSources: the operator says that it does not.
+  func measureBuild(of root: String, after world: World, trustsSources: Bool = false, memo: FileMemo) throws(Fault)
+    -> BuildReport
+  {
+    let known: BuildProfile? = hasNewProgram ? nil : world.tree?.profile
+    let report = try BuildProbe(root: root).measure(memo: memo).completed(by: known)
+    guard let known, let measured = report.profile, !trustsSources, !ExtensionSources.hasWrapper(in: root) else {
+      return report
+    }
+    // The operator corrects lengths without a rebuild.
+    var withoutLengths: BuildProfile = measured
+    withoutLengths.hasLinkLengths = false
+    let isOtherBuild = !BuildChange(from: known, to: withoutLengths).sharedWithCharServer.isEmpty
+    return report.isMapServerStale || isOtherBuild || known.isRenewal != measured.isRenewal
+      ? report.describing(known) : report
+  }
+
   func warnOfWithheldFiles() {
     let lines = draft.withheld.map {
       "\($0) cannot be distributed, and hosts without it serve no maps; move it into conf, db or npc"

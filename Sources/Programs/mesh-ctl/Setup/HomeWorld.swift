@@ -31,9 +31,22 @@ struct HomeWorld {
     if let newest, shards == nil, publication.isDeployed, try fits(newest) { return }
     saved.save(memo)
     console.say("building the world ...")
+    // Plain rAthena, as after `--undo`, has nothing of the mesh to lose.
+    let running: World? = node.settings.bridge.isEnabled && predecessor == nil ? newest : nil
+    let measured = try running.map { world throws(Fault) in
+      try publication.measureBuild(of: root, after: world, memo: memo)
+    }
     let usual = ThisMachine().shardCount(hasExtension: try ExtensionBuild.isBuilt(in: root))
     let count = predecessor?.shards.count ?? usual
-    var built = try build(shards ?? "auto \(count)", after: before, network)
+    var built = try build(shards ?? "auto \(count)", after: before, measured: measured, network)
+    if let running, let measured {
+      // An operator who asks for one shard needs no extension to join shards.
+      let accepted = shards != nil && built.world.shards.count == 1 ? [ErrorCode.extensionLost.rawValue] : []
+      let guarantees = try GameGuarantees(
+        of: running, root: root, store: publication.store, accepting: accepted, console)
+      try guarantees.check(publication, build: measured)
+      try guarantees.checkByStartIfInDoubt(publication) { () throws(Fault) in try console.trialSite(root, in: network) }
+    }
     if shards == nil, before == nil, count > 1, let cut = built.report?.cut.first {
       console.say("note: several shards would break \(cut.file.printable()):\(cut.line), so the world gets one")
       built = try build("auto 1", after: nil, network)
@@ -95,11 +108,13 @@ struct HomeWorld {
     return try console.difference(of: root, from: world) == nil
   }
 
-  private func build(_ rule: String, after before: World?, _ network: Network) throws(Fault)
+  private func build(_ rule: String, after before: World?, measured: BuildReport? = nil, _ network: Network)
+    throws(Fault)
     -> (world: World, objects: [MapObject], report: ScriptReport?)
   {
     guard let argument = ShardRuleArgument(argument: rule) else { preconditionFailure("the shard rule was validated") }
     var recipe = WorldRecipe(rathena: root, shards: argument.rule, regroup: shards != nil)
+    recipe.measuredBuild = measured
     recipe.analysisFolder = try console.releaseStore(of: network).folder
     if before == nil {
       // Home alone; `invite` adds voters when their hosts are there.

@@ -50,6 +50,11 @@ package struct BuildProblem: Hashable, Sendable {
     consequence: "Changes to \(LengthOverrides.path) have no effect.",
     remedy: "To measure again, install the packages with which you build rAthena, and configure the tree here.")
 
+  static let otherSources: BuildProblem = BuildProblem(
+    .note, "the map-server was built from other sources than the tree has now, so it keeps its measurements",
+    consequence: "Changes to the sources and to \(LengthOverrides.path) have no effect yet.",
+    remedy: "To deploy them, run `make clean server` first.")
+
   static let unconfigured: BuildProblem = BuildProblem(
     .note, "the tree is not configured, so it was measured with default options",
     consequence: "Options such as --enable-packetver and --enable-prere are not seen.",

@@ -97,6 +97,14 @@ package struct BuildReport: Sendable {
     return completed
   }
 
+  /// With the profile of a program that was built from other sources than the tree has now.
+  package func describing(_ program: BuildProfile) -> BuildReport {
+    guard let profile, !BuildChange(from: program, to: profile).isEmpty else { return self }
+    var report: BuildReport = self
+    (report.profile, report.problems) = (program, [.otherSources])
+    return report
+  }
+
   private static func isMeasured(_ profile: BuildProfile) -> Bool {
     profile.hasLinkLengths && !profile.toClient.isEmpty && profile.probeRevision != 0
   }

@@ -54,14 +54,17 @@ package struct ExtensionSources: Sendable {
   }
 
   /// Whether the tree's `map-server` is a script, which does not show what it runs.
-  package static func hasWrapper(in root: String) -> Bool {
-    guard case .found(_, let start) = SystemFiles().read(root + "/map-server", limit: 2) else { return false }
+  package static func hasWrapper(in root: String) -> Bool { isWrapper(root + "/map-server") }
+
+  package static func isWrapper(_ program: String) -> Bool {
+    guard case .found(_, let start) = SystemFiles().read(program, limit: 2) else { return false }
     return start.starts(with: "#!".utf8)
   }
 
   /// The protocol version of the extension in a tree's map-server; `nil` without the extension or the program.
-  package static func builtVersion(in root: String) throws(Fault) -> Int? {
-    let path = root + "/map-server"
+  package static func builtVersion(in root: String) throws(Fault) -> Int? { try builtVersion(of: root + "/map-server") }
+
+  package static func builtVersion(of path: String) throws(Fault) -> Int? {
     func failure() -> Fault {
       Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
     }

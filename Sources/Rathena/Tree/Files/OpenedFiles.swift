@@ -12,7 +12,8 @@ package final class OpenedFiles {
 
   /// The working folder for the map-server.
   package let view: String
-  private let folder: TemporaryFolder
+  /// Contains the view.
+  package let folder: TemporaryFolder
   private let descriptor: Int32
   private var paths: [Int32: String] = [:]
 

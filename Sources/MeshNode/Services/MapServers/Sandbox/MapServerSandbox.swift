@@ -44,11 +44,8 @@ package struct MapServerSandbox: Sendable {
     self.settings = settings.supervisor
     self.isOperators = isOperators
     self.launcher = launcher ?? ProgramFolder.path + "/mesh-sandbox"
-    let (node, bridge) = (settings.node, settings.bridge)
-    deployedFolder = DeployedTree.folder(in: node.dataDirectory)
-    secrets = [
-      node.keysDirectory, node.dataDirectory, node.controlSocketPath, bridge.passwordFile, bridge.databasePasswordFile,
-    ]
+    deployedFolder = DeployedTree.folder(in: settings.node.dataDirectory)
+    secrets = settings.secretPaths
     homes = [variable("HOME"), getpwuid(geteuid())?.pointee.pw_dir.map { String(cString: $0) }].compactMap(\.self)
     environment = MapServerSandbox.inheritedVariables.compactMap { name in variable(name).map { "\(name)=\($0)" } }
     databaseSocket = variable("MYSQL_UNIX_PORT")
