@@ -26,10 +26,10 @@ struct MoveTrigger: Hashable {
     guard !statements.isEmpty else { return }
     try lock(table, on: session)
     defer { _ = try? session.run("UNLOCK TABLES") }
-    // A wait kills the table's INSERT DELAYED thread, which may leave half-read triggers in MariaDB's cache. A change
-    // would then damage their file. This statement always fails, and makes the server read them again.
-    let probe = MoveTrigger(name: ObjectName(table.schema, ObjectName.ownPrefix + "probe"), table: table)
-    try session.run(probe.creation("AFTER INSERT", body: "DO NEW.\(probe.name.name);"), tolerating: [1_054, 1_064])
+    // Another program's wait for a lock may have killed the table's INSERT DELAYED thread, and left half-read triggers in
+    // MariaDB's cache. A change would then damage their file. 1227: only an administrator may have them read again.
+    // A failing CREATE TRIGGER would do that too, but then a trigger with a decimal number fails every write.
+    try session.run("FLUSH LOCAL TABLES \(table.sql)", tolerating: [1_227])
     for statement in statements { try session.run(statement) }
   }
 
