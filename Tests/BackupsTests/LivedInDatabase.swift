@@ -19,7 +19,7 @@ final class LivedInDatabase {
     INSERT INTO `char` SELECT seq * 2, CONCAT(x'b0a1275c', seq), 0 FROM seq_1_to_6000;
     CREATE TABLE picklog (id INT AUTO_INCREMENT PRIMARY KEY, amount INT);
     CREATE TABLE votes (id INT PRIMARY KEY, points INT) ENGINE = InnoDB; INSERT INTO votes VALUES (1, 0), (2, 0), (3, 0);
-    CREATE DEFINER = flux@'%' TRIGGER audit AFTER UPDATE ON `char` FOR EACH ROW INSERT INTO picklog VALUES (NULL, NEW.zeny);
+    CREATE DEFINER = flux@'%' TRIGGER audit AFTER UPDATE ON `char` FOR EACH ROW INSERT INTO picklog VALUES (NULL, NEW.zeny * 1.0);
     CREATE DEFINER = flux@'%' FUNCTION twice(n INT) RETURNS INT DETERMINISTIC RETURN 2 * n;
     CREATE DEFINER = flux@'%' VIEW ranks AS SELECT twice(id) n FROM `char`;
     CREATE DEFINER = flux@'%' VIEW best AS SELECT MIN(n) FROM ranks;
@@ -59,7 +59,7 @@ final class LivedInDatabase {
   let own: LabDatabase
   private let replicaPort: UInt16
 
-  init() throws {
+  init(serverOptions: [String] = []) throws {
     bench = try BackupBench()
     try bench.shell(
       """
@@ -68,7 +68,7 @@ final class LivedInDatabase {
       echo 'import: conf/inter_athena.conf' >>conf/login_athena.conf
       echo 'mes "See forum.example.org"; query_sql "SELECT id FROM `shop`.`orders`", .@id;' >npc/shop.txt
       """)
-    own = try LabDatabase(folder: bench.folder + "/sql")
+    own = try LabDatabase(folder: bench.folder + "/sql", serverOptions: serverOptions)
     replicaPort = try Lab.freePorts(1)[0]
     // With a password, root's socket is no way in, whoever runs the test.
     try own.rows(LivedInDatabase.game + "ALTER USER root@localhost IDENTIFIED BY 'root'")

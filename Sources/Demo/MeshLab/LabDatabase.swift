@@ -10,13 +10,16 @@ package final class LabDatabase {
   package let folder: String
   package let port: UInt16
   package private(set) var process: LabProcess?
+  private let serverOptions: [String]
 
   /// - Parameters:
   ///   - folder: one that is there and belongs to it alone.
   ///   - statements: SQL that runs at each start, before anybody is let in.
   ///   - port: `nil` for a free one.
-  package init(folder: String, statements: String = "", port: UInt16? = nil) throws(LabError) {
-    self.folder = folder
+  package init(folder: String, statements: String = "", port: UInt16? = nil, serverOptions: [String] = [])
+    throws(LabError)
+  {
+    (self.folder, self.serverOptions) = (folder, serverOptions)
     let installation = try LabProcess(
       name: "mariadb-install-db", executable: "/usr/bin/mariadb-install-db",
       arguments: LabDatabase.options(in: folder)
@@ -47,7 +50,7 @@ package final class LabDatabase {
     // Linux can share CPU time by session. In the caller's, the database would compete with each client's thread.
     process = try LabProcess(
       name: "mariadbd", executable: LabDatabase.server,
-      arguments: LabDatabase.options(in: folder) + [
+      arguments: LabDatabase.options(in: folder) + serverOptions + [
         "--bind-address=127.0.0.1", "--port=\(port)", "--socket=\(folder)/socket", "--pid-file=\(folder)/pid",
         "--init-file=\(folder)/start.sql", "--performance-schema=off", "--skip-name-resolve",
         // A killed server keeps its commits, as with the default, but none waits for the disk.

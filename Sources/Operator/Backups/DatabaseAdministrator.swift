@@ -61,8 +61,10 @@ package struct DatabaseAdministrator: CustomStringConvertible {
   }
 
   /// The caller closes the connection. Its default database is that of the login.
-  package func connect(answerSeconds: UInt32 = 3_600) throws(DatabaseFailure) -> MariaDBConnection {
-    guard source != .game else { return try login.connect(answerSeconds: answerSeconds) }
+  package func connect(answerSeconds: UInt32 = 3_600, collation: UInt8? = nil) throws(DatabaseFailure)
+    -> MariaDBConnection
+  {
+    guard source != .game else { return try login.connect(answerSeconds: answerSeconds, collation: collation) }
     let result: Result<MariaDBConnection, DatabaseFailure>
     do throws(Fault) {
       result = try run { () throws(Fault) in
@@ -71,7 +73,7 @@ package struct DatabaseAdministrator: CustomStringConvertible {
         let file = scratch.path + "/client.cnf"
         try PrivateFile.replace(file, with: options)
         return Result { () throws(DatabaseFailure) in
-          try MariaDBConnection(login.server, optionFile: file, answerSeconds: answerSeconds)
+          try MariaDBConnection(login.server, optionFile: file, collation: collation, answerSeconds: answerSeconds)
         }
       }
     } catch {

@@ -33,6 +33,22 @@ extension AccountName {
 
 /// A line of `SHOW GRANTS`.
 struct Grant {
+  /// One privilege, or all, on a database or on one of its objects.
+  struct Right: Hashable {
+    fileprivate let privilege: String
+    fileprivate let database: String
+    /// `*` for the whole database.
+    fileprivate let object: String
+
+    var text: String { "\(privilege) ON \(database).\(object)" }
+
+    func includes(_ other: Right) -> Bool {
+      let whole: String = other.privilege.splitOutsideQuotes(at: "(")[0]
+      return database == other.database && ["*", other.object].contains(object)
+        && ["ALL PRIVILEGES", other.privilege, whole].contains(privilege)
+    }
+  }
+
   private static let databasePrivileges: Set<String> = [
     "ALL PRIVILEGES", "SELECT", "INSERT", "UPDATE", "DELETE", "CREATE", "DROP", "REFERENCES", "INDEX", "ALTER",
     "CREATE TEMPORARY TABLES", "LOCK TABLES", "EXECUTE", "CREATE VIEW", "SHOW VIEW", "CREATE ROUTINE", "ALTER ROUTINE",
@@ -66,14 +82,34 @@ struct Grant {
     guard scope.count == 2, !coversDatabases, words[words.count - 3] == "ON", let tables = columns[scope[0].unquoted]
     else { return [self] }
     guard let present = tables[scope[1].unquoted] else { return [] }
+    return separated(keeping: present.contains)
+  }
+
+  func rights(on database: String) -> [Right] {
+    guard text(on: database) != nil else { return [] }
+    var plain = self
+    // Without the word FUNCTION or PROCEDURE.
+    plain.words = words.prefix { $0 != "ON" } + ["ON"] + words.suffix(2)
+    return plain.separated { _ in true }.map { $0.words[1] }
+      .filter { !coversDatabases || Grant.databasePrivileges.contains($0) }
+      .map { Right(privilege: $0, database: database, object: scope[1].unquoted) }
+  }
+
+  /// The server does not run `init_connect` for such an account.
+  var skipsInitConnect: Bool {
+    subject == "*.*" && privileges.contains(where: ["ALL PRIVILEGES", "SUPER", "CONNECTION ADMIN"].contains)
+  }
+
+  /// One grant for each privilege and column.
+  private func separated(keeping isPresent: (String) -> Bool) -> [Grant] {
     // In `SELECT (a, b), INSERT`, each comma ends a right.
     var listed: String?
     return privileges.compactMap { item in
       let parts = item.splitOutsideQuotes(at: "(")
-      if parts.count > 1 { listed = parts[0] }
+      if parts.count > 1 { listed = parts[0].splitOutsideQuotes(at: " ")[0] }
       defer { if item.hasSuffix(")") { listed = nil } }
       let column = parts[parts.count - 1].splitOutsideQuotes(at: ")")[0].unquoted
-      guard listed == nil || present.contains(column.lowercased()) else { return nil }
+      guard listed == nil || isPresent(column.lowercased()) else { return nil }
       var single = self
       single.words = ["GRANT", listed.map { "\($0)(\(Quoting.sqlName(column)))" } ?? item] + words.suffix(3)
       return single

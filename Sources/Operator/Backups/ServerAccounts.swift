@@ -20,6 +20,8 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
     var grants: [String]
     var hasOtherRights: Bool = false
     var isOfGame: Bool = false
+    /// Nil unless the server has an `init_connect` that it does not run for this account.
+    var skipsInitConnect: Bool?
   }
 
   /// Each server has its own.
@@ -78,6 +80,9 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
     // Without an administrator's rights, a table may only seem to be gone.
     let grants = Set(lines).sorted().compactMap(Grant.init).flatMap { $0.withoutDropped(isComplete ? columns : [:]) }
     addEntries(grants, creations: creations, ofGame: ofGame)
+    guard try connection.rows("SELECT @@init_connect != ''")[0][0] == "1" else { return }
+    let exempt = Set(grants.filter(\.skipsInitConnect).map(\.grantee))
+    for index in entries.indices where exempt.contains(entries[index].name) { entries[index].skipsInitConnect = true }
   }
 
   /// For a backup that knows only rAthena's accounts.
@@ -113,7 +118,7 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
       ? words.joined(separator: " ") : nil
   }
 
-  private static func columns(of databases: [String], on connection: MariaDBConnection) throws(DatabaseFailure)
+  static func columns(of databases: [String], on connection: MariaDBConnection) throws(DatabaseFailure)
     -> [String: [String: Set<String>]]
   {
     var columns: [String: [String: Set<String>]] = [:]
@@ -151,15 +156,29 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
   package func statements(for target: Target, logins: [GameDatabase.Login], existing: Set<AccountName> = []) -> [String]
   {
     var all = entries + unknownDefiners(besides: existing).map(standIn)
+    let replacesRoot = target == .replicated && hasRootAsGame
+    if replacesRoot, !names.contains(ServerAccounts.root) { all.append(standIn(for: ServerAccounts.root)) }
     if target == .replicated {
       // These come first, so that a namesake with another password cannot hide them.
       all = localEntries(besides: all.map(\.name)) + all
     }
-    let grants = all.filter { $0.name != ServerAccounts.root }.flatMap { entry in
-      entry.grants.map { "\($0) \(entry.name.sql)" }
+    let grants = all.filter { replacesRoot || $0.name != ServerAccounts.root }.flatMap { entry -> [String] in
+      // Unlike SUPER, this right does not override `read_only`.
+      let isExempt = target == .replicated && entry.skipsInitConnect == true
+      return (entry.grants + (isExempt ? ["GRANT CONNECTION ADMIN ON *.* TO"] : [])).map { "\($0) \(entry.name.sql)" }
     }
     return ["SET NAMES utf8mb4, sql_mode = ''"] + all.flatMap { creation(of: $0, logins) } + grants
   }
+
+  /// For a new replicated server. Its installer has made accounts for root and for the Unix user, which would hide these.
+  var namesakeRemovals: [String] {
+    Set(names.filter { !$0.isRole && ($0.user != ServerAccounts.root.user || hasRootAsGame) }.map(\.user)).sorted().map
+    {
+      "DROP USER IF EXISTS \(AccountName(user: $0, host: "localhost").sql)"
+    }
+  }
+
+  private var hasRootAsGame: Bool { preferred(ServerAccounts.root.user)?.isOfGame == true }
 
   /// Sentences for the operator.
   package func leftBehind(for target: Target, existing: Set<AccountName> = []) -> [String] {

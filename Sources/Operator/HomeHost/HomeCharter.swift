@@ -61,7 +61,10 @@ package struct HomeCharter: Codable, Hashable, Sendable {
   private var isValid: Bool {
     format == 1 && hosts.count == 3 && Set(hostIDs.map(ReplicaServer.id)).count == 3 && !password.isEmpty
       && password.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber) }
-      && serverOptions.allSatisfy { option in ReplicaServer.copiedVariables.contains { option.hasPrefix("--\($0)=") } }
+      && serverOptions.allSatisfy { option in
+        option == ReplicaServer.forcedCharacterSet
+          || ReplicaServer.copiedVariables.contains { option.hasPrefix("--\($0)=") }
+      }
       && settings.allSatisfy { line in
         HomeCharter.sections.contains(where: line.hasPrefix) && !line.utf8.contains { $0 < 0x20 }
       }

@@ -17,8 +17,10 @@ package struct ReplicaServer: Sendable {
   /// A game may depend on these, so they are taken from the operator's server.
   package static let copiedVariables: [String] = [
     "sql_mode", "character_set_server", "collation_server", "lower_case_table_names", "max_allowed_packet",
-    "innodb_buffer_pool_size", "default_time_zone",
+    "innodb_buffer_pool_size", "default_time_zone", "init_connect",
   ]
+  /// Likewise, but no variable.
+  package static let forcedCharacterSet: String = "--skip-character-set-client-handshake"
   /// The programs that a home host needs, with their Debian packages.
   private static let programs: KeyValuePairs<String, String> = [
     PrivateTables.serverProgram: "mariadb-server-core", "/usr/bin/mariadb-dump": "mariadb-client",
@@ -109,9 +111,17 @@ package struct ReplicaServer: Sendable {
   package func connect(within seconds: UInt32) throws(DatabaseFailure) -> MariaDBConnection {
     let server = MariaDBServer(
       host: "127.0.0.1", port: ports.database, database: ReplicaServer.schema, user: ReplicaServer.user)
-    return try Array(charter.password.utf8).withUnsafeBytes { password in
+    let connection = try Array(charter.password.utf8).withUnsafeBytes { password in
       Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: password, answerSeconds: seconds) }
     }.get()
+    guard charter.serverOptions.contains(ReplicaServer.forcedCharacterSet) else { return connection }
+    do throws(DatabaseFailure) {
+      try connection.execute("SET NAMES utf8mb4")
+    } catch {
+      connection.close()
+      throw error
+    }
+    return connection
   }
 
   /// `own.cnf` for the mesh's tools, and the operator's file.
@@ -132,7 +142,9 @@ package struct ReplicaServer: Sendable {
     // A named zone needs tables that `body` has yet to fill.
     let zone = "--default_time_zone=SYSTEM"
     let options = ["--datadir=./database", "--tmpdir=.", "--skip-test-db", zone]
-    try folder.run(#""$@""#, [PrivateTables.installProgram] + commonOptions + options)
+    // The installer is a script that splits its arguments at spaces.
+    let common = commonOptions.filter { !$0.hasPrefix("--init_connect=") }
+    try folder.run(#""$@""#, [PrivateTables.installProgram] + common + options)
     let accounts = [ReplicaServer.user, ReplicaServer.adminUser].map {
       "GRANT ALL ON *.* TO '\($0)'@'127.0.0.1' IDENTIFIED BY '\(charter.password)' WITH GRANT OPTION;"
     }

@@ -4,19 +4,51 @@ import KeyStore
 
 /// A database that a tree's servers use.
 package struct GameDatabase {
-  package struct Login {
+  package struct Login: Equatable {
     package let server: MariaDBServer
     package let password: [UInt8]
 
-    package func connect(answerSeconds: UInt32? = nil) throws(DatabaseFailure) -> MariaDBConnection {
+    package func connect(answerSeconds: UInt32? = nil, collation: UInt8? = nil) throws(DatabaseFailure)
+      -> MariaDBConnection
+    {
       try password.withUnsafeBytes { password in
         Result { () throws(DatabaseFailure) in
-          try MariaDBConnection(server, password: password, allowsSocket: true, answerSeconds: answerSeconds)
+          try MariaDBConnection(
+            server, password: password, allowsSocket: true, collation: collation, answerSeconds: answerSeconds)
         }
       }.get()
     }
   }
 
+  /// One kind of connection that rAthena's servers make.
+  package struct Client {
+    package let prefix: String
+    package fileprivate(set) var login: Login
+    package let codePageKey: String
+    package let codePage: String
+
+    package var isOptional: Bool { GameDatabase.optionalPrefixes.contains(prefix) }
+
+    package func moved(toLocalPort port: UInt16) -> Client {
+      var (client, server) = (self, login.server)
+      (server.host, server.port) = ("127.0.0.1", port)
+      client.login = Login(server: server, password: login.password)
+      return client
+    }
+
+    /// As rAthena does, which also goes on if the server does not know the code page.
+    package func connect() throws(DatabaseFailure) -> MariaDBConnection {
+      let connection = try login.connect(collation: CodePage.libraryDefault().collation)
+      let name = codePage.split { !$0.isLetter && !$0.isNumber }.first
+      if let name { try? connection.execute("SET NAMES " + Quoting.sqlName(String(name))) }
+      return connection
+    }
+  }
+
+  /// Where it is not `default_codepage`. The map-server and the login-server both write logs.
+  private static let codePageKeys: [String: [String]] = [
+    "login_server": ["login_codepage"], "ipban_db": ["ipban_codepage"], "log_db": ["default_codepage", "log_codepage"],
+  ]
   /// The prefixes of rAthena's settings. The first account of a database is the one that may usually do most.
   package static let prefixes: [String] = [
     "char_server", "login_server", "map_server", "ipban_db", "web_server", "log_db",
@@ -33,6 +65,7 @@ package struct GameDatabase {
   package private(set) var logins: [Login]
   /// The prefixes of the settings that name this database, such as `char_server`.
   package private(set) var users: [String]
+  package private(set) var clients: [Client]
   package let isOptional: Bool
   /// Tables with these names hold only logs.
   package let logTables: Set<String>
@@ -60,12 +93,18 @@ package struct GameDatabase {
         server.port = settings.all(prefix + "_port").last { !$0.isManaged }?.port ?? ImportPlan.Database.stockPort
       }
       let login = Login(server: server, password: settings[prefix + "_pw"]?.bytes ?? [])
+      let clients = (codePageKeys[prefix] ?? ["default_codepage"]).map {
+        Client(prefix: prefix, login: login, codePageKey: $0, codePage: settings[$0]?.value ?? "")
+      }
       guard let index = all.firstIndex(where: { $0.isSame(as: login.server) }) else {
         let isOptional = optionalPrefixes.contains(prefix)
-        all.append(GameDatabase(logins: [login], users: [prefix], isOptional: isOptional, logTables: logTables))
+        all.append(
+          GameDatabase(logins: [login], users: [prefix], clients: clients, isOptional: isOptional, logTables: logTables)
+        )
         continue
       }
       all[index].users.append(prefix)
+      all[index].clients += clients
       if !all[index].logins.contains(where: { $0.server.user == login.server.user }) { all[index].logins.append(login) }
     }
     return all

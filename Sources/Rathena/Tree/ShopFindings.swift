@@ -88,14 +88,10 @@ extension TreeCheck {
       try database.execute(
         "CREATE TABLE IF NOT EXISTS \(Quoting.sqlName(tables.vendings)) LIKE \(Quoting.sqlName(tables.vendingItems))")
     } catch {
-      let account = try database.rows("SELECT CURRENT_USER()").first?.first ?? nil
       return Finding(
         .shops, .fail, "`\(server.user)` lacks the CREATE privilege, which each shard needs for its shop tables",
         evidence: [error.description],
-        fix: "mariadb -e \"GRANT CREATE ON \(Quoting.printedName(server.database)).* TO "
-          + (account ?? server.user).split(separator: "@").map { Quoting.printedString(String($0)) }.joined(
-            separator: "@") + "\"",
-        check: self)
+        fix: "mariadb -e \"\(DatabaseRights.printedGrant(of: ["CREATE"], to: server, database))\"", check: self)
     }
     return Finding(.shops, .ok, "map-servers can keep shops in \(server.place)", check: self)
   }

@@ -16,13 +16,17 @@ package enum CodePage: String, Sendable {
   package init(defaultOf database: any DatabaseConnection) throws(DatabaseFailure) {
     var name = try database.rows("SELECT @@character_set_client").first?.first.flatMap(\.self) ?? ""
     // Any other answer means that the server overrules its clients.
-    if name == CodePage.utf8mb4.rawValue {
-      let library = try MariaDBLibrary()
-      guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
-      defer { library.close(session) }
-      name = String(cString: session.pointee.charset.pointee.csname)
-    }
+    if name == CodePage.utf8mb4.rawValue { name = try CodePage.libraryDefault().name }
     guard let known = CodePage(setting: name) else { throw DatabaseFailure("the character set \(name) is unknown") }
     self = known
+  }
+
+  /// What a client on this machine asks for if it chooses nothing.
+  package static func libraryDefault() throws(DatabaseFailure) -> (name: String, collation: UInt8?) {
+    let library = try MariaDBLibrary()
+    guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
+    defer { library.close(session) }
+    let characters = session.pointee.charset.pointee
+    return (String(cString: characters.csname), UInt8(exactly: characters.nr))
   }
 }

@@ -61,12 +61,14 @@ package final class MariaDBConnection: DatabaseConnection {
   /// Takes the address and the account from the group `[client]` of an option file.
   ///
   /// - Parameter server: gives the default database, and names the server in failures.
-  package init(_ server: MariaDBServer, optionFile: String, answerSeconds: UInt32) throws(DatabaseFailure) {
+  package init(_ server: MariaDBServer, optionFile: String, collation: UInt8? = nil, answerSeconds: UInt32)
+    throws(DatabaseFailure)
+  {
     self.server = server
     library = try MariaDBLibrary()
     guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
     self.session = session
-    setOptions(allowsSocket: true, collation: nil, answerSeconds: answerSeconds)
+    setOptions(allowsSocket: true, collation: collation, answerSeconds: answerSeconds)
     _ = library.setOption(session, MYSQL_READ_DEFAULT_FILE, optionFile)
     guard library.connect(session, nil, nil, nil, server.database, 0, nil, 0) != nil else {
       let failure = failure

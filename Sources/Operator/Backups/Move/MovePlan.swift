@@ -84,6 +84,7 @@ struct MovePlan {
       attempt { plan throws(Fault) in try plan.addContent(of: schemas, on: own) }
     }
     try addSettings(of: first.session)
+    if try first.ignoresClientCharacterSet() { survey.serverOptions.append(ReplicaServer.forcedCharacterSet) }
     list(
       "Leave these databases behind, where they can no longer be joined with the game's",
       try first.session.schemas().filter { !moving.joined().contains($0) })
@@ -151,14 +152,18 @@ struct MovePlan {
     list("Leave out these views, which are broken already", programs.filter(\.isBroken).map(\.name))
   }
 
+  /// A script's MyISAM table is to become InnoDB instead of failing.
+  static func portable(sqlMode: String) -> String {
+    sqlMode.split(separator: ",").filter { $0 != "NO_ENGINE_SUBSTITUTION" }.joined(separator: ",")
+  }
+
   private mutating func addSettings(of session: MoveSession) throws(Fault) {
     let copiesZones = try !OutwardCopy.timeZoneTables(on: session).isEmpty
     for name in ReplicaServer.copiedVariables {
       var value = try session.value("SELECT @@GLOBAL.\(name.trimmingPrefix("default_"))")
-      // A script's MyISAM table is to become InnoDB instead of failing.
-      if name == "sql_mode" {
-        value = value.split(separator: ",").filter { $0 != "NO_ENGINE_SUBSTITUTION" }.joined(separator: ",")
-      }
+      if name == "sql_mode" { value = MovePlan.portable(sqlMode: value) }
+      // Hosts of 0.3.0 refuse a charter with this option.
+      if name == "init_connect", value.isEmpty { continue }
       // The new server gets the game's zone instead of the system's.
       if name != "default_time_zone" || value != "SYSTEM" { survey.serverOptions.append("--\(name)=\(value)") }
     }
@@ -177,6 +182,8 @@ struct MovePlan {
   private mutating func addReturn(_ copy: ReturnCopy, from source: MoveSession) throws(Fault) {
     try requireRights(besides: ["CREATE ROUTINE", "ALTER ROUTINE"], on: copy.schemas, of: copy.own)
     survey.obstacles += try copy.clashes()
+    let trial = LoginTrial(databases: copy.own.databases, schemas: copy.own.schemas, replicaPort: try source.port())
+    survey.obstacles += trial.obstacles(isReturn: true)
     let (tables, programs) = try (
       MovedTable.all(in: copy.schemas, on: source), StoredProgram.all(in: copy.schemas, on: source)
     )

@@ -104,6 +104,7 @@ final class MoveSession {
 
   func values(_ query: String) throws(Fault) -> [String] { try cells(query).map(\.text) }
   func value(_ query: String) throws(Fault) -> String { try values(query).first ?? "" }
+  func port() throws(Fault) -> UInt16 { UInt16(try value("SELECT @@port")) ?? 0 }
   func finds(_ query: String) throws(Fault) -> Bool { try !cells(query + " LIMIT 1").isEmpty }
 
   func rows(_ query: String) throws(Fault) -> [[String]] {

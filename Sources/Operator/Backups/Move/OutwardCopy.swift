@@ -32,6 +32,10 @@ struct OutwardCopy {
     for table in try OutwardCopy.timeZoneTables(on: servers[0].session) {
       try RowCopy(table, from: servers[0].session, to: target).copyAll()
     }
+    for own in servers {
+      let accounts = try own.session.accounts(of: Array(moving.joined()), logins: own.logins)
+      for statement in accounts.namesakeRemovals { try target.run(statement) }
+    }
     try copyProgramsAndAccounts(moving, into: target) { !$0.isEvent }
     // The triggers were created only as a trial.
     try StoredProgram.makeWay(for: [], in: Array(moving.joined()), on: target)
@@ -103,5 +107,9 @@ struct OutwardCopy {
     try target.createAccounts(with: statements)
     try StoredProgram.install(programs, in: Array(moving.joined()), on: target)
     try target.createAccounts(with: statements)
+    for (own, schemas) in zip(servers, moving) {
+      let trial = LoginTrial(databases: own.databases, schemas: schemas, replicaPort: try target.port())
+      if let obstacle = trial.obstacles(isReturn: false).first { throw obstacle }
+    }
   }
 }

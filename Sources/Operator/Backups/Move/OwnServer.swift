@@ -13,7 +13,7 @@ struct OwnServer {
   let session: MoveSession
   /// The first holds the tables of the fence and the journal.
   private(set) var databases: [GameDatabase]
-  private let isAdministrator: Bool
+  private let administrator: DatabaseAdministrator
 
   var schemas: [String] { databases.map(\.server.database) }
   var logins: [GameDatabase.Login] { databases.flatMap(\.logins) }
@@ -36,7 +36,7 @@ struct OwnServer {
 
   private init(_ database: GameDatabase, clientOptions: String?) throws(Fault) {
     let administrator = try DatabaseAdministrator(of: database.logins[0], clientOptions: clientOptions)
-    (databases, isAdministrator) = ([database], administrator.source != .game)
+    (databases, self.administrator) = ([database], administrator)
     let game: MoveSession
     do throws(Fault) {
       game = try MoveSession(database.logins[0])
@@ -55,7 +55,20 @@ struct OwnServer {
   }
 
   private func reaches(_ other: MariaDBServer) -> Bool {
-    other.port == databases[0].server.port && (isAdministrator || other.user == databases[0].server.user)
+    other.port == databases[0].server.port && (administrator.source != .game || other.user == databases[0].server.user)
+  }
+
+  /// Whether the server runs with `skip-character-set-client-handshake`, which no variable shows.
+  func ignoresClientCharacterSet() throws(Fault) -> Bool {
+    let own = try session.value("SELECT @@GLOBAL.character_set_server")
+    // latin1 or utf8mb4, whichever the server does not have.
+    let collation: UInt8 = own == "utf8mb4" ? 8 : 45
+    return try MoveSession.translate { () throws(DatabaseFailure) in
+      // `init_connect` could hide the answer, but does not run for an administrator.
+      let connection = try administrator.connect(collation: collation)
+      defer { connection.close() }
+      return try connection.rows("SELECT @@character_set_client")[0][0] == own
+    }
   }
 
   /// An account does not see every trigger, and one that has lost its tables fails writes under `LOCK TABLES`.
