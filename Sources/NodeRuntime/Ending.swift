@@ -32,6 +32,8 @@ package struct Ending {
   var doorClosing: DoorClosing = DoorClosing()
   var finalSaves = FinalSaves()
   var loggedSaves = FinalSaves()
+  var writtenSaves: FinalSaves = FinalSaves()
+  var writingEndsAt: UInt64?
   var releasedAt: UInt64 = 0
   var saysGoodbye = false
   package var outcome = Outcome.left
@@ -47,6 +49,8 @@ package struct Ending {
 extension Shell {
   /// Closing takes no longer: control clients get their last line, the disk its last write.
   static let closeLimit: UInt64 = 3_000_000_000
+  /// For the database to take the last saves: half of what systemd allows for the whole stop.
+  static let writingLimit: UInt64 = 60_000_000_000
   /// On top of what the membership's goodbye takes.
   static let leaveSlack: UInt64 = 2_000_000_000
 
@@ -126,11 +130,20 @@ extension Shell {
 
   func releaseShards() {
     guard ending.phase == .leaving else { return }
-    guard node.mayReleaseShards(after: &ending.loggedSaves, now: loop.now) else {
+    guard node.mayReleaseShards(after: &ending.loggedSaves, now: loop.now), hasWrittenSaves() else {
       return schedule(ShellTimer.loggedSaves, in: FinalSaves.look)
     }
     guard let services else { return releaseAllShards() }
     services.prepareHomeMove { [unowned self] in releaseAllShards() }
+  }
+
+  /// A single home has no successor that would write its last saves. What the database does not take stays in the log.
+  private func hasWrittenSaves() -> Bool {
+    guard rathena?.homeRole == nil, isActiveBridge, isCharServerLinked == true else { return true }
+    let end = ending.writingEndsAt ?? loop.now.monotonic &+ Shell.writingLimit
+    ending.writingEndsAt = end
+    return loop.now.monotonic >= end
+      || ending.writtenSaves.haveCome(missing: node.rathena.savesToWrite, areExpected: true, now: loop.now)
   }
 
   private func releaseAllShards() {

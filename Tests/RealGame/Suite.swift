@@ -115,6 +115,11 @@ struct Suite {
         try DeployTests(game)?.playExamples()
         ManualExamples(game: game).check()
       },
+      Suite("quickstart", .quick, part: Part(name: "books", tests: ["books."])) { _ in
+        QuickstartBooks.plan
+      } play: { game in
+        try QuickstartBooks(game).play()
+      },
       Suite("quickstart", .quick, part: Part(name: "tour", tests: ["tour."])) { _ in
         GamePlan(contents: [Tour.content], hasWholeWorld: true, rehearses: true)
       } play: { game in

@@ -58,6 +58,11 @@ package struct RathenaRoles {
   package var links: [LinkSight] { mapHost.links.sights }
   /// Players who must leave this host's map-servers before those are stopped.
   package var playersToEvacuate: Int { mapHost.links.playersToEvacuate() }
+  /// This host's saves that the database lacks. While there are any, the bridge's backlog before them counts too.
+  package var savesToWrite: Int {
+    let own = mapHost.links.outbox.byReign.reduce(0) { $0 + $1.count }
+    return own == 0 ? 0 : own + (multiplexer?.waitingFrames.count ?? 0)
+  }
   package func outputWaits(now: Now) -> [HostID: UInt64] { mapHost.outputWaits(now: now) }
   package var guests: [DoorGuest] { door.guests }
   var unsortedGuests: [DoorGuest] { door.unsortedGuests }

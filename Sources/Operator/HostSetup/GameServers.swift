@@ -16,9 +16,6 @@ package struct GameServers {
     }
   }
 
-  /// A map-server saves all players first.
-  private static let stopTime: Duration = .seconds(120)
-
   package let sharesLogin: Bool
   private let root: String
   /// The arguments that each server had when this value was made, for its restart.
@@ -93,9 +90,22 @@ package struct GameServers {
   package func stop(_ server: Server, ifOlderThan files: [String]? = nil) throws(Fault) {
     for process in try processes(of: server) {
       if let files, !process.isOlder(thanAnyOf: files.map { "\(root)/\($0)" }) { continue }
-      try process.stop(within: GameServers.stopTime)
+      try server == .web ? process.stop(within: ServerStop.patience) : stopping(server, process).run()
       unlink(processFile(of: server))
     }
+  }
+
+  /// Refuses if a stop of the map-server would lose its players' last saves.
+  func requireSafeStop() throws(Fault) {
+    for process in try processes(of: .map) { try stopping(.map, process).check() }
+  }
+
+  private func stopping(_ server: Server, _ process: RunningProcess) throws(Fault) -> ServerStop {
+    let settings = try CharServerSettings(of: root)
+    let receivers: [Server: (server: Server, port: UInt16)] = [
+      .map: (.char, settings.port), .char: (.login, settings.loginPort),
+    ]
+    return ServerStop(process: process, server: server, receiver: receivers[server])
   }
 
   /// Starts a server as the tree's owner, unless it is running. Returns once a char-server accepts connections.

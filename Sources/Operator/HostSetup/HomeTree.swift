@@ -45,6 +45,12 @@ package struct HomeTree {
   }
 
   package func checkGame(_ settings: Settings) throws(Fault) {
+    if !usesMesh {
+      let inter = settings.supervisor.interConfiguration
+      try DatabaseRights(of: root, interConfiguration: inter, sharesLogin: servers.sharesLogin).require(
+        command: "setup")
+    }
+    if managesServers { try servers.requireSafeStop() }
     try treeCheck(settings).demand([.version, .syntax, .shops], command: "setup")
     guard servers.installed.contains(.map) else {
       throw Fault(.setupBlocked, ["reason": "\(root) has no map-server; build it first", "command": "setup"])
@@ -89,13 +95,13 @@ package struct HomeTree {
 
   /// Applies the edits and leaves the `wanted` servers running with them. A map-server that is not wanted is stopped.
   package func apply(_ edits: Edits, running wanted: [GameServers.Server]) throws(Fault) {
+    // The map-server goes first, so that the char-server receives its last saves, and a refusal changes nothing.
+    if managesServers, !wanted.contains(.map) { try servers.stop(.map) }
     if servers.sharesLogin, !edits.restores { try SharedLogin.mark(root) }
     try edits.imports.write()
     try edits.subnets.write()
     try ServerAccount(of: root).applyConfiguredPassword(command: "setup")
     guard managesServers else { return }
-    // The map-server goes first, so that the char-server receives its last saves.
-    if !wanted.contains(.map) { try servers.stop(.map) }
     for server in [GameServers.Server.char, .login] { try servers.stop(server, ifOlderThan: HomeTree.startupFiles) }
     for server in wanted { try servers.start(server, isPlain: edits.restores) }
   }

@@ -71,11 +71,21 @@ struct RunningProcess: Hashable {
 
   /// Asks the process to end. It is never killed, because it may be saving players.
   func stop(within limit: Duration) throws(Fault) {
-    let name = name
-    let failure = try Account.root.run { kill(identifier, SIGTERM) == 0 || errno == ESRCH ? 0 : errno }
-    guard failure == 0, Polling.wait(upTo: limit, until: { !isRunning }) else {
-      let reason = failure == 0 ? "it has not ended within \(limit.shown)" : String(cString: strerror(failure))
-      throw Fault(.setupFailed, ["reason": "cannot stop \(name) (process \(identifier)): \(reason)"])
-    }
+    try terminate()
+    try awaitEnd(within: limit)
+  }
+
+  func terminate() throws(Fault) {
+    let code = try Account.root.run { kill(identifier, SIGTERM) == 0 || errno == ESRCH ? 0 : errno }
+    guard code == 0 else { throw stopFailure(String(cString: strerror(code))) }
+  }
+
+  func awaitEnd(within limit: Duration) throws(Fault) {
+    guard !Polling.wait(upTo: limit, until: { !isRunning }) else { return }
+    throw stopFailure("it has not ended within \(limit.shown)")
+  }
+
+  func stopFailure(_ reason: String, notes: [String] = []) -> Fault {
+    Fault(.setupFailed, ["reason": "cannot stop \(name) (process \(identifier)): \(reason)"], notes: notes)
   }
 }

@@ -26,6 +26,8 @@ final class GameClient {
   /// What the player's screen shows.
   private(set) var view: GameView = GameView()
   private(set) var isOnMapServer: Bool = false
+  /// From a map change until that map has loaded.
+  private(set) var isEntering: Bool = false
   /// When a packet last arrived.
   private(set) var heardAt: Double = 0
   /// Gives the local IPv4 address for a login; 0 leaves the choice to the kernel.
@@ -305,14 +307,14 @@ final class GameClient {
     case 0x0ac5, 0x0ac7:
       map = mapName(at: packet.id == 0x0ac5 ? 6 : 2)
       try connect(to: LinkAddress(ipv4: UInt32(packet.u32(at: 22)).byteSwapped, port: UInt16(packet.u16(at: 26))))
-      isOnMapServer = true
+      (isOnMapServer, isEntering) = (true, true)
       send(GamePacket(0x0436, .u32(account), .u32(character), .u32(tokens.first), .u64(0), .u8(sex)))
     case 0x02eb, 0x0091:
       if packet.id == 0x0091 { map = mapName(at: 2) }
-      isLoading = true
+      (isLoading, isEntering) = (true, true)
       send(GamePacket(0x007d))
     case 0x0b0b where isLoading:
-      isLoading = false
+      (isLoading, isEntering) = (false, false)
       loads += 1
     default: break
     }

@@ -29,7 +29,7 @@ final class Game {
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
       let tree = try GameTree(copying: options.tree, sources: sources, to: machine.folder + "/rathena")
       try plan.apply(to: tree, isRenewal: profile.isRenewal)
-      return try Rathena(tree, on: machine, loop: loop)
+      return try Rathena(tree, on: machine, user: plan.databaseUser, loop: loop)
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
     func cache() throws -> BuildCache {

@@ -27,6 +27,8 @@ struct GamePlan {
   var hasSingle: Bool = true
   /// If false, `Mesh.setUp` skips the rehearsal of the shards, and `Mesh.deploy` also the trial on a standby.
   var rehearses: Bool = false
+  /// Of rAthena's servers. Unless it is root, it has rights only on the game's database, as most operators set it up.
+  var databaseUser: String = "game"
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"
 

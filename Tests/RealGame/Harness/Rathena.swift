@@ -14,8 +14,6 @@ final class Rathena {
   static let password: String = "secret"
   static let (loginPort, charPort, mapPort): (UInt16, UInt16, UInt16) = (6_900, 6_121, 5_121)
   static let databaseName: String = "ragnarok"
-  /// The servers' account has rights only on that database, as operators set it up.
-  private static let user: String = "game"
   /// The last one is for an operator's own tables.
   private static let schemaFiles: [String] = ["main", "logs", "web", "roulette_default_data", "real-game"]
   /// For a tree with AddressSanitizer. rAthena's signal handlers would hide the stack of a crash, and its
@@ -30,9 +28,11 @@ final class Rathena {
   /// With failover of home, the host whose SQL port `query` uses.
   var replicatedAt: Host?
   private var database: LabDatabase
+  private let user: String
   private let loop: GameLoop
 
-  init(_ tree: GameTree, on machine: Machine, loop: GameLoop) throws {
+  init(_ tree: GameTree, on machine: Machine, user: String, loop: GameLoop) throws {
+    self.user = user
     (self.tree, self.machine, self.loop, ownDatabase) = (tree, machine, loop, Rathena.databaseName)
     try Files.makeFolder(machine.folder + "/database")
     database = try machine.visit { try LabDatabase(folder: machine.folder + "/database") }
@@ -42,6 +42,7 @@ final class Rathena {
   /// A second game with the first one's login-server, as the manual describes it. Its ports are one higher.
   init(_ tree: GameTree, database name: String, beside first: Rathena) throws {
     (self.tree, machine, loop, ownDatabase, database) = (tree, first.machine, first.loop, name, first.database)
+    user = first.user
     try install()
     try first.query("INSERT INTO login SET account_id = 2, userid = 's2', user_pass = 'p2', sex = 'S'")
     let link = ["userid: s2", "passwd: p2", "char_port: \(Rathena.charPort + 1)"]
@@ -53,7 +54,8 @@ final class Rathena {
 
   private func install() throws {
     try query("CREATE DATABASE \(ownDatabase)", in: "mysql")
-    try query("GRANT ALL ON \(ownDatabase).* TO \(Rathena.user) IDENTIFIED BY '\(LabDatabase.password)'")
+    let account = user == "root" ? "root@'127.0.0.1'" : user
+    try query("GRANT ALL ON \(ownDatabase).* TO \(account) IDENTIFIED BY '\(LabDatabase.password)'")
     for path in Rathena.schemaFiles.map({ "\(tree.root)/sql-files/\($0).sql" }) where Files.exists(path) {
       try query("source \(path)")
     }
@@ -71,7 +73,7 @@ final class Rathena {
       "inter",
       ["login_server", "ipban_db", "char_server", "map_server", "web_server", "log_db"].flatMap { part in
         [
-          "\(part)_ip: 127.0.0.1", "\(part)_port: \(database.port)", "\(part)_id: \(Rathena.user)",
+          "\(part)_ip: 127.0.0.1", "\(part)_port: \(database.port)", "\(part)_id: \(user)",
           "\(part)_pw: \(LabDatabase.password)", "\(part)_db: \(Rathena.databaseName)",
         ]
       })

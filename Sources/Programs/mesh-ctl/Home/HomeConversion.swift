@@ -74,6 +74,7 @@ struct HomeConversion {
 
   func steps(others: String) -> [String] {
     survey.steps + [
+      "Log in to that copy as each of rAthena's servers will, and compare rights, character set and SQL mode",
       "Let \(others) clone that copy. The game goes on until then",
       "Stop this node and rAthena's servers for some seconds. Players at this host's door are disconnected, and logins wait",
       "Close the moved tables in your own MariaDB server, and copy their last changes. "
@@ -111,6 +112,7 @@ struct HomeConversion {
       $0.home?.hosts.count { $0.role == .replica } == 2
     }
 
+    peers.awaitStandbys(before: own)
     let servers = home.servers.initiallyRunning + [.login, .char]
     try home.change.beginSwitch(servers: servers)
     try home.stopGame()

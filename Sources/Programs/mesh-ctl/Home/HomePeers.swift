@@ -11,6 +11,8 @@ import Wire
 struct HomePeers {
   /// A node moves its players and shards away before it restarts.
   private static let restartTime: Duration = .seconds(300)
+  /// For map-servers to load on a busy host. One that lacks the memory never gets its standbys.
+  private static let standbyTime: Duration = .seconds(180)
   /// Several times as long as a takeover.
   private static let electionTime: Duration = .seconds(30)
   /// Without a change of the hosts' roles.
@@ -81,6 +83,7 @@ struct HomePeers {
       let signed = try store.certificates(of: host.hostID)
       guard let first = signed.first else { continue }
       if isAlive { try awaitReplication(before: host, unless: staysWithoutPrimary) }
+      if isAlive, !host.roles.contains(HomeCharter.roles) { awaitStandbys(before: host) }
       try node.keyring.files.renewals.save(signed, of: host.hostID)
       try send(signed.last { $0.notBefore <= console.now.seconds } ?? first)
       if isAlive { try awaitCharter(at: host.shown, stamp: stamp) }
@@ -103,6 +106,22 @@ struct HomePeers {
     try awaitHosts("checking the secondary databases before \(host.name) restarts ...") { reply in
       reply.home?.hosts.allSatisfy { [.primary, .replica].contains($0.role) || !living.contains($0.host.id) } == true
         || isFutile()
+    }
+  }
+
+  /// Until other hosts can serve this one's shards at once. Their map-servers may be loading after their own restart.
+  func awaitStandbys(before host: Certificate) {
+    guard node.settings.supervisor.warmStandbys > 0 else { return }
+    let (id, goal): (String, String) = (host.hostID.description, "standbys for the shards of \(host.name)")
+    do throws(Fault) {
+      try node.wait(for: goal, upTo: HomePeers.standbyTime, .bridge(.status)) { (reply: BridgeReply) in
+        // Otherwise nothing is known, and the game may need this restart.
+        guard reply.view.role == .active, reply.charServer?.linked == true else { return nil }
+        let covered = Set(reply.servers.filter { $0.state == .standby && $0.host.id != id }.map(\.shard))
+        return reply.servers.first { $0.host.id == id && $0.state == .serving && !covered.contains($0.shard) }?.shard
+      }
+    } catch {
+      console.say("warning: there are not enough \(goal), so some players must wait for a map-server to load")
     }
   }
 

@@ -89,6 +89,7 @@ struct HomeUndoing: SetupPlan {
       signer throws(Fault) in
       for (host, isAlive) in others {
         if server != nil, isAlive { try peers.awaitReplication(before: host) }
+        if isAlive { peers.awaitStandbys(before: host) }
         let start = max(console.now.seconds, host.notBefore + 1)
         try peers.sign(host, asHome: true, at: start + 1, by: signer, into: home.change.certificates)
         try peers.send(peers.sign(host, asHome: false, at: start, by: signer))
@@ -127,6 +128,8 @@ struct HomeUndoing: SetupPlan {
     // No node starts from here on, so the closed game cannot open again.
     try home.change.beginSwitch(servers: home.servers.installed)
     try closeGame()
+    // The cut has little time for a slow database, and reports what is still missing.
+    _ = console.awaitLastSaves(patience: .seconds(15))
     try awaitMailMarks()
     try home.stopGame()
     try home.move.copyBack(from: server) { console.say($0) }

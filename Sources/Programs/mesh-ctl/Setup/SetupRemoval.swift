@@ -104,6 +104,19 @@ struct SetupRemoval: SetupPlan {
     console.say("switching to plain rAthena ...")
     try LocalNode.uninterrupted { () throws(Fault) in
       if isServing { shards.closeGame() }
+      // A round of merged saves can last a minute. Rejected saves never get fewer.
+      if isServing, !console.awaitLastSaves(patience: .seconds(discardsWaiting ? 15 : 90)), !discardsWaiting {
+        shards.restorePins(pinned)
+        // Only a restart opens the game again.
+        try node.service.stop()
+        try node.service.start(afterChangesTo: [])
+        throw Fault(
+          .setupBlocked, ["reason": "the players' last saves do not reach the database", "command": "setup"],
+          notes: [
+            "The game stays on the mesh, which keeps them. `mesh-ctl status` shows the cause.",
+            "Repeat the command later, or add --discard-waiting.",
+          ])
+      }
       // The game is closed by now, so a failed request no longer stops the command.
       notes += (try? WaitingValue.ask(console))?.warnings ?? [WaitingValue.uncheckedWarning]
       shards.restorePins(pinned)
