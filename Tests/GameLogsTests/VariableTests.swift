@@ -57,6 +57,23 @@ extension ForwardingTests {
     }
   }
 
+  @Test("after a rollback, all hosts have the dump's variables")
+  func variablesRollBack() throws {
+    let hosts = try Hosts()
+    try hosts.bench.run("INSERT INTO volunteer.mapreg VALUES ('$pot', 0, '7'), ('$winner$', 0, 'Ann')")
+    try hosts.round("volunteer", owns: true)
+    try hosts.bench.run(
+      "UPDATE volunteer.p2p_variables SET changed = UNIX_TIMESTAMP() - 5, arrived = UNIX_TIMESTAMP()",
+      "CREATE TABLE home.p2p_variables LIKE volunteer.p2p_variables",
+      "INSERT INTO home.mapreg VALUES ('$pot', 0, '5000')")
+    try hosts.round("volunteer", owns: true)
+    let (dump, home) = (try hosts.mapreg("home"), try LogBench.connect("home"))
+    defer { home.close() }
+    try VariableTable(mapreg: "mapreg", isOperators: true).rollBack(in: home)
+    #expect(try hosts.round("home", owns: true) + hosts.round("volunteer", owns: false) == [])
+    #expect(try hosts.mapreg("home") == dump && hosts.mapreg("volunteer") == dump)
+  }
+
   @Test("variables follow the shard to another database and back, as text")
   func variablesTravel() throws {
     let hosts = try Hosts()

@@ -113,6 +113,8 @@ import Wire
     var rig = BridgeRig(freshStart: SavedGame()) { $0.admit(1, [.bridge, .host], class: 0) }
     let (home, next) = (rig.mesh.ownHost, Epoch(2))
     rig.startMapServer()
+    rig.receive(.open(stream: 2, shard, epoch, ProcessNumber(2)))
+    #expect(sent(.stop(shard, epoch), rig))
     rig.handle(.site(DoorSite()))
     #expect(rig.bridge.multiplexer.server(of: shard) == nil && sent(.successor(shard, epoch, home), rig))
 

@@ -259,6 +259,7 @@ struct Suite {
       },
       Suite("extreme-values", .quick, plan: { _ in ExtremeValueRun.plan }) { try ExtremeValueRun(game: $0).play() },
       Suite("two-games", .quick, plan: { _ in TwoGames.plan }, play: { try TwoGames($0).play() }),
+      Suite("rollback", .quick, plan: { _ in RollbackTests.plan }, play: { try RollbackTests(game: $0).play() }),
       Suite("shops", .quick) { _ in
         ShopSurvival.plan(hosts: [0, 1], shards: true)
       } play: { game in

@@ -49,6 +49,7 @@ final class Services: ShellServices {
     let extensions = ExtensionReports(shell, mapServers: mapServers)
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
+    let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
     // The order matters twice. An event is announced before its consequences are. And `deploy` reports which
     // map-servers are outdated, so `mapServers` must have seen a new world before it.
     all = [
@@ -57,10 +58,11 @@ final class Services: ShellServices {
       SiteService(shell, orders: orders, mapServers: mapServers, machine: machine), mapServers,
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
-      ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell), sql,
+      ClientService(shell, bridge: bridge), RenewalService(shell), rollback,
+      try DatabaseService(shell, rollback: rollback), sql,
       ShopUploader(shell), ShopPublisher(shell), saves, TablePublisher(shell),
       TableFollower(shell, mapServers: mapServers),
-      HealthService(shell, sources: [sql, mapServers, firewall, crashes, home, saves]),
+      HealthService(shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       BackupService(shell), BottleneckService(shell), home, HomeEnrolment(shell, home: home),

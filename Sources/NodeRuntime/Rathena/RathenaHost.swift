@@ -21,6 +21,9 @@ package enum HomeRole {
   case serving
 }
 
+/// Whether the operator's database is as new as the mesh's state. Only then may that state be written to it.
+package enum DatabaseAge { case current, unknown, rolledBack }
+
 /// The shell's side of the rAthena beside this node: its sockets, and what the configuration says of them.
 package final class RathenaHost {
   package let sockets: PlainSockets
@@ -39,6 +42,7 @@ package final class RathenaHost {
   package var homeRole: HomeRole?
   /// False on a home host whose database is not the primary yet.
   package var isDatabaseWritable: Bool { homeRole ?? .serving == .serving }
+  package var databaseAge: DatabaseAge = .current
   /// With failover, the char door's clients go there instead of to `charServer`.
   private let charClientPort: UInt16?
   /// The file that has ordered a fresh start, until it is removed.

@@ -33,6 +33,9 @@ struct MeshLogsCommand: ParsableCommand {
   @Flag(help: "Answer each message with whether the char-server's database accepts writes.")
   var checkWrites: Bool = false
 
+  @Flag(help: "Read and advance the stamp that shows whether the database has gone back in time.")
+  var stamp: Bool = false
+
   @Flag(help: "Report the definitions of the operator's tables.")
   var readTables: Bool = false
 
@@ -61,6 +64,7 @@ struct MeshLogsCommand: ParsableCommand {
       let check = WriteCheck(findTarget: findCharacters)
       return try serve { $0 == WriteCheck.mailRequest ? check.readMail() : check.run().bytes }
     }
+    if stamp { return try keepStamp() }
     if variables {
       let store = VariableStore(open: openVariables)
       return try serve { store.answer($0).bytes }
@@ -79,6 +83,35 @@ struct MeshLogsCommand: ParsableCommand {
     }
     if readTables || writeTables { return try serve { try tableReport($0).bytes } }
     try forwardLogs()
+  }
+
+  private func keepStamp() throws {
+    let store = StampStore { () throws(DatabaseFailure) in
+      let database = try characterDatabase()
+      return (try database.connect(), database.tableName, database.variableTableName)
+    }
+    try serve { message in
+      switch try StampRequest(message) {
+      case .read: store.read().bytes
+      case .advance(let old, let new): store.advance(from: old, to: new).bytes
+      case .resetTables(let shards): resetTables(for: shards).bytes
+      }
+    }
+  }
+
+  private func resetTables(for shards: [String: Set<String>]) -> StampAnswer {
+    var problems: [String] = []
+    do throws(DatabaseFailure) {
+      let shops = try configured { () throws(Fault) in try ShopTransfer(of: rathena) }
+      do throws(ShopTransfer.Failure) { _ = try shops.toShards(shards) } catch { problems.append(error.sentence) }
+      if let (database, table) = try openVariables() {
+        defer { database.close() }
+        try table.rollBack(in: database)
+      }
+    } catch {
+      problems.append(error.description)
+    }
+    return StampAnswer(problem: problems.joined(separator: "; "))
   }
 
   private func tableReport(_ message: [UInt8]) throws(WireError) -> TableReport {
@@ -152,9 +185,14 @@ struct MeshLogsCommand: ParsableCommand {
     try openGame().map { ($0, VariableTable(mapreg: $1.tableName, isOperators: operators)) }
   }
 
-  private func findCharacters() throws(DatabaseFailure) -> WriteCheck.Target {
+  private func characterDatabase() throws(DatabaseFailure) -> CharacterDatabase {
     let database = try configured { () throws(Fault) in try CharacterDatabase(of: rathena) }
     guard let database else { throw DatabaseFailure(WriteCheck.noDatabase) }
+    return database
+  }
+
+  private func findCharacters() throws(DatabaseFailure) -> WriteCheck.Target {
+    let database = try characterDatabase()
     return WriteCheck.Target(
       address: database.address, characterTable: database.tableName, mailTable: database.mailTableName
     ) {

@@ -424,7 +424,7 @@ package struct Bridge {
     _ message: CharLinkMessage.FromHost, from sender: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     let host = sender.id
-    if host != mesh.ownHost, freshStart?.ignores(message, from: host) == true { return }
+    if host != mesh.ownHost, freshStart?.ignores(message, from: host, &effects) == true { return }
     func reign(_ shard: ShardID, _ epoch: Epoch) -> Reign { Reign(shard: shard, host: host, epoch: epoch) }
     switch message {
     case .begin:

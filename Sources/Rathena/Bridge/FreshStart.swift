@@ -1,8 +1,8 @@
 import RathenaProtocol
 import Wire
 
-/// The first minute of a mesh after plain rAthena has run, or after a restore. The bridge discards what the mesh
-/// remembers, and hears no other host's map-server until its own host has served every shard.
+/// The first minute of a mesh after plain rAthena has run, or after a restore or rollback. The bridge discards what
+/// the mesh remembers, and hears no other host's map-server until its own host has served every shard.
 struct FreshStart {
   /// rAthena takes 5 s to reopen the shops of its tables, and until then they are in neither a table nor a record.
   static let settlingTime: UInt64 = Nanoseconds.seconds(10)
@@ -20,7 +20,10 @@ struct FreshStart {
   mutating func takeBeginning() -> SavedGame? { beginning.take() }
 
   /// Whether a message of another host is ignored. Frames need no rule, because their stream is never opened.
-  mutating func ignores(_ message: CharLinkMessage.FromHost, from host: HostID) -> Bool {
+  mutating func ignores(_ message: CharLinkMessage.FromHost, from host: HostID, _ effects: inout RathenaEffects) -> Bool
+  {
+    // A map-server that has kept running would never give up its shard.
+    if case .open(_, let shard, let epoch, _) = message, epoch != .none { effects.send(.stop(shard, epoch), to: host) }
     switch message {
     case .open, .left, .caughtUp:
       ignored.insert(host)

@@ -20,6 +20,7 @@ package struct CharacterDatabase {
   }
 
   package var tableName: String { inter["char_db"]?.value ?? "char" }
+  package var variableTableName: String { inter["char_reg_num_table"]?.value ?? "char_reg_num" }
   package var mailTableName: String { inter["mail_db"]?.value ?? "mail" }
 
   package func connect() throws(DatabaseFailure) -> MariaDBConnection {

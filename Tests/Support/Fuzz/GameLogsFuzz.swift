@@ -33,7 +33,7 @@ enum GameLogsFuzz {
       newer.bytes, receipt.bytes, shop, report.bytes, ShopReceipt(continues: [ShardID(rawValue: 1): true]).bytes,
       MapregChanges(rows, onlyUpdates: true).bytes,
       upload.bytes, LogReceipt(.collecting).bytes, SizedFrames.framed(delivery.bytes), bucket.encoded.bytes,
-      answer.bytes,
+      answer.bytes, StampRecord(StampReading()).bytes, StampRequest.resetTables(["a": ["b"]]).bytes,
     ]
   }
 
@@ -42,6 +42,9 @@ enum GameLogsFuzz {
     if let bucket = try? VariableBucket(message) { precondition((try? VariableBucket(bucket.encoded.bytes)) == bucket) }
     if let answer = try? VariableAnswer(message) { precondition((try? VariableAnswer(answer.bytes)) == answer) }
     if let rows = try? MapregChanges(message) { precondition((try? MapregChanges(rows.bytes)) == rows) }
+    if let request = try? StampRequest(message) { precondition((try? StampRequest(request.bytes)) == request) }
+    if let answer = try? StampAnswer(message) { precondition((try? StampAnswer(answer.bytes)) == answer) }
+    if let record = try? StampRecord(message) { precondition((try? StampRecord(record.bytes)) == record) }
     if let shop = try? Shop(message), let again = shop.bytes { precondition((try? Shop(again)) == shop) }
     if let report = try? ShopReport(message) { precondition((try? ShopReport(report.bytes)) == report) }
     if let receipt = try? ShopReceipt(message) { precondition((try? ShopReceipt(receipt.bytes)) == receipt) }

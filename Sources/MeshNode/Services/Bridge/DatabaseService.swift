@@ -19,6 +19,7 @@ final class DatabaseService: Service {
   private static let searchPeriod: UInt64 = 30
 
   unowned let shell: Shell
+  private let rollback: RollbackService
   /// Only on a bridge with the operator's tree. With failover of home, `mesh-home` holds the answers instead.
   private var helper: LogHelper?
   /// Of the last database that has passed a check. The file keeps it for a node that starts during an outage.
@@ -30,8 +31,8 @@ final class DatabaseService: Service {
   private var outage: (fault: Fault, since: Timestamp)?
   private var unchecked: Fault?
 
-  init(_ shell: Shell) throws(Fault) {
-    self.shell = shell
+  init(_ shell: Shell, rollback: RollbackService) throws(Fault) {
+    (self.shell, self.rollback) = (shell, rollback)
     addressFile = shell.settings.node.dataDirectory + "/checked-database"
     disk = shell.loop.lane(waiting: 4)
     let tree = shell.settings.supervisor.rathenaDirectory
@@ -48,6 +49,7 @@ final class DatabaseService: Service {
   /// Closes the gate before the link to the char-server is up.
   func start() {
     guard knownAddress != nil else { return }
+    rollback.doubt()
     gather(.rathena(.storedMail(nil)))
     gather(.rathena(.database(.writable)))
   }
@@ -88,8 +90,13 @@ final class DatabaseService: Service {
   private func judge(_ answer: WriteCheck.Answer) {
     guard let problem = answer.problem?.printable(limit: 300) else {
       if knownAddress != answer.address { remember(answer.address) }
-      if state != nil, state != .writable { announce("writable", .notice, "the char-server's database accepts writes") }
-      return report(.writable)
+      outage = nil
+      return rollback.verify { [unowned self] in
+        if state != nil, state != .writable, !rollback.isHeld {
+          announce("writable", .notice, "the char-server's database accepts writes")
+        }
+        report(.writable)
+      }
     }
     guard knownAddress != nil, answer.address.isEmpty || answer.address == knownAddress else {
       if state != .unknown {
@@ -97,15 +104,18 @@ final class DatabaseService: Service {
       }
       let notice = Fault(.databaseUnchecked, ["reason": problem, "folder": settings.supervisor.rathenaDirectory])
       unchecked = problem == WriteCheck.noDatabase ? nil : notice
+      rollback.skip()
       return report(.unknown)
     }
     let fault = Fault(.databaseUnwritable, ["reason": problem])
     if outage == nil { announce("unwritable", .error, fault.sentence, health: .unhealthy) }
     outage = (fault, outage?.since ?? Timestamp(nanoseconds: loop.now.wall))
+    rollback.doubt()
     report(.unwritable)
   }
 
-  private func report(_ result: DatabaseState) {
+  private func report(_ found: DatabaseState) {
+    let result: DatabaseState = rollback.isHeld ? .unwritable : found
     state = result
     if result != .unwritable { outage = nil }
     if result != .unknown { unchecked = nil }

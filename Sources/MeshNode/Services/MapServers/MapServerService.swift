@@ -144,6 +144,7 @@ final class MapServerService: Service {
       seats[shard] = .standby
       if !world.shards.contains(where: { $0.id == shard }) { ability.clear(shard) }
     }
+    if shell.rathena?.databaseAge == .rolledBack { seats = [:] }
     treeKeeper?.prepareTree(rereadsSettings: false)
     if let mark = shell.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
     let wishes = world.shards.compactMap { shard in
@@ -173,6 +174,12 @@ final class MapServerService: Service {
         name: .drill, level: .notice, subject: identity.host,
         text: "the map-server of \(name(of: shard)) is killed on purpose: the bridge holds a drill"))
     supervisor?.kill(shard)
+  }
+
+  /// After a rollback. In an orderly stop, they would write their `$` variables over the older database.
+  func killAll() {
+    for report in reports { supervisor?.kill(report.shard) }
+    wishMapServers()
   }
 
   func stop(_ shard: ShardID) { supervisor?.stop(shard) }

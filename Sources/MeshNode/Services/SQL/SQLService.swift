@@ -75,6 +75,7 @@ final class SQLService: Service {
     troubles = troubles.filter { count - $0.value.lastSecond < SQLService.troubleMemory }
     queryRates = queryRates.compactMapValues { $0 > 0.001 ? $0 * 59 / 60 : nil }
     keepProcess()
+    if shell.rathena?.databaseAge == .rolledBack { process?.send(.pause(milliseconds: 3_000)) }
     if count >= drainDeadline { endDrain(isComplete: false) }
   }
 

@@ -7,11 +7,14 @@ import RathenaBridge
 import RathenaProtocol
 import SecureChannel
 import Wire
+import WorldData
 
 /// The orders in force. Each change goes to the disk and to the steward.
 final class OrderFile {
   private unowned let shell: Shell
   private(set) var book: OrderBook
+  /// Shards that count as pinned to this host, whatever the book says.
+  var neededHere: [ShardID] = [] { didSet { if neededHere != oldValue { tellSteward() } } }
 
   init(_ shell: Shell, _ book: OrderBook) {
     self.shell = shell
@@ -24,7 +27,11 @@ final class OrderFile {
     tellSteward()
   }
 
-  func tellSteward() { shell.command(.steward(.order(book.steward))) }
+  func tellSteward() {
+    var orders = book.steward
+    for shard in neededHere { orders.pins[shard] = shell.identity.host }
+    shell.command(.steward(.order(orders)))
+  }
 }
 
 /// Orders at the control socket.
@@ -47,7 +54,11 @@ final class OrderService: Service {
     self.mapServers = mapServers
   }
 
-  func tick(_ count: UInt64) { tellDrains() }
+  func tick(_ count: UInt64) {
+    tellDrains()
+    // A fresh start must serve every shard, also those of which this host has no replica.
+    orders.neededHere = shell.roles.duties.freshStart == nil ? [] : activeWorld()?.world.shards.map(\.id) ?? []
+  }
 
   func follow(_ event: NodeEvent) {
     if case .directoryChanged = event { tellDrains() }

@@ -43,7 +43,8 @@ final class ShopPublisher: Service {
       return helper.stop()
     }
     if board == nil, shell.roles.isGameServed { board = ShopBoard() }
-    guard helper.isReady else { return }
+    // A stopping node leaves the shops listed, so that they reopen from a dump of the stopped game.
+    guard helper.isReady, shell.rathena?.databaseAge == .current, !shell.ending.hasBegun else { return }
     let changes = board?.changes(owners: owners, now: loop.now.monotonic) { shop in
       presence.row(account: shop.account).flatMap {
         $0.player.character == shop.character && $0.state == .playing ? $0.reign.shard : nil

@@ -32,6 +32,7 @@ final class VariableService: Service {
 
   func tick(_ count: UInt64) {
     guard activeWorld() != nil, !shell.ending.hasBegun, let state = mapServers.ownExtension else { return }
+    guard shell.rathena?.databaseAge == .current else { return }
     sync?.tick(isNeeded: state != .active && mapServers.builtExtension != nil)
   }
 

@@ -9,7 +9,7 @@ enum Consequences {
   static func of(_ code: ErrorCode) -> Set<ErrorCode> {
     switch code {
     case .noHome: of(.homeWithoutReplica).union([.bridgeSilent, .homeWithoutReplica])
-    case .homeWithoutReplica: of(.databaseUnwritable).union([.databaseUnwritable])
+    case .homeWithoutReplica, .databaseRolledBack: of(.databaseUnwritable).union([.databaseUnwritable])
     case .bridgeSilent: [.bridgeTroubled, .playersStalled, .sqlFailed]
     case .databaseUnwritable:
       of(.charServerDown).union([.charServerDown, .loginServerDown, .sqlFailed, .homeSQLFailed])
@@ -46,11 +46,13 @@ enum Consequences {
 extension ErrorCode {
   /// Nobody can log in during any of these. Each comes before those that it can cause.
   package static let homeOutages: [ErrorCode] = [
-    .noHome, .homeWithoutReplica, .bridgeSilent, .databaseUnwritable, .charServerDown, .loginServerDown,
+    .noHome, .homeWithoutReplica, .bridgeSilent, .databaseRolledBack, .databaseUnwritable, .charServerDown,
+    .loginServerDown,
   ]
 
   /// Some players cannot play during any of these.
   static let playOutages: [ErrorCode] = [
     .mapsUnowned, .mapsHeld, .nothingServed, .shardDown, .playersStalled, .doorsClosed, .shardLacksDatabase,
+    .databaseRolledBack,
   ]
 }

@@ -1,7 +1,22 @@
 extension ServiceContract {
   /// Checks of the char-server's database, and the SQL of map-servers.
   static let database: ServiceContract = ServiceContract(
-    replies: [], errors: [.databaseUnwritable, .sqlFailed, .sqlProxyDown])
+    requests: [RollbackRequest.self], replies: [],
+    errors: [.databaseUnwritable, .sqlFailed, .sqlProxyDown, .databaseRolledBack, .noRollback])
+}
+
+/// The operator's decision about a database that has gone back in time. Answered by `BridgeReply`.
+package struct RollbackRequest: ServiceRequest {
+  package enum Action: String, Codable, Sendable { case accept, ignore }
+
+  package static let verb: String = "bridge.rollback"
+  package static let changesSomething: Bool = true
+
+  package let action: Action
+
+  package init(_ action: Action) { self.action = action }
+
+  package var target: String? { action.rawValue }
 }
 
 extension ErrorCode {
@@ -14,6 +29,23 @@ extension ErrorCode {
     settings of `conf/inter_athena.conf`. If those settings work only for the char-server, delete the file \
     `checked-database` in the node's data folder and restart the node. The bridge then trusts the char-server's answers. \
     All this applies to a single home. With failover of home, the node runs the database: see `mesh-ctl home status`.
+    """)
+
+  package static let databaseRolledBack: ErrorCode = ErrorCode(
+    "M535", "database rolled back", "the database has gone back in time, so the game waits for your decision",
+    help: "mesh-ctl bridge rollback  # at home", severity: .unhealthy,
+    """
+    An older dump or data folder was loaded while home's node was running, or after it had crashed. The mesh has newer \
+    variables, shops, saves and ground items, which would duplicate items in that database. When the dump has finished \
+    loading, restart rAthena's servers and run `mesh-ctl bridge rollback` to discard that state. If it was a mistake, \
+    put the newer database back and run `mesh-ctl bridge rollback --ignore`.
+    """)
+
+  package static let noRollback: ErrorCode = ErrorCode(
+    "M536", "no rollback", "no older database waits for a decision on this host", help: "mesh-ctl status",
+    """
+    Run the command at home while `status` shows M535. If you stopped home's node before you loaded the dump, the game \
+    starts from it without a command.
     """)
 
   package static let sqlFailed: ErrorCode = ErrorCode(

@@ -96,6 +96,8 @@ package final class VariableStore {
     var problem = ""
     var room = VariableStore.rowLimit - buckets.reduce(0) { $0 + $1.variables.count }
     var newer: [VariableKey: VariableVersion] = [:]
+    let mark = table.isOperators ? VariableKey(name: VariableTable.rollbackMark, index: 0) : nil
+    let rolledBackAt = mark.flatMap { buckets[$0.bucket].variables[$0]?.changed } ?? 0
     for (key, version) in bucket.variables {
       let known = buckets[key.bucket].variables[key]
       let isForgotten = version.value.isEmpty && version.changed < now - min(now, VariableStore.deletionLife)
@@ -106,7 +108,8 @@ package final class VariableStore {
         problem = "new variables beyond \(VariableStore.rowLimit) are ignored"
       } else {
         if known == nil { room -= 1 }
-        newer[key] = version
+        // A variable that was created between the dump and the rollback is deleted on all hosts.
+        newer[key] = version.changed < rolledBackAt ? VariableVersion(changed: rolledBackAt, value: "") : version
       }
     }
     try write(newer, database, table)

@@ -1,3 +1,4 @@
+package import Database
 import RathenaTree
 
 /// The table in which map-servers without the extension record changes of `$` variables. It has one row for each row that
@@ -7,10 +8,12 @@ package struct VariableTable: Sendable {
   package static let name: String = "p2p_variables"
   /// Ends an `INSERT` into `mapreg`. Unlike `REPLACE`, it keeps the operator's own columns.
   package static let update: String = "ON DUPLICATE KEY UPDATE value = VALUES(value)"
+  /// A deleted variable whose time is that of the last rollback.
+  static let rollbackMark: String = "$mesh_rollback"
 
   /// Quoted for SQL.
   let mapreg: String
-  private let isOperators: Bool
+  let isOperators: Bool
 
   /// - Parameter isOperators: the host uses the operator's database (trust class 0 and role home).
   package init(mapreg: String, isOperators: Bool) {
@@ -23,6 +26,17 @@ package struct VariableTable: Sendable {
     + " varname VARCHAR(32) NOT NULL, `index` INT UNSIGNED NOT NULL, value VARCHAR(255) NOT NULL,"
     + " changed BIGINT UNSIGNED NOT NULL, arrived BIGINT UNSIGNED NOT NULL, UNIQUE (varname, `index`), KEY (arrived))"
     + " ENGINE=MyISAM CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"
+
+  /// Makes the values in `mapreg` newer than any that other hosts have.
+  package func rollBack(in database: any DatabaseConnection) throws(DatabaseFailure) {
+    let name = VariableTable.name
+    guard try database.hasTable(name) else { return }
+    try database.execute("DELETE FROM \(name)")
+    try database.execute(adoption(isFirst: true))
+    try database.execute(
+      "REPLACE INTO \(name) (varname, `index`, value, changed, arrived) VALUES ('\(Self.rollbackMark)', 0, '', 0, 0)")
+    try database.execute("UPDATE \(name) SET changed = UNIX_TIMESTAMP(), arrived = UNIX_TIMESTAMP()")
+  }
 
   /// Adds the variables that only `mapreg` has. Into an empty table they go with their values and a time older than any
   /// change, and the operator's values win over other hosts'. Later rows get their values from an owner.

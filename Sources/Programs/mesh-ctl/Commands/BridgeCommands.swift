@@ -13,7 +13,7 @@ struct BridgeCommand: ParsableCommand {
       """,
     subcommands: [
       BridgeStatusCommand.self, BridgeFramesCommand.self, BridgeQueueCommand.self, BridgeLogsCommand.self,
-      BridgeCallsCommand.self, BridgeSavesCommand.self,
+      BridgeCallsCommand.self, BridgeSavesCommand.self, BridgeRollbackCommand.self,
     ],
     defaultSubcommand: BridgeStatusCommand.self)
 }
