@@ -7,10 +7,14 @@ struct RollbackTests {
     GamePlan(
       hosts: [0], shards: ShardLayout.single,
       contents: [
-        SceneContent(verbs: [
-          "win": #"Zeny += 1; $wins += 1; setd "$won" + $wins, 1;"#, "wins": #"return "" + Zeny % 10 + $wins + $won2;"#,
-          "cart": "setcart 1;",
-        ])
+        SceneContent(
+          verbs: [
+            "win": #"Zeny += 1; $wins += 1; setd "$won" + $wins, 1;"#,
+            "wins": #"return "" + Zeny % 10 + $wins + $won2;"#,
+            "cart": "setcart 1;",
+          ],
+          // `@reloadscript` forgets the files of `map_conf.txt`.
+          files: ["npc/scripts_custom.conf": "\nnpc: \(GameTree.scriptPath)\n"])
       ], hasSingle: false)
   }
   private static let jellopy: Int = 909
@@ -21,7 +25,7 @@ struct RollbackTests {
   func play() throws {
     try moveShardAway()
     let keeper = try openShop()
-    let player = try game.meshed.newPlayer(.init(place: .prontera, items: [Self.jellopy: 5]))
+    let player = try game.meshed.newPlayer(.init(place: .prontera, group: 99, items: [Self.jellopy: 5]))
     try player.ask("win")
     try awaitRow("`char` WHERE char_id = \(player.character) AND zeny % 10 = 1")
     try awaitRow("mapreg WHERE varname = '$wins'")
@@ -52,6 +56,10 @@ struct RollbackTests {
       try withoutCharServer { try mesh.rathena.query("source " + old) }
       try mesh.home.startNode()
       try expectDump()
+      // This reads the other host's own table.
+      player.say("@reloadscript")
+      try player.hear("reloaded")
+      try expect(player, "110 5")
     }
     game.test("newer-database-put-back", tolerating: KnownLine.lostLinks) {
       try playOn()

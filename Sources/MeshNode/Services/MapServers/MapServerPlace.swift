@@ -34,6 +34,8 @@ struct MapServerPlace: Sendable {
     self.charLinkPort = charLinkPort
   }
 
+  var hasPrivateDatabase: Bool { settings.databasePort != 0 }
+
   /// Looked at for each start: a host without a tree is still a voter, a door and a holder of copies, and takes up
   /// map-servers when somebody has brought one.
   func installation(deployed: String?) throws(Fault) -> Installation {

@@ -54,6 +54,7 @@ struct MapServerStart: Sendable {
         root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
       plan.environment = announcingExtension(in: plan.environment) + (access?.environment ?? [])
       if let root = tree.deployedRoot { plan.environment?.append("ATHENA_MESH_DEPLOYED=" + root) }
+      if place.hasPrivateDatabase { plan.environment?.append("ATHENA_MESH_PRIVATE_DATABASE=1") }
       if let timeZone {
         plan.environment?.removeAll { $0.hasPrefix("TZ=") }
         plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))

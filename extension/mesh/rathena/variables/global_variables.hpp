@@ -34,6 +34,10 @@ class GlobalVariables {
   }
 
   void before_reload() {
+    // Another shard's restore may have changed the row of a variable that is not shared.
+    if (is_table_private_ && playing()) {
+      for (const auto& known : known_) table_.note({known.first});
+    }
     write_table();
     assigned_.clear();
     is_reloading_ = true;
@@ -86,6 +90,7 @@ class GlobalVariables {
       if (has_records && (world == World::same || origin == Origin::table)) {
         write(variable, {});
         if (rows_.count(uid) > 0) hidden_rows_.insert(uid);
+        plan_row(variable, {}, Origin::table);
       } else {
         const std::string value = read(variable).encode();
         record(variable, value, origin);
@@ -221,13 +226,13 @@ class GlobalVariables {
     }
   }
 
-  /// Shards may share the table, so a row that this shard has merely read is not written back.
+  /// Shards share the operator's table, so a row that this shard has merely read is not written back.
   void plan_row(Variable variable, const std::string& value, Origin origin) {
     if (!is_permanent(variable)) return;
     const auto row = rows_.find(variable.uid);
     const bool differs = row == rows_.end() ? !value.empty() : row->second != value;
     // After play, the earlier map-server may have changed the row since this process read it.
-    const bool is_outdated = differs && (origin != Origin::table || row == rows_.end());
+    const bool is_outdated = differs && (is_table_private_ || origin != Origin::table || row == rows_.end());
     if (is_outdated || origin == Origin::play) table_.note(variable);
   }
 
@@ -244,6 +249,8 @@ class GlobalVariables {
   std::unordered_set<int64> hidden_rows_;
   VariableTable table_;
   std::deque<Key> deletions_;
+  /// A private table can be left from before a rollback, and a reload would bring its values back.
+  const bool is_table_private_ = getenv("ATHENA_MESH_PRIVATE_DATABASE") != nullptr;
   bool has_read_table_ = false;
   bool is_reloading_ = false;
 };
