@@ -280,12 +280,13 @@ static outcome attempt(const request *write, bool is_lenient) {
 
 // Applies the remedy for the worst warning of a successful write.
 static int review_warnings(const request *write, bool is_lenient) {
-  const unsigned count = ORIGINAL(mysql_warning_count)(write->link);
+  connection *link = write->link;
+  const unsigned count = ORIGINAL(mysql_warning_count)(link);
   if (count == 0) return 0;
-  if (!run_own(write->link, "SHOW WARNINGS")) return 1;
-  result *rows = ORIGINAL(mysql_store_result)(write->link);
+  if (!run_own(link, "SHOW WARNINGS")) return 1;
+  result *rows = ORIGINAL(mysql_store_result)(link);
   if (rows == NULL) {
-    note_query(write->link);
+    note_query(link);
     return 1;
   }
   remedy worst = unrelated;
