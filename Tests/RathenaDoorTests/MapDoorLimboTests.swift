@@ -322,6 +322,12 @@ struct MapDoorLimboTests {
     }
   }
 
+  @Test func aForcedLogoutIsFinal() {
+    var rig = MapDoorRig.playing()
+    rig.handle(.forcedOut)
+    #expect(rig.end == .left)
+  }
+
   @Test("who was silent, or makes one map-server after the other close, is dropped")
   func dropped() {
     var rig = MapDoorRig.playing()

@@ -158,6 +158,12 @@ struct TunnelRig {
     step(TunnelRig.owner) { rig, mesh, effects in _ = rig.mapHost.handle(input, on: server, in: mesh, into: &effects) }
   }
 
+  mutating func crashMapServer() {
+    socket(.closed)
+    let link = PlainConnectionID(PlainConnectionID.acceptedBit | 1)
+    step(TunnelRig.owner) { rig, mesh, effects in _ = rig.mapHost.handle(.closed, on: link, in: mesh, into: &effects) }
+  }
+
   mutating func serve(_ bytes: [UInt8]) { bytes.withUnsafeBytes { socket(.received($0)) } }
 
   /// To the session that has reported last.

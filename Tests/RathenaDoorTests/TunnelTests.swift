@@ -97,7 +97,7 @@ import Wire
 
   @Test func aClaimIsGivenUpWhileTheOldDoorHasTheSession() {
     var rig = TunnelRig()
-    rig.socket(.closed)
+    rig.crashMapServer()
     let tunnel = rig.resume(0, at: TunnelRig.second)
     for _ in 0...30 {
       rig.answer(.notYet)
@@ -108,7 +108,7 @@ import Wire
 
   @Test func withoutABridgeTheClientWaitsButGetsNoTicket() {
     var rig = TunnelRig()
-    rig.socket(.closed)
+    rig.crashMapServer()
     rig.tell(TunnelRig.second, .bridgeClosed)
     let tunnel = rig.resume(0, at: TunnelRig.second)
     rig.play(MapDoorRig.askTick, on: tunnel)

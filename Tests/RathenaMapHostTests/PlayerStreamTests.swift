@@ -8,6 +8,7 @@ import Wire
 /// The owner of a shard, with its own door (1), a current one (2), one of release 0.2.0 (3) and a volunteer's (4).
 private struct StreamRig {
   static let shard = ShardID(rawValue: 1)
+  static let charLink = PlainConnectionID(PlainConnectionID.acceptedBit | 1)
   static let playLink = PlainConnectionID(PlainConnectionID.acceptedBit | 2)
   static let tick = [UInt8](hex: "6003 00000000")
 
@@ -18,6 +19,7 @@ private struct StreamRig {
   var received: [[UInt8]] = []
   var input: [[UInt8]] = []
   var ended: Set<Int> = []
+  var forcedOut: Set<Int> = []
   var linkBytes: [UInt64: Int] = [:]
   var resets = 0
   private let hasPlayLink: Bool
@@ -30,12 +32,11 @@ private struct StreamRig {
     for door: UInt64 in 1...4 {
       mesh.admit(door, .all, class: door == 4 ? 1 : 0, revision: door == 3 ? .homes : .current)
     }
-    let charLink = PlainConnectionID(PlainConnectionID.acceptedBit | 1)
     handle(.begin)
     handle(.clientPackets(FrameTable.client(date: 2021_11_03)))
     handle(.acting(Self.shard, Epoch(1)))
     handle(.bridgeOpened(HostID(rawValue: 2)))
-    handle(.mapServer(charLink, Self.shard, ProcessNumber(1)))
+    handle(.mapServer(Self.charLink, Self.shard, ProcessNumber(1)))
     for frame in [[UInt8](hex: "f92a 00"), Made.welcome] {
       frame.withUnsafeBytes { handle(.bridge(.frame(stream: 1, $0))) }
     }
@@ -70,6 +71,11 @@ private struct StreamRig {
   mutating func close(_ player: Int) {
     guard hasPlayLink else { return socket(.closed, on: connections[player]) }
     PlayFrame.close(connections[player]).encoded().withUnsafeBytes { socket(.received($0)) }
+  }
+
+  /// Answers all pings so far.
+  mutating func answerPings() {
+    for _ in 0..<20 { [UInt8](hex: "232b").withUnsafeBytes { socket(.received($0), on: Self.charLink) } }
   }
 
   mutating func act(_ player: Int) {
@@ -123,9 +129,12 @@ private struct StreamRig {
         received[player] += output
       }
     }
-    switch try? PlayerMessage(message) {
+    switch message.first == OutputBundle.kind ? nil : try? PlayerMessage(message) {
     case .toClient(let number, let output): deliver(number, output)
     case .ended(let number): ended.insert(Int(number % 1_000))
+    case .forcedOut(let number):
+      ended.insert(Int(number % 1_000))
+      forcedOut.insert(Int(number % 1_000))
     case .some: break
     case nil:
       let isSound = decoders[door, default: BundleDecoder()].expand(message, deliver)
@@ -154,11 +163,39 @@ private struct StreamRig {
       }
     }
     for player in 0..<30 { rig.close(player) }
+    rig.socket(.closed, on: StreamRig.charLink)
     // Longer than a closed stream is kept for a resume.
     rig.wait(milliseconds: 40_000)
     rig.mesh.underWay = [:]
     rig.wait(milliseconds: 300)
     #expect(rig.received == expected && rig.ended.count == 30)
+  }
+
+  @Test(arguments: [true, false]) func aRunningMapServersCloseIsFinalAtEveryDoorThatKnowsIt(hasPlayLink: Bool) {
+    var rig = StreamRig(doors: [1, 2, 3, 2], hasPlayLink: hasPlayLink)
+    rig.setLink(to: 2, isFull: true)
+    for player in 0..<4 {
+      rig.write(Made.walk(1), to: player)
+      rig.close(player)
+    }
+    rig.resume(3, at: 1)
+    rig.wait(milliseconds: 250)
+    rig.answerPings()
+    rig.setLink(to: 2, isFull: false)
+    rig.wait(milliseconds: 60)
+    #expect(rig.ended.count == 4 && rig.forcedOut == [0, 1, 3] && rig.received.allSatisfy { $0 == Made.walk(1) })
+  }
+
+  @Test(arguments: [true, false]) func aClosedSocketIsNotFinalWithoutALaterSignOfLife(isPaused: Bool) {
+    var rig = StreamRig(doors: [1, 2], hasPlayLink: false)
+    rig.handle(.probe)
+    rig.close(0)
+    rig.answerPings()
+    #expect(rig.ended.isEmpty)
+    if isPaused { rig.handle(.held(StreamRig.shard)) } else { rig.socket(.closed, on: StreamRig.charLink) }
+    rig.close(1)
+    if isPaused { rig.wait(milliseconds: 3_000) }
+    #expect(rig.ended == [0, 1] && rig.forcedOut.isEmpty)
   }
 
   @Test func aCrowdsBystandersWaitForTheBatchButAnActorDoesNot() {
@@ -203,7 +240,8 @@ private struct StreamRig {
     rig.wait(milliseconds: 200)
     #expect(rig.input[0] == StreamRig.tick)
     for _ in 0...64 { rig.write([UInt8](repeating: 1, count: 32 << 10), to: 1) }
-    #expect(rig.ended == [1] && rig.host.events.contains { if case .outputOverrun = $0 { true } else { false } })
+    #expect(rig.ended == [1] && rig.forcedOut.isEmpty)
+    #expect(rig.host.events.contains { if case .outputOverrun = $0 { true } else { false } })
   }
 
   @Test(arguments: ["0900 0c00", "0200 0400", "0100 1000 0100000000000008 0100007f"])
@@ -214,6 +252,6 @@ private struct StreamRig {
     #expect(rig.resets == 1 && rig.received[0].isEmpty)
     #expect(rig.host.events.contains { if case .malformedPlay(StreamRig.shard) = $0 { true } else { false } })
     rig.socket(.closed)
-    #expect(rig.ended == [0, 1])
+    #expect(rig.ended == [0, 1] && rig.forcedOut.isEmpty)
   }
 }

@@ -493,12 +493,13 @@ package struct Door {
       confirm(number, delivered: delivered, mesh, &effects)
     case .passedOn: if sessions[number]?.stream?.isKept == true { run(.serverPassedOn, number, mesh, &effects) }
     case .toClient(_, let bytes): run(.server(bytes), number, mesh, &effects)
-    case .ended:
+    case .ended, .forcedOut:
       // The owner would keep the last output for another door.
       if sessions[number]?.stream?.isKept == true { effects.send(.leave(message.stream), to: host) }
       streams[message.stream] = nil
       sessions[number]?.stream = nil
-      run(.serverClosed, number, mesh, &effects)
+      let input: MapDoorInput = if case .forcedOut = message { .forcedOut } else { .serverClosed }
+      run(input, number, mesh, &effects)
     case .open, .toServer, .leave, .address, .keep, .mark, .takeOver:
       assertionFailure("a door's message was routed to a door")
     }

@@ -95,7 +95,10 @@ package struct MapDoor {
     case .verdict(let verdict): receive(verdict, now: now, into: &effects)
     case .serverOpened: openServer(now: now, into: &effects)
     case .server(let bytes): receiveOfServer(bytes, now: now, into: &effects)
-    case .serverClosed: loseServer(now: now, into: &effects)
+    case .forcedOut where phase == .playing:
+      entry.end(!isLeaving && now.monotonic &- lastHeard >= settings.silence ? .silent : .left, into: &effects)
+    // rAthena also closes on an entry that comes too early.
+    case .serverClosed, .forcedOut: loseServer(now: now, into: &effects)
     case .move(let isUrgent):
       movesSince = movesSince ?? now.monotonic
       leaveServer(isUrgent: isUrgent, now: now, into: &effects)

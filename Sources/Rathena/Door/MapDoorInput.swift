@@ -20,6 +20,8 @@ package enum MapDoorInput {
   case server(UnsafeRawBufferPointer)
   /// It is gone, could not be made, or its reign is over.
   case serverClosed
+  /// Instead of `serverClosed`: the map-server has closed it, and goes on running.
+  case forcedOut
   /// The shard moves to another host: the player is to leave this map-server as soon as he can, or at once.
   case move(atOnce: Bool)
   /// Another bridge serves, or the same one again after a break: it is told what it must know.

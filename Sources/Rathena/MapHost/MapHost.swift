@@ -79,7 +79,9 @@ package enum MapHostEvent: Sendable {
 /// The map host role: the char-links and player connections of this host's map-servers, their saves, and the handover of
 /// their shards.
 package struct MapHost {
-  enum TimerKind: UInt8 { case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry, batch }
+  enum TimerKind: UInt8 {
+    case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry, batch, closed
+  }
 
   /// At least `ShardSettings.moveLimit`. By then a move has been cancelled, or the shard is held until its outcome is known.
   private static let moveLimit: UInt64 = Nanoseconds.seconds(2)
@@ -179,7 +181,10 @@ package struct MapHost {
     _ input: SocketInput, on id: PlainConnectionID, in mesh: any MeshView, into effects: inout RathenaEffects
   ) -> Bool {
     defer { advancePlayers(mesh, &effects) }
-    return players.handle(input, on: id, now: mesh.now, &effects) || links.handle(input, on: id, mesh, &effects)
+    if players.handle(input, on: id, links, mesh, &effects) { return true }
+    guard links.handle(input, on: id, mesh, &effects) else { return false }
+    players.endClosedSockets(links, mesh, &effects)
+    return true
   }
 
   /// Called when no message between local roles is left.
@@ -201,6 +206,7 @@ package struct MapHost {
       guard links.isBridgeThere, let (epoch, next) = handovers.plan(of: shard, token: timer.token) else { return }
       effects.sendToBridge(.moving(shard, epoch, to: next))
     case .ping: ping(mesh, &effects)
+    case .closed: if players.closedSockets.needPing(links) { links.ping(mesh, &effects, as: .probe) }
     case .entrance: players.lookAtEntrance(of: shard)
     case .batch: players.endBatch(mesh, &effects)
     case .emptying: stopWhenEmpty(shard, mesh, &effects)
@@ -212,6 +218,7 @@ package struct MapHost {
 
   private mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     links.ping(mesh, &effects)
+    players.endClosedSockets(links, mesh, &effects)
     effects.commands.append(.ready(links.loaded.union([.bridge])))
     effects.schedule(TimerKind.ping.rawValue, for: .mapHost, at: mesh.now.monotonic &+ MapServerKeeper.pingPeriod)
   }
@@ -258,7 +265,7 @@ package struct MapHost {
       guard let shard = players.shard(of: stream), let alias = AddressAlias(stream: number) else { return }
       links.tell(address: address, of: alias, to: shard, &effects)
     case .leave: players.close(stream, &effects)
-    case .opened, .toClient, .ended, .takenOver, .passedOn:
+    case .opened, .toClient, .ended, .forcedOut, .takenOver, .passedOn:
       assertionFailure("a map host's message was routed to a map host")
     }
   }

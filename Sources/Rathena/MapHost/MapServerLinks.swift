@@ -333,6 +333,16 @@ package struct MapServerLinks {
     entries.values.lazy.filter { $0.link.reign.shard == shard && $0.link.state == .serving }.map(\.process).max()
   }
 
+  /// Nil unless a map-server serves the shard, and its link is being read.
+  func pings(of shard: ShardID) -> PingCount? {
+    guard
+      let id = entries.keys.filter({ entries[$0]?.link.reign.shard == shard && entries[$0]?.link.state == .serving })
+        .max(),
+      mayPass(id), let link = entries[id]?.link
+    else { return nil }
+    return PingCount(link: id, sent: link.pings, answered: link.answeredPings)
+  }
+
   func isCrowded(_ shard: ShardID) -> Bool {
     entries.values.contains { $0.link.reign.shard == shard && $0.link.isCrowded }
   }

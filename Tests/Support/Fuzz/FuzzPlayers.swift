@@ -121,7 +121,7 @@ enum FuzzPlayers {
     let players = frame.withUnsafeBytes { frame in
       [
         PlayerMessage.open(1, home.shard, home.epoch), .toServer(1, frame), .leave(1), .opened(1), .toClient(1, frame),
-        .keep(1, token: 2), .mark(1, offset: 2), .takenOver(1, delivered: 2), .passedOn(1),
+        .keep(1, token: 2), .mark(1, offset: 2), .takenOver(1, delivered: 2), .passedOn(1), .forcedOut(1),
         .takeOver(2, from: PlayerStream(door: home.host, number: 1), token: 2, offset: 0),
       ]
       .map { $0.encoded() }

@@ -320,7 +320,7 @@ extension StockMapServer {
   }
 
   /// Tells him why, and lets him go.
-  mutating func disconnect(_ account: UInt32, code: UInt8, _ now: UInt64, into effects: inout PartEffects) {
+  mutating func disconnect(_ account: UInt32, code: UInt8?, _ now: UInt64, into effects: inout PartEffects) {
     guard let player = players[account] else { return }
     if let connection = player.connection {
       players[account]?.connection = nil
@@ -329,10 +329,10 @@ extension StockMapServer {
     leave(account, now, into: &effects)
   }
 
-  /// Code 0 closes without a word.
-  mutating func close(_ connection: ConnectionID, code: UInt8, into effects: inout PartEffects) {
+  /// Without a code, the client gets no refusal packet.
+  mutating func close(_ connection: ConnectionID, code: UInt8?, into effects: inout PartEffects) {
     clients[connection] = nil
-    if code != 0 { effects.send(connection, 3) { $0.refusal(code) } }
+    if let code { effects.send(connection, 3) { $0.refusal(code) } }
     effects.steps.append(.close(connection))
   }
 
@@ -343,7 +343,7 @@ extension StockMapServer {
       switch player.state {
       case .entering, .crossing:
         players[account] = nil
-        if let connection = player.connection { close(connection, code: 0, into: &effects) }
+        if let connection = player.connection { close(connection, code: nil, into: &effects) }
         if link == .online {
           effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, player.character.player) }
         }

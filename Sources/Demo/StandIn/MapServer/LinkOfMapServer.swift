@@ -38,8 +38,7 @@ extension StockMapServer {
       let account = try frame.u32(at: 2)
       if players[account]?.state == .saving { players[account] = nil }
     case Command.banned:
-      // The client gets no refusal packet, so the closed connection looks like a crash.
-      disconnect(try frame.u32(at: 2), code: 0, now, into: &effects)
+      disconnect(try frame.u32(at: 2), code: nil, now, into: &effects)
     case Command.kick:
       let code = StockMapServer.code(ofKick: try frame.u8(at: 6))
       let account = try frame.u32(at: 2)
@@ -167,7 +166,7 @@ extension StockMapServer {
     guard let player = players[account], player.state == .entering else { return }
     players[account] = nil
     effects.report("refused", ["account": .number(account)])
-    if let connection = player.connection { close(connection, code: 0, into: &effects) }
+    if let connection = player.connection { close(connection, code: nil, into: &effects) }
   }
 
   private mutating func learnRegistry(_ frame: Frame, into effects: inout PartEffects) throws(WireError) {

@@ -13,6 +13,7 @@ struct DoorFeed {
     var promptTurns: Int = 0
     var isDue: Bool = false
     var hasEnded: Bool = false
+    var isForced: Bool = false
 
     var count: Int { bytes.count - sent }
 
@@ -74,12 +75,13 @@ struct DoorFeed {
   }
 
   /// The door hears of the end after the stream's last output.
-  mutating func end(_ stream: UInt64, _ effects: inout RathenaEffects) {
+  mutating func end(_ stream: UInt64, isForced: Bool, _ effects: inout RathenaEffects) {
     guard queues[stream]?.count ?? 0 > 0 else {
       remove(stream)
-      return effects.send(.ended(stream), to: door)
+      return effects.send(isForced ? .forcedOut(stream) : .ended(stream), to: door)
     }
     queues[stream]?.hasEnded = true
+    queues[stream]?.isForced = isForced
     if queues[stream]?.isDue == false { makeDue(stream) }
   }
 
@@ -99,7 +101,7 @@ struct DoorFeed {
       effects.toPlayerLinks.append((door, message))
       room -= message.count
     }
-    for stream in ended { end(stream, &effects) }
+    for stream in ended { end(stream, isForced: queues[stream]?.isForced == true, &effects) }
   }
 
   private mutating func writeNext(table: FrameTable?, into writer: inout Writer, ended: inout [UInt64]) {

@@ -8,6 +8,7 @@ struct KeptStreams {
     let output: [UInt8]
     /// How far the map-server has the client's bytes.
     let delivered: UInt64
+    let isForcedOut: Bool
   }
 
   /// Output is kept in two parts. The older one is dropped when the newer one is full or old enough.
@@ -23,6 +24,7 @@ struct KeptStreams {
     var announced: UInt64 = 0
     /// Set while the stream has no door or no map-server.
     var expiry: UInt64?
+    var isForcedOut: Bool = false
 
     /// False when nobody reads the stream.
     mutating func append(_ bytes: UnsafeRawBufferPointer, now: UInt64) -> Bool {
@@ -61,6 +63,8 @@ struct KeptStreams {
 
   mutating func noteDelivery(on stream: PlayerStream) { if !records.isEmpty { records[stream]?.noteDelivery() } }
 
+  mutating func noteForcedLogout(on stream: PlayerStream) { records[stream]?.isForcedOut = true }
+
   /// The stream has lost its door or its map-server. Returns until when it is kept, or nil if it is not.
   mutating func park(_ stream: PlayerStream, now: Now) -> UInt64? {
     guard records[stream] != nil else { return nil }
@@ -85,6 +89,6 @@ struct KeptStreams {
     record.expiry = nil
     (records[old], records[new]) = (nil, record)
     let output = (record.older + record.newer).dropFirst(Int(offset - record.start))
-    return Handover(output: Array(output), delivered: record.delivered)
+    return Handover(output: Array(output), delivered: record.delivered, isForcedOut: record.isForcedOut)
   }
 }

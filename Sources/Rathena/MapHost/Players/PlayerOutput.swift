@@ -64,8 +64,9 @@ struct PlayerOutput {
     outlets[outlet(of: stream.door)].feed.noteInput(on: stream.number)
   }
 
-  mutating func end(_ stream: PlayerStream, _ effects: inout RathenaEffects) {
-    outlets[outlet(of: stream.door)].feed.end(stream.number, &effects)
+  mutating func end(_ stream: PlayerStream, isForced: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let isUnderstood = mesh.host(stream.door).revision >= .forcedLogouts
+    outlets[outlet(of: stream.door)].feed.end(stream.number, isForced: isForced && isUnderstood, &effects)
   }
 
   mutating func remove(_ stream: PlayerStream) { outlets[outlet(of: stream.door)].feed.remove(stream.number) }

@@ -10,6 +10,7 @@ struct PlayerStreams {
   private var playLinks: PlayLinks = PlayLinks()
   private var kept: KeptStreams = KeptStreams()
   private var output: PlayerOutput = PlayerOutput()
+  private(set) var closedSockets: ClosedSockets = ClosedSockets()
   private var held: HeldInput = HeldInput()
   /// Shards that may have players to admit. One stays here until its map-server has loaded the players before them.
   private var admitting: Set<ShardID> = []
@@ -31,7 +32,7 @@ struct PlayerStreams {
     for stream in output.takeOverrun() {
       events.append(.outputOverrun(stream.door))
       close(stream, &effects)
-      output.end(stream, &effects)
+      end(stream, isForced: false, mesh, &effects)
     }
     output.send(mesh, &effects)
     if !admitting.isEmpty {
@@ -55,6 +56,11 @@ struct PlayerStreams {
     }
   }
 
+  /// Call when a char-link has news. Other changes show within a ping period.
+  mutating func endClosedSockets(_ links: MapServerLinks, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for (stream, isForced) in closedSockets.takeDecided(links) { end(stream, isForced: isForced, mesh, &effects) }
+  }
+
   mutating func lookAtEntrance(of shard: ShardID) { admitting.insert(shard) }
 
   mutating func closeExpired(now: Now, _ effects: inout RathenaEffects) {
@@ -68,7 +74,7 @@ struct PlayerStreams {
 
   /// False when the stream exists or there is no room. A map-server counts its users in 16 bits.
   mutating func open(_ stream: PlayerStream, to shard: ShardID) -> Bool {
-    guard !players.contains(stream), players.count < LinkLimits.players else { return false }
+    guard !players.contains(stream), players.count + closedSockets.count < LinkLimits.players else { return false }
     players.add(stream, to: shard)
     admitting.insert(shard)
     return true
@@ -107,12 +113,13 @@ struct PlayerStreams {
     handover.output.withUnsafeBytes { output.append($0, to: new, at: mesh.now.monotonic) }
     guard !players.rename(old, to: new) else { return }
     kept.remove(new)
-    output.end(new, &effects)
+    if !closedSockets.rename(old, to: new) { end(new, isForced: handover.isForcedOut, mesh, &effects) }
   }
 
   mutating func close(_ stream: PlayerStream, _ effects: inout RathenaEffects) {
     kept.remove(stream)
     output.remove(stream)
+    closedSockets.remove(stream)
     guard let (connection, shard) = players.remove(stream) else { return }
     if let connection {
       release(connection, &effects)
@@ -124,6 +131,7 @@ struct PlayerStreams {
   /// A door that has only lost its link re-enters its players, and waits for their final saves.
   mutating func linkUp(_ door: HostID, _ effects: inout RathenaEffects) {
     for stream in kept.parked(of: door) { close(stream, &effects) }
+    closedSockets.removeAll(of: door)
   }
 
   mutating func linkDown(_ door: HostID, now: Now, _ effects: inout RathenaEffects) {
@@ -147,34 +155,56 @@ struct PlayerStreams {
   }
 
   /// False when the connection is neither a player's nor a play link.
-  mutating func handle(_ input: SocketInput, on id: PlainConnectionID, now: Now, _ effects: inout RathenaEffects)
-    -> Bool
-  {
-    let stream = players.stream(on: id)
+  mutating func handle(
+    _ input: SocketInput, on id: PlainConnectionID, _ links: MapServerLinks, _ mesh: any MeshView,
+    _ effects: inout RathenaEffects
+  ) -> Bool {
+    let (stream, now) = (players.stream(on: id), mesh.now)
     guard stream != nil || playLinks.contains(id) else { return false }
     func receive(_ connection: PlainConnectionID, _ bytes: UnsafeRawBufferPointer) {
       guard let stream = players.stream(on: connection) else { return }
       if kept.record(bytes, of: stream, now: now) { output.append(bytes, to: stream, at: now.monotonic) }
       if let shard = players.answered(stream) { admitting.insert(shard) }
     }
-    var closed: [PlainConnectionID] = []
     switch input {
     case .opened: if let stream { effects.send(.opened(stream.number), to: stream.door) }
     case .received(let bytes) where stream != nil: receive(id, bytes)
-    case .received(let bytes): closed = playLinks.read(bytes, from: id, &effects, output: receive)
-    case .closed: closed = stream != nil ? [id] : playLinks.remove(id)
+    case .received(let bytes):
+      // Only a running map-server reports a close.
+      for closed in playLinks.read(bytes, from: id, &effects, output: receive) {
+        if let lost = lose(closed, now, &effects) { end(lost.stream, isForced: true, mesh, &effects) }
+      }
+    case .closed:
+      for closed in stream != nil ? [id] : playLinks.remove(id) {
+        guard let lost = lose(closed, now, &effects) else { continue }
+        if stream != nil, let pings = links.pings(of: lost.shard) {
+          closedSockets.add(lost.stream, of: lost.shard, pings: pings)
+          effects.schedule(
+            MapHost.TimerKind.closed.rawValue, for: .mapHost, at: now.monotonic &+ ClosedSockets.pingDelay)
+        } else {
+          end(lost.stream, isForced: false, mesh, &effects)
+        }
+      }
     }
-    for connection in closed { lose(connection, now, &effects) }
     return true
   }
 
-  private mutating func lose(_ connection: PlainConnectionID, _ now: Now, _ effects: inout RathenaEffects) {
-    guard let stream = players.stream(on: connection) else { return }
+  private mutating func lose(_ connection: PlainConnectionID, _ now: Now, _ effects: inout RathenaEffects) -> (
+    stream: PlayerStream, shard: ShardID
+  )? {
+    guard let stream = players.stream(on: connection), let shard = players.remove(stream)?.shard else { return nil }
     _ = held.take(connection)
-    output.end(stream, &effects)
     // The door may be dead, and the last output may be a kick.
     _ = park(stream, now, &effects)
-    if let shard = players.remove(stream)?.shard { admitting.insert(shard) }
+    admitting.insert(shard)
+    return (stream, shard)
+  }
+
+  private mutating func end(
+    _ stream: PlayerStream, isForced: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    if isForced { kept.noteForcedLogout(on: stream) }
+    output.end(stream, isForced: isForced, mesh, &effects)
   }
 
   private mutating func release(_ connection: PlainConnectionID, _ effects: inout RathenaEffects) {

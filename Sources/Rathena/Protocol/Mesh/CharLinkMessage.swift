@@ -202,7 +202,9 @@ package struct LinkRevision: Hashable, Comparable, Sendable {
   package static let keptSaves: LinkRevision = LinkRevision(rawValue: 14)
   /// Adds output bundles, and the upload of doors.
   package static let crowds: LinkRevision = LinkRevision(rawValue: 15)
-  package static let current: LinkRevision = crowds
+  /// Adds the end of a player's stream that allows no re-entry.
+  package static let forcedLogouts: LinkRevision = LinkRevision(rawValue: 16)
+  package static let current: LinkRevision = forcedLogouts
 
   package let rawValue: UInt16
 

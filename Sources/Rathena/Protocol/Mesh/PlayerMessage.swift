@@ -36,8 +36,10 @@ package enum PlayerMessage: MeshMessage {
   case passedOn(UInt64)
   case opened(UInt64)
   case toClient(UInt64, UnsafeRawBufferPointer)
-  /// The map-server has closed, or there is none.
+  /// The map-server or the way to it is gone, or there is none.
   case ended(UInt64)
+  /// A map-server that goes on running has closed the connection. Needs `LinkRevision.forcedLogouts`.
+  case forcedOut(UInt64)
 
   package init(_ bytes: UnsafeRawBufferPointer) throws(WireError) {
     var reader = Reader(bytes)
@@ -59,6 +61,8 @@ package enum PlayerMessage: MeshMessage {
     case 0x45: self = .passedOn(stream)
     case 0x41: self = .opened(stream)
     case 0x43: self = .ended(stream)
+    // 0x46 is an `OutputBundle`.
+    case 0x47: self = .forcedOut(stream)
     default: throw .invalid
     }
     try reader.expectEnd()
@@ -84,7 +88,7 @@ package enum PlayerMessage: MeshMessage {
     case .takeOver(_, let from, let token, let offset):
       writer.hostID(from.door)
       for value in [from.number, token, offset] { writer.u64(value) }
-    case .toServer, .leave, .opened, .toClient, .ended, .passedOn: break
+    case .toServer, .leave, .opened, .toClient, .ended, .forcedOut, .passedOn: break
     }
   }
 
@@ -102,6 +106,7 @@ package enum PlayerMessage: MeshMessage {
     case .opened(let stream): (0x41, stream, nil)
     case .toClient(let stream, let bytes): (0x42, stream, bytes)
     case .ended(let stream): (0x43, stream, nil)
+    case .forcedOut(let stream): (0x47, stream, nil)
     }
   }
 }
