@@ -38,7 +38,7 @@ KNOWN: dict[str, str] = {
     "session_look.hpp": "none",
     # State of modules behind a static interface. Add none.
     "chat_seat.hpp": "seating_",
-    "departures.hpp": "requests_ warps_ has_new_warp_ checks_cell_",
+    "departures.hpp": "before_crossing requests_ warps_ has_new_warp_ checks_cell_",
     "duel_seat.hpp": "seating_",
     "remote_maps.hpp": "published_",
     "sessions.hpp": "on_departure on_logout changed_tables_",

@@ -133,6 +133,28 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(passed == 8_192 && rig.relayRefusals == [.tooFrequent])
   }
 
+  @Test func aGMsCommandPassesAgainOnlyAfterItsPlayerWasAbsent() {
+    let (text, number): ([UInt8], UInt32) = (Array("@kick Otto".utf8), 1 << 31 | 5)
+    let kick = message(128, .character, to: id(other.character), by: visitor, request: number, body: [10, 0] + text)
+    var rig = Rig.relayStage()
+    rig.login(visitor, group: 99)
+    rig.login(other, at: 3)
+    rig.report(.typed(text), of: visitor)
+    for body in [RelayMessage.absent, RelayMessage.absent, []] {
+      #expect(rig.relay(kick) == [3])
+      #expect(rig.relay(message(128, .reply, to: id(2), request: number, body: body), from: 3) == [2])
+    }
+    #expect(rig.relay(kick).isEmpty)
+  }
+
+  @Test(arguments: [5, 1 << 31 | 5] as [UInt32]) func aPlayerWithoutAMapServerIsAbsent(number: UInt32) {
+    var rig = Rig.relayStage()
+    rig.login(other, at: 3)
+    rig.handle(.owner(Rig.reign(3).shard, nil))
+    rig.relay(message(192, .character, to: id(other.character), request: number), from: 1)
+    #expect(rig.relays[StreamID(1)]?.map(\.body) == [number == 5 ? [0, 0] : RelayMessage.absent])
+  }
+
   @Test func aGMsCommandPassesOnceAndOnlyAsTyped() {
     func command(_ text: String) -> RelayMessage {
       message(128, by: visitor, body: [UInt8(text.utf8.count), 0] + text.utf8)

@@ -289,6 +289,7 @@ struct Suite {
       Suite("crowd", .quick, plan: { _ in Street.plan }, play: CrowdSuite.play),
       Suite("wars", .quick, plan: { _ in WarSuite.plan }, play: WarSuite.play),
       Suite("battlegrounds", .quick, plan: { _ in BattlegroundSuite.plan }, play: BattlegroundSuite.play),
+      Suite("pointers", .quick, plan: { _ in PointerSuite.plan }, play: { try PointerSuite($0).play() }),
       Suite("bench", .quick, plan: { _ in BenchSuite.plan }, play: BenchSuite.play),
     ]
   }

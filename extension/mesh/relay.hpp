@@ -31,10 +31,21 @@ class Relay {
 
   /// The main loop checks every 100 ms, so a request ends within a second.
   static constexpr std::int64_t timeout = 900;
+  /// How long a request waits for a player who is between two map-servers: by default as long as a door does.
+  static constexpr std::int64_t longest_absence = 120000;
   static constexpr std::size_t most_requests = 10000;
+  /// Beyond this many open requests, no further one waits for its player.
+  static constexpr std::size_t most_waiting = 4000;
+  /// Set in the number of a request whose sender understands `absent`.
+  static constexpr std::uint32_t repeatable = 1U << 31;
+  /// The reply if nothing was done, because the addressed character is not there. No other reply starts with a zero.
+  static constexpr std::string_view absent{"\0", 1};
   static constexpr std::size_t most_queued_bytes = 32 << 20;
 
   explicit Relay(Reports& reports) : reports_(reports) {}
+
+  /// Whether this map-server can act on a character now.
+  std::function<bool(std::uint32_t)> has_character = [](std::uint32_t) { return true; };
 
   /// Also for topics `hello`, `ready` and `leader`. At `hello`, forget what other shards have published: the bridge
   /// repeats what is still true before `ready`.
@@ -79,15 +90,23 @@ class Relay {
   }
 
   /// Calls `done` exactly once: when every receiver has replied, or after the timeout. Returns false, and never calls
-  /// `done`, if the request could not be sent.
-  bool ask(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, Completion done) {
+  /// `done`, if the request could not be sent. A request to an absent character is repeated for up to `patience` ms.
+  bool ask(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, Completion done,
+           std::int64_t patience = longest_absence) {
     if (requests_.size() == most_requests) return refuse("10,000 requests are waiting for answers");
     if (++last_request_ == 0) ++last_request_;
+    const bool follows = to.route == Route::character;
     // What is flushed first may ask too.
-    const std::uint32_t number = last_request_;
+    const std::uint32_t number = last_request_ | (follows ? repeatable : 0);
     if (!enqueue(topic, to, body, actor, number)) return false;
     requests_[number].done = std::move(done);
+    if (follows) requests_[number].retry = {topic, read_little_endian(to.target), std::string(body), actor, patience};
     return true;
+  }
+
+  /// Like `send`, but reaches a character who is between two map-servers.
+  void tell(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor = 0) {
+    to.route == Route::character ? ask(topic, to, body, actor, [](const Answers&) {}) : send(topic, to, body, actor);
   }
 
   /// Awaits no replies. Returns the `request` of the receipt, which goes to the handlers of that topic and shows the
@@ -158,6 +177,10 @@ class Relay {
   void expire(std::int64_t now) {
     std::vector<std::uint32_t> overdue;
     for (auto& [number, request] : requests_) {
+      if (request.retry && request.retry->is_waiting) {
+        if (!advance_retry(number, request, now)) overdue.push_back(number);
+        continue;
+      }
       if (!request.deadline) request.deadline = now + timeout;
       request.answers.is_late = now >= *request.deadline;
       if (request.answers.is_late) overdue.push_back(number);
@@ -188,12 +211,49 @@ class Relay {
   /// More than a mesh has shards.
   static constexpr std::size_t most_replies = 4096;
 
+  /// A request is repeated only after `absent`, so it never takes effect twice.
+  struct Retry {
+    Topic topic;
+    std::uint32_t character;
+    std::string body;
+    std::uint32_t actor;
+    std::int64_t patience;
+    std::optional<std::int64_t> deadline = {};
+    bool is_waiting = false;
+    /// Since the request was last sent, a map-server has described the character.
+    bool has_news = false;
+    bool has_logged_out = false;
+  };
+
   struct Request {
+    std::optional<Retry> retry;
     Completion done;
     Answers answers;
     bool has_receipt = false;
     std::optional<std::int64_t> deadline;
   };
+
+  /// Returns false if the request is over.
+  bool advance_retry(std::uint32_t number, Request& request, std::int64_t now) {
+    Retry& retry = *request.retry;
+    if (!retry.deadline) retry.deadline = now + retry.patience;
+    // An empty reply means "not found". No reply at all counts as a missed call.
+    if (retry.has_logged_out) request.answers.replies.emplace_back();
+    if (retry.has_logged_out || now >= *retry.deadline) return false;
+    if (!retry.has_news || !is_ready_) return true;
+    retry.is_waiting = retry.has_news = request.has_receipt = false;
+    request.deadline.reset();
+    return enqueue(retry.topic, Destination::character(retry.character), retry.body, retry.actor, number);
+  }
+
+  void note_presence(const RelayMessage& message) {
+    if (message.route != Route::player) return;
+    for (auto entry = requests_.lower_bound(repeatable); entry != requests_.end(); ++entry) {
+      std::optional<Retry>& retry = entry->second.retry;
+      if (retry && retry->character == message.actor)
+        (message.body.empty() ? retry->has_logged_out : retry->has_news) = true;
+    }
+  }
 
   bool refuse(const char* reason) {
     reports_.add(std::string("Did not send a message to another shard: ") + reason);
@@ -214,11 +274,16 @@ class Relay {
     if (outgoing_bytes_ > most_queued_bytes) return refuse("32 MiB are waiting");
     outgoing_bytes_ += outgoing_.emplace_back(MessageKind::relay, message.encoded()).second.size();
     needs_checkpoint_ |= to.route != Route::player && to.route != Route::shard;
+    note_presence(message);
     return true;
   }
 
   void handle(const RelayMessage& message) {
     if (message.topic == Topic::receipt || message.route == Route::reply) return collect(message);
+    const bool can_wait =
+        message.route == Route::character && message.target.size() == 4 && (message.request & repeatable) != 0;
+    if (can_wait && !has_character(read_little_endian(message.target))) return reply(message, absent);
+    note_presence(message);
     if (message.topic == Topic::hello) {
       self_ = message.source;
       trust_class_ = message.trust_class;
@@ -242,6 +307,12 @@ class Relay {
       return;
     }
     Request& request = found->second;
+    if (request.retry && message.topic != Topic::receipt && message.body == absent) {
+      request.answers = {};
+      request.retry->is_waiting = true;
+      if (requests_.size() > most_waiting) finish(message.request);
+      return;
+    }
     if (message.topic != Topic::receipt) {
       if (request.answers.replies.size() < most_replies) request.answers.replies.push_back(message);
     } else if (message.body.size() == 2) {

@@ -35,8 +35,8 @@ struct Shard {
     return found;
   }
 
-  std::uint32_t ask() {
-    CHECK(relay.ask(Topic::variable, Destination::all(), "?", 0, [&](const Answers& got) { results.push_back(got); }));
+  std::uint32_t ask(const Destination& to = Destination::all()) {
+    CHECK(relay.ask(Topic::variable, to, "?", 0, [&](const Answers& got) { results.push_back(got); }));
     return sent().at(0).request;
   }
 };
@@ -89,6 +89,52 @@ TEST(a_request_during_a_flush_keeps_its_own_number) {
     shard.deliver(message(Topic::receipt, Route::reply, sent.request, {0, 0}));
   }
   CHECK(ended == "io");
+}
+
+TEST(a_request_for_an_absent_character_is_repeated_once_after_news) {
+  for (const bool is_news_early : {false, true}) {
+    Shard shard;
+    shard.deliver(message(Topic::ready, Route::server, 0, ""));
+    const std::uint32_t number = shard.ask(Destination::character(150001));
+    if (is_news_early) shard.deliver(message(Topic::presence, Route::player, 0, "there"));
+    shard.relay.expire(0);
+    CHECK(shard.sent().empty());
+    shard.deliver(message(Topic::variable, Route::reply, number, std::string(Relay::absent)));
+    if (!is_news_early) {
+      shard.relay.expire(5000);
+      shard.relay.send(Topic::presence, Destination::player(), "here", 150001);
+      CHECK(shard.sent().size() == 1);
+    }
+    shard.relay.expire(9000);
+    CHECK(shard.sent().at(0).request == number && shard.results.empty());
+    // Without an answer, it may have taken effect.
+    shard.deliver(message(Topic::presence, Route::player, 0, "there"));
+    for (const int now : {9000, 10000}) shard.relay.expire(now);
+    CHECK(shard.sent().empty() && shard.results.at(0).is_late);
+  }
+}
+
+TEST(a_wait_for_a_character_ends_at_its_logout_or_the_limit) {
+  for (const bool logs_out : {false, true}) {
+    Shard shard;
+    const std::uint32_t number = shard.ask(Destination::character(150001));
+    shard.deliver(message(Topic::variable, Route::reply, number, std::string(Relay::absent)));
+    shard.relay.expire(0);
+    if (logs_out) shard.deliver(message(Topic::presence, Route::player, 0, ""));
+    shard.relay.expire(logs_out ? 1 : Relay::longest_absence);
+    CHECK(!shard.results.at(0).is_late && shard.results[0].replies.empty() != logs_out);
+  }
+}
+
+TEST(only_a_sender_that_repeats_hears_that_a_character_is_absent) {
+  Shard shard;
+  shard.relay.has_character = [](std::uint32_t) { return false; };
+  for (const std::uint32_t number : {1U, 1 | Relay::repeatable}) {
+    RelayMessage call = message(Topic::call, Route::character, number, "?");
+    call.target = little_endian(150002);
+    shard.deliver(call);
+    CHECK((shard.sent().at(0).body == Relay::absent) == (number != 1));
+  }
 }
 
 TEST(request_without_receivers_ends_at_its_receipt) {

@@ -21,6 +21,10 @@ final class CharServerSession {
   private let dialect: LinkDialect
   private var address: LinkAddress = LinkAddress(ipv4: 0, port: Rathena.mapPort)
   private var logins: [UInt32: Login] = [:]
+  /// Where every crossing leads.
+  private var crossingGoal: String?
+  /// Accounts whose change of map-servers the map-server has asked for.
+  private var crossing: Set<Int> = []
 
   init(on machine: Machine, dialect: LinkDialect) throws {
     self.dialect = dialect
@@ -45,8 +49,21 @@ final class CharServerSession {
     send(GamePacket(Int(RathenaProtocol.Command.ownAddress), .u32(Int(ipv4.byteSwapped))))
   }
 
+  /// Returns the frame that announces `map` as another map-server's.
+  func divertCrossings(to map: String, onto substitute: String) -> GamePacket {
+    crossingGoal = substitute
+    return GamePacket(variable: 0x2b04, .raw(written(6) { $0.linkAddress(.virtual) }, size: 6), .text(map, size: 16))
+  }
+
   /// - Parameter frame: of a map-server, in upstream's form.
   func send(_ frame: GamePacket) {
+    if frame.id == RathenaProtocol.Command.changeServer, let goal = crossingGoal.flatMap({ LinkMapName($0) }) {
+      crossing.insert(frame.u32(at: 2))
+      var diverted: [UInt8] = frame.bytes
+      diverted.replaceSubrange(18..<34, with: written(16) { $0.linkMapName(goal) })
+      diverted.replaceSubrange(38..<44, with: written(6) { $0.linkAddress(address) })
+      return write(diverted)
+    }
     frame.bytes.withUnsafeBytes { bytes in
       if frame.id == RathenaProtocol.Command.authRequest,
         let request = try? AuthRequestFrame(Frame(bytes, table: dialect.toCharServer))
@@ -101,7 +118,7 @@ final class CharServerSession {
     }
     if frame.id == RathenaProtocol.Command.changeServerAnswer {
       changes[frame.u32(at: 2)] = frame.u32(at: 6) != 0
-      return false
+      return crossing.remove(frame.u32(at: 2)) != nil
     }
     guard frame.id == RathenaProtocol.Command.authAccepted else { return true }
     try frame.bytes.withUnsafeBytes { bytes in

@@ -55,6 +55,18 @@ final class ScriptedNode: LoopGuest {
     for frame in held.removeValue(forKey: ObjectIdentifier(link)) ?? [] { charServer.send(frame) }
   }
 
+  /// Tells the serving map-server that another one has `map`. A player who crosses to it comes back on `substitute`.
+  func announce(_ map: String, leadingTo substitute: String) {
+    admitted?.deliver(charServer.divertCrossings(to: map, onto: substitute))
+  }
+
+  /// Says that a character who has crossed has left the game.
+  func withdraw(_ character: Int) {
+    var message = RelayMessage(topic: RelayTopic.presence.rawValue, .player)
+    message.actor = UInt32(character)
+    admitted?.send(.relay(message))
+  }
+
   /// The extension's reports and the faults of all links since the last call.
   func takeProblems() -> [String] {
     defer { problems = [] }

@@ -21,6 +21,9 @@ struct ScriptedRelay {
     switch message.route {
     case .variable: return write(message)
     case .all, .player, .shard: return message.receipt(receivers: 0)
+    // A crossing leads back to this map-server.
+    case .carry: return message
+    case .character where message.topic == RelayTopic.queueNews.rawValue: return message
     // Only the firewall reads it.
     case .server where message.topic == RelayTopic.restoredPickup.rawValue: return nil
     // Like an older bridge, the scripted node passes answers on as frames.

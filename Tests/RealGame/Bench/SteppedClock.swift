@@ -24,7 +24,10 @@ final class SteppedClock {
       throw LabError("cannot map \(path): \(String(cString: strerror(errno)))")
     }
     shared = memory.bindMemory(to: Int64.self, capacity: 1)
-    environment = ["LD_PRELOAD=\(library)", "MESH_CLOCK_LEAD=\(path)"]
+    // AddressSanitizer would refuse to start behind a preloaded library, and rAthena does not free everything.
+    environment = [
+      "ASAN_OPTIONS=verify_asan_link_order=0:detect_leaks=0", "LD_PRELOAD=\(library)", "MESH_CLOCK_LEAD=\(path)",
+    ]
   }
 
   deinit { munmap(shared, MemoryLayout<Int64>.size) }

@@ -23,7 +23,9 @@ struct Consoles {
   }
 
   /// A script's syntax error follows an empty error line.
-  private static let levels: [String] = ["[Error]", "[Fatal Error]", "[SQL]: DB error", "script error on"]
+  private static let levels: [String] = [
+    "[Error]", "[Fatal Error]", "[SQL]: DB error", "script error on", "ERROR: AddressSanitizer",
+  ]
   /// rAthena reports these as a warning or a status.
   private static let closedLinks: [String] = [
     "Connection to Char Server lost", "Connection to Login Server lost", "has disconnected",

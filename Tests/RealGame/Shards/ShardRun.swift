@@ -17,6 +17,7 @@ final class ShardRun {
       (SettingsScene.self, .commands), (LookUpScene.self, .commands), (CommandScene.self, .commands),
       (GuildStorageScene.self, .players), (NoticeScene.self, .players), (OutageScene.self, .outages),
       (LockMoveScene.self, .outages), (DepartureScene.self, .outages), (KeptAnswerScene.self, .outages),
+      (KickScene.self, .commands),
     ]
   }
 

@@ -228,12 +228,20 @@ struct Relay {
         invitations.set(step.time, for: Invitation(kind: kind, character: message.actor, shard: shard))
       }
       receivers = server(of: shard)
+      if message.isRepeatable, let shard, backend.shards[shard].serving == nil {
+        var reply = RelayMessage(topic: message.topic, .reply, body: RelayMessage.absent)
+        reply.request = message.request
+        policy.noteAbsence(request: message.request, of: message.source)
+        step.relay(reply, to: [sender.id])
+        return nil
+      }
     case .server: receivers = members.filter { $0.relayNumber == message.targetNumber }
     case .reply:
       let request = Request(
         asker: message.targetNumber ?? 0, number: message.request, topic: message.topic, receiver: sender.id)
       guard requests[request] == true else { return .unrequestedReply }
       requests.set(false, for: request)
+      if message.body == RelayMessage.absent { policy.noteAbsence(request: request.number, of: request.asker) }
       receivers = members.filter { $0.relayNumber == request.asker }
     case .player: guard kept.keep(player: message, of: message.account) else { return .noRoom }
     case .shard: guard kept.keep(shard: message, of: sender.id) else { return .noRoom }

@@ -26,6 +26,20 @@ struct RelayPolicy {
   /// When each volunteer's messages so far would end at the permitted rate.
   private var sentUntil: [HostID: UInt64] = [:]
 
+  private struct Request: Hashable {
+    let asker: UInt32
+    let number: UInt32
+  }
+
+  /// Volunteers' typed commands for a character. One may pass again each time that its character was absent.
+  private var commands: NewestEntries<Request, (typed: ClientIntent, actor: UInt32, mayRepeat: Bool)> = NewestEntries(
+    atLeast: 1_024)
+
+  mutating func noteAbsence(request number: UInt32, of asker: UInt32) {
+    let request = Request(asker: asker, number: number)
+    if let command = commands[request] { commands.set((command.typed, command.actor, true), for: request) }
+  }
+
   mutating func authorise(
     _ message: RelayMessage, from sender: Downstream, _ policy: inout Policy, _ sessions: Sessions, at time: UInt64
   ) -> Verdict {
@@ -57,7 +71,10 @@ struct RelayPolicy {
         guard trustClass == 1, let login, policy.hasPowers(login), let typed = RelayPolicy.typedText(in: message) else {
           return .refuse(.noGMCommand)
         }
-        guard policy.consume(typed, of: login, at: time) else { return .wait }
+        let request = Request(asker: sender.id.relayNumber, number: message.request)
+        let isRepeated = message.isRepeatable && commands[request].map { $0 == (typed, message.actor, true) } == true
+        guard isRepeated || policy.consume(typed, of: login, at: time) else { return .wait }
+        if message.isRepeatable { commands.set((typed, message.actor, false), for: request) }
       }
     }
     var stamped = message

@@ -60,6 +60,12 @@ package struct RelayMessage: Hashable, Sendable {
     return receipt
   }
 
+  /// The reply if nothing was done, because the addressed character is between two map-servers.
+  package static let absent: [UInt8] = [0]
+
+  /// Whether the sender understands `absent`, and then repeats the request.
+  package var isRepeatable: Bool { route == .character && request >> 31 == 1 }
+
   package func write(into writer: inout Writer) {
     writer.u8(topic)
     writer.u8(route.rawValue)

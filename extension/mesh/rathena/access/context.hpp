@@ -140,6 +140,12 @@ inline map_session_data* find_player(std::uint32_t account) {
   return node != nullptr ? node->sd : nullptr;
 }
 
+/// The player whom rAthena is about to free, if the frame asks for a change of map-servers. Unlike the logout event,
+/// this shows every crossing, so pointers to the player are removed here.
+inline map_session_data* crossing_player(const Frame& sent) {
+  return sent.command() == command::change_map_server ? map_id2sd(sent.u32(2)) : nullptr;
+}
+
 /// A shop or a fork's bot. A player who has only lost the client still has a login.
 inline bool is_clientless(const map_session_data& sd) {
   return sd.state.autotrade || (sd.fd <= 0 && sd.login_id1 == 0);
@@ -149,6 +155,13 @@ inline bool is_clientless(const map_session_data& sd) {
 inline map_session_data* entering_player(const Frame& sent) {
   map_session_data* sd = sent.command() == command::load_variables ? find_player(sent.u32(2)) : nullptr;
   return sd != nullptr && !sd->state.active ? sd : nullptr;
+}
+
+/// Whether a command for this local player is to go through the relay, where it waits until the player's items have
+/// loaded. The bridge would refuse most such commands from a volunteer.
+inline bool needs_relay(const map_session_data& sd) {
+  return context.relay.is_ready() && context.relay.trust_class() == 0 &&
+         !context.relay.has_character(sd.status.char_id);
 }
 
 inline map_data& require_map(const std::string& name) {

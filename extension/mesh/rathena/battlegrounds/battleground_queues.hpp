@@ -57,6 +57,11 @@ class BattlegroundQueues : public Module {
     if (const map_session_data* sd = new_login_in(frame)) arena_.end_login(sd->status.char_id);
   }
 
+  /// For a player without a client, whose crossing counts as a logout.
+  void sent_frame(Frame& frame) override {
+    if (map_session_data* sd = crossing_player(frame)) arena_.depart(*sd, false);
+  }
+
   void before_timers(std::int64_t now) override { arena_.before_timers(now); }
 
   void after_timers() override { arena_.end_round(); }

@@ -19,7 +19,12 @@ class BattlegroundTeams : public Module {
       if (const map_data* arena = map_named(script_getstr(st, 2))) scored_.insert(place_of(*arena));
       return original(st);
     });
-    Sessions::on_departure.push_back([this](map_session_data& sd) { seats_.leave(sd); });
+    // A player may have joined a team in this round.
+    Departures::before_crossing.emplace_back([this] { exits_.divert_all(); });
+    Sessions::on_departure.push_back([this](map_session_data& sd) {
+      seats_.leave(sd);
+      TeamExits::hide_exit(sd);
+    });
     Sessions::on_logout.push_back([this](map_session_data& sd) {
       seats_.leave(sd);
       exits_.log_out(sd);
@@ -43,6 +48,10 @@ class BattlegroundTeams : public Module {
     if (map_session_data* sd = frame.command() == command::variables ? map_id2sd(frame.u32(4)) : nullptr) {
       seats_.enter(*sd);
     }
+  }
+
+  void sent_frame(Frame& frame) override {
+    if (map_session_data* sd = crossing_player(frame)) seats_.leave(*sd);
   }
 
   void before_timers(std::int64_t now) override { seats_.advance(now); }

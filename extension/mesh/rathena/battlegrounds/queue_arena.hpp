@@ -65,7 +65,8 @@ class QueueArena {
 
   /// A member leaves for another shard or another door.
   void depart(map_session_data& sd, bool comes_back) {
-    if (sd.bg_queue_id == 0) return;
+    // The timer of an invitation outlasts its queue, and points to the player.
+    if (sd.bg_queue_id == 0) return pc_delete_bg_queue_timer(&sd);
     guests_.erase(sd.status.char_id);
     Guest& guest = guests_.try_emplace(sd.status.char_id, describe_player(sd)).first->second;
     replace(sd, *guest.proxy);

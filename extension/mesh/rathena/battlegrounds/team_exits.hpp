@@ -26,12 +26,21 @@ class TeamExits {
     return exit != exits_.end() ? std::optional(exit->second.origin) : std::nullopt;
   }
 
-  void end_round() {
+  /// A crossing takes a member out of the team first. The client is not to load the map of that exit.
+  static void hide_exit(const map_session_data& sd) {
+    if (sd.state.pmap != block(sd).m) unsend_packet(sd.fd, map_change + mapindex_id2name(sd.mapindex), map_change_size);
+  }
+
+  void divert_all() {
     for (const auto& [id, team] : bg_team_db) {
       for (s_battleground_member_data& member : team->members) {
         if (member.sd->bg_id == id) divert(member);
       }
     }
+  }
+
+  void end_round() {
+    divert_all();
     for (auto entry = exits_.begin(); entry != exits_.end();) {
       map_session_data* sd = map_charid2sd(entry->first);
       const Exit& exit = entry->second;

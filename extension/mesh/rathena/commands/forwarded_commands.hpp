@@ -1,6 +1,7 @@
 // Runs an `@` or `#` command on the shard that has its operand, and shows the answers to whoever gave it.
 #pragma once
 
+#include "../social/presence.hpp"
 #include "../travel/travel_commands.hpp"
 #include "../world/start_up_draws.hpp"
 #include "command_answers.hpp"
@@ -105,15 +106,24 @@ class ForwardedCommands : public Module {
     return npc != nullptr && (!is_guest(*npc) || rule.name == "unloadnpc") ? npc : nullptr;
   }
 
+  /// The player for whom a command goes through the relay: `remote`, or one of this name who is still entering here.
+  static std::optional<RemotePlayer> addressee(const RemotePlayer* remote, const std::string& name) {
+    if (remote != nullptr) return *remote;
+    Player local = map_nick2sd(name.c_str(), false);
+    return local != nullptr && needs_relay(*local) ? std::optional(describe_player(*local)) : std::nullopt;
+  }
+
   /// Runs `handle`, which passes the order to rAthena.
   template <typename Handle>
   void give(const Order& order, Handle handle) {
     const Order* outer = std::exchange(order_, &order);
     const std::optional<CommandLine> line = parse(order.text);
-    const RemotePlayer* target = line && line->is_for_other_player ? find_remote_player(line->player, true) : nullptr;
-    const atcmd_binding_data* binding = target != nullptr && order.sees_bindings ? binding_of(order.text) : nullptr;
+    const auto target = line && line->is_for_other_player
+                            ? addressee(find_remote_player(line->player, true), line->player)
+                            : std::nullopt;
+    const atcmd_binding_data* binding = target && order.sees_bindings ? binding_of(order.text) : nullptr;
     const int32 fd = order.giver != nullptr ? order.giver->fd : 0;
-    if (target == nullptr) {
+    if (!target) {
       with_listed(line ? NamedPlayers::namesake_of(line->player) : nullptr, handle);
     } else if (binding != nullptr && order.giver != nullptr && pc_get_group_level(order.giver) >= binding->level2) {
       forward(order, fd, Destination::character(target->character), target->name, &show_answer);
@@ -148,11 +158,11 @@ class ForwardedCommands : public Module {
     };
     if (answers_.is_far_giver(call.sd) || !context.relay.is_ready()) return run_here();
     const Order order = order_of(call);
-    const RemotePlayer* player = NamedPlayers::find(rule, operand);
+    const auto player = rule.names_player() ? addressee(NamedPlayers::find(rule, operand), operand) : std::nullopt;
     const uint16 place = rule.operand == Operand::map ? remote_map_index(operand) : 0;
     const npc_data* npc = local_npc(rule, operand);
     const bool is_far_npc = rule.operand == Operand::npc && !operand.empty() && npc == nullptr;
-    if (player == nullptr && place == 0 && !is_far_npc && !rule.is_for_all()) {
+    if (!player && place == 0 && !is_far_npc && !rule.is_for_all()) {
       // Every shard has its own copy of an NPC without a map, and may have duplicates of any other.
       const bool has_copies = npc != nullptr && (block(*npc).m < 0 || rule.name == "unloadnpc");
       if (has_copies && rule.name != "tonpc" && can_forward(rule, order, call)) spread(order);
@@ -165,7 +175,7 @@ class ForwardedCommands : public Module {
     }
     if (place != 0) {
       forward(order, call.fd, Destination::map(mapindex_id2name(place)), operand, &show_answer);
-    } else if (player != nullptr) {
+    } else if (player) {
       forward(order, call.fd, Destination::character(player->character), operand,
               rule.method == Rule::Method::copy ? copying(rule, call, *player) : &show_answer);
     } else if (is_far_npc || rule.recalls() || is_only_elsewhere(rule, operand)) {

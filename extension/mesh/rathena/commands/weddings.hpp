@@ -37,7 +37,7 @@ class Weddings : public Module {
     if (answer == 0) return false;
     if (answer && sd != nullptr && wed(*sd, partner)) return true;
     // The other half may have happened.
-    context.relay.send(Topic::player_call, Destination::character(partner), encode("divorce", suitor, partner));
+    context.relay.tell(Topic::player_call, Destination::character(partner), encode("divorce", suitor, partner));
     return false;
   }
 
@@ -79,7 +79,7 @@ class Weddings : public Module {
       });
       if (!outcome.is_found) context.relay.miss(command, "", "", std::to_string(partner));
       if (!is_wed) return;
-      context.relay.send(Topic::player_call, Destination::character(partner), encode("ring", suitor, partner));
+      context.relay.tell(Topic::player_call, Destination::character(partner), encode("ring", suitor, partner));
       if (map_session_data* spouse = map_charid2sd(suitor)) celebrate(*spouse);
     };
     if (!context.relay.ask(Topic::player_call, Destination::character(partner), encode("@marry", suitor, partner), 0,

@@ -56,7 +56,7 @@ class Forwarding {
 
   /// Makes a call that no script made in these words.
   static void send(const Call& call, const Destination& to, std::uint32_t actor = 0) {
-    context.relay.send(Topic::call, to, call.encode().bytes(), actor);
+    context.relay.tell(Topic::call, to, call.encode().bytes(), actor);
   }
 
   StartUpCalls start_up;
@@ -143,6 +143,7 @@ class Forwarding {
       }
       const Whereabouts found = Whereabouts::of(row->operand, value, map_id2nd(st->oid));
       if (found.kind == Kind::elsewhere && row->is_call()) return found;
+      if (found.is_entering_player() && row->is_call()) return {Kind::elsewhere, found.shard, found.name};
       if (found.kind == Kind::elsewhere) report_miss(*st, row->name, found.name);
       if (row->operand == Operand::event && row->is_call() && begins_with(value->text, "::")) return found;
       if (row->operand == Operand::unit && found.kind != Kind::elsewhere) use_local_id(st, row->argument, *value);

@@ -17,6 +17,8 @@ struct Whereabouts {
   /// For the operator.
   std::string name = {};
 
+  bool is_entering_player() const { return kind == Kind::here && shard.route == Route::character; }
+
   static Whereabouts here() { return {Kind::here}; }
   static Whereabouts on_map(const std::string& map, const std::string& name) {
     return {Kind::elsewhere, Destination::map(map), name};
@@ -38,6 +40,8 @@ struct Whereabouts {
   }
 
   static Whereabouts of_player(const map_session_data* local, const RemotePlayer* remote) {
+    if (local != nullptr && needs_relay(*local))
+      return {Kind::here, Destination::character(local->status.char_id), local->status.name};
     if (local != nullptr) return here();
     if (remote == nullptr) return {};
     return {Kind::elsewhere, Destination::character(remote->character), remote->name};

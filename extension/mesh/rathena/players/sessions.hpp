@@ -37,6 +37,8 @@ class Sessions : public Module {
     logout_gate_.install();
     same_map_.install();
     arrivals_.install();
+    // An earlier crossing of the same round may have removed its player's NPC, and with it the gates.
+    Departures::before_crossing.emplace_back([this] { arm(); });
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -304,8 +306,8 @@ class Sessions : public Module {
 
   /// rAthena is about to remove the player. Returns whether the logout events run.
   bool on_leaving(map_session_data& sd) {
-    const bool is_crossing = sd.state.warping && sd.state.changemap && sd.state.pmap == block(sd).m &&
-                             session_isActive(sd.fd) && !sd.state.autotrade;
+    // A logout closes the connection first. The maps prove nothing, because leaving a team is a warp inside the warp.
+    const bool is_crossing = sd.state.warping && session_isActive(sd.fd) && !sd.state.autotrade;
     for (const Listener& listener : is_crossing ? on_departure : on_logout) listener(sd);
     // Also for a player who is warped after losing the client.
     if (sd.state.warping) take_pet_loot(sd);
@@ -315,9 +317,8 @@ class Sessions : public Module {
     }
     const auto entry = present_.find(sd.status.account_id);
     if (entry != present_.end()) depart(sd, entry->second, DoorChanges::is_under_way());
-    // rAthena does these only at a logout, and would keep pointers to a player who has crossed.
+    // rAthena does this only at a logout.
     if (sd.status.clan_id != 0) clan_member_left(either(sd));
-    if (sd.bg_queue_id > 0) bg_queue_leave(&sd, false);
     return false;
   }
 

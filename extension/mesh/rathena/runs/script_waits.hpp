@@ -25,10 +25,12 @@ class ScriptWaits {
                       std::function<int32(script_state*, const Answers&)> rest) {
     const uint32 id = st->id;
     const std::uint64_t serial = ++last_serial_;
-    const bool is_sent =
-        context.relay.ask(topic, to, body, actor_in(*st), [this, id, serial, rest](const Answers& answers) {
+    const bool is_sent = context.relay.ask(
+        topic, to, body, actor_in(*st),
+        [this, id, serial, rest](const Answers& answers) {
           wake(id, serial, [rest, answers](script_state* woken) { return rest(woken, answers); });
-        });
+        },
+        longest_crossing);
     if (!is_sent) return rest(st, {});
     suspend(st, serial);
     return SCRIPT_CMD_SUCCESS;
@@ -44,6 +46,9 @@ class ScriptWaits {
   void ended(uint32 id) { waits_.erase(id); }
 
  private:
+  /// How long a script waits for a player who is between two map-servers. Its own player and its locks wait too.
+  static constexpr std::int64_t longest_crossing = 3000;
+
   struct Wait {
     std::uint64_t serial;
     Continuation rest = nullptr;

@@ -20,7 +20,7 @@ class Clans : public Module {
 
   /// rAthena would go on sending to the freed player.
   void sent_frame(Frame& frame) override {
-    map_session_data* sd = frame.command() == command::change_map_server ? map_id2sd(frame.u32(2)) : nullptr;
+    map_session_data* sd = crossing_player(frame);
     if (sd == nullptr || sd->clan == nullptr) return;
     for (auto& member : sd->clan->members) {
       if (member == sd) member = nullptr;

@@ -47,6 +47,11 @@ class Presence : public Module {
   explicit Presence(PartyBookings& bookings) : bookings_(bookings) {}
 
   void install() override {
+    context.relay.has_character = [](std::uint32_t character) {
+      const map_session_data* sd = map_charid2sd(character);
+      // Until then, the char-server's answers would overwrite a change.
+      return sd != nullptr && (sd->state.pc_loaded || is_clientless(*sd));
+    };
     context.relay.on(Topic::presence, [this](const RelayMessage& message) { receive(message); });
     context.relay.on(Topic::hello, [this](const RelayMessage&) {
       context.directory.each([&](const RemotePlayer& player) { unconfirmed_.insert(player.character); });
@@ -55,8 +60,11 @@ class Presence : public Module {
     context.relay.on(Topic::ready, [this](const RelayMessage&) { sent_.clear(); });
   }
 
-  /// The last frame with variables makes a player active.
+  /// The last frame with variables makes a player active. The one with status changes completes the entry, which other
+  /// shards' requests wait for.
   void after_frame(const Frame& frame) override {
+    if (map_session_data* loaded = frame.command() == command::statuses ? map_id2sd(frame.u32(4)) : nullptr)
+      update(*loaded);
     map_session_data* sd = frame.command() == command::variables ? map_id2sd(frame.u32(4)) : nullptr;
     if (sd == nullptr) return;
     if (const RemotePlayer* known = context.directory.find_character(sd->status.char_id)) {
@@ -69,7 +77,7 @@ class Presence : public Module {
 
   /// The bridge does not send a shard its own messages, so it notes a departing player itself.
   void sent_frame(Frame& frame) override {
-    map_session_data* sd = frame.command() == command::change_map_server ? map_id2sd(frame.u32(2)) : nullptr;
+    map_session_data* sd = crossing_player(frame);
     if (sd == nullptr) return;
     RemotePlayer player = describe_player(*sd);
     player.server = 0;
@@ -105,6 +113,7 @@ class Presence : public Module {
   std::uint64_t state_of(map_session_data& sd) const {
     const mmo_charstatus& status = sd.status;
     Fingerprint print;
+    print.add(sd.state.pc_loaded != 0);
     print.add(sd.mapindex).add(status.class_).add(status.base_level).add(status.job_level).add(status.sex);
     print.add(status.party_id).add(status.guild_id).add(status.clan_id).add(status.partner_id).add(sd.bg_id);
     print.add(status.party_id != 0 && party_search(status.party_id) != nullptr).add(sd.guild != nullptr);

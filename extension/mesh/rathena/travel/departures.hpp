@@ -28,6 +28,9 @@ class Departures : public Module {
     bool checks_cell = false;
   };
 
+  /// Called before each crossing that the extension starts.
+  static inline std::vector<std::function<void()>> before_crossing;
+
   /// Like `pc_setpos`, but the player is still there when this returns.
   static bool move(map_session_data& sd, const std::string& destination, int32 x, int32 y, clr_type effect) {
     const uint16 index = remote_map_index(destination);
@@ -261,8 +264,12 @@ class Departures : public Module {
     if (sd->npc_id != 0) npc_event_dequeue(sd);
     // No other host takes such an event from a volunteer.
     if (may_wait && context.relay.trust_class() != 0 && has_queued_reward(*sd)) return;
+    const map_data* origin = find_map(warp.origin);
+    // A player whose instance has ended has no place to return to, and waits on.
+    if (!is_reachable && origin == nullptr) return;
     warps_.erase(account);
-    if (!is_reachable) return turn_back(*sd, warp);
+    if (!is_reachable) return turn_back(*sd, *origin, warp);
+    for (const auto& listener : before_crossing) listener();
     // A ban that began after the warp applies at the destination.
     sd->sc.cant.warp = 0;
     checks_cell_ = warp.to.checks_cell;
@@ -270,10 +277,9 @@ class Departures : public Module {
     checks_cell_ = false;
   }
 
-  static void turn_back(map_session_data& sd, const Warp& warp) {
-    const map_data* origin = find_map(warp.origin);
-    if (origin != nullptr) pc_setpos(&sd, origin->index, warp.x, warp.y, CLR_OUTSIGHT);
-    if (!sd.state.rewarp) return set_eof(sd.fd);
+  static void turn_back(map_session_data& sd, const map_data& origin, const Warp& warp) {
+    const ScopedValue no_ban(sd.sc.cant.warp, 0);
+    pc_setpos(&sd, origin.index, warp.x, warp.y, CLR_OUTSIGHT);
     if (!warp.was_loading) show_map(sd);
   }
 

@@ -58,7 +58,8 @@ class DoorChanges : public Module {
     const map_data& origin = *map_getmapdata(block(sd).m);
     before_crossing(sd);
     if (sd.npc_id != 0) npc_event_dequeue(&sd);
-    // `Sessions` tells a crossing from a logout by these.
+    for (const auto& listener : Departures::before_crossing) listener();
+    // As in a warp. `Sessions` tells a crossing from a logout by the first.
     sd.state.warping = sd.state.changemap = 1;
     sd.state.pmap = origin.m;
     is_under_way_ = true;
