@@ -269,7 +269,7 @@ let package = Package(
         "MeshLab", "Control", "RathenaProtocol", "RathenaMapHost", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData",
         "GeneratedFrames",
       ],
-      path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c"]),
+      path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c", "results.tsv"]),
 
     .target(name: "TestTier", swiftSettings: strict),
     tests("ArchitectureTests", []),

@@ -20,6 +20,8 @@ struct BridgeRollbackCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      // Without a node, the question would be in vain.
+      _ = try console.connect()
       let plan =
         ignore
         ? "Plan: write the mesh's variables, shops and saves to the database. If it is older, items can exist twice.\n"
