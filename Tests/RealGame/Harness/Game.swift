@@ -79,6 +79,8 @@ final class Game {
     try meshed.newPlayer(.poor(at: .prontera)).ask("zeny")
     complaints.learn(from: rathena)
     meshed.dismissAll()
+    // A stock map-server can hang if the signal interrupts a save.
+    try loop.wait(for: "the logout") { try rathena.query("SELECT 1 FROM `char` WHERE online").isEmpty }
     for server in Rathena.Server.allCases.reversed() { try rathena.stop(server) }
     // The links that these stops have closed must not excuse one that the mesh loses.
     complaints.skipOutput(of: rathena)
