@@ -74,6 +74,18 @@ struct RollbackTests {
       try game.meshed.reconnect()
       try expect(player, "221 3")
     }
+    game.test("maintenance", tolerating: KnownLine.lostLinks) {
+      try Host.stopNodes(of: [mesh.home])
+      try player.ask("win")
+      try mesh.rathena.query(
+        "DELETE FROM char_reg_num WHERE char_id NOT IN (SELECT char_id FROM `char`); ALTER TABLE `char` FORCE")
+      try mesh.home.startNode()
+      try awaitRow("char_reg_num WHERE `key` = 'mesh_stamp'")
+      try awaitStamp()
+      try player.logOut()
+      try game.meshed.reconnect()
+      try expect(player, "331 3")
+    }
     game.test("running", tolerating: KnownLine.lostLinks) {
       try withoutCharServer { try load(old) }
       try mesh.home.control(["bridge", "rollback", "--yes"])

@@ -163,8 +163,9 @@ final class RollbackService: Service {
       announce(.warning, "the variable mesh_stamp of character 0 was changed or deleted; the game goes on as it was")
     case .current: break
     }
-    (adoptsNext, nextStamp, record) = (false, max(nextStamp, known), StampRecord(reading))
-    if readings % RollbackService.filePeriod == 0, !shell.ending.hasBegun { file.write(StampRecord(reading)) }
+    let next = StampRecord(reading, after: record)
+    (adoptsNext, nextStamp, record) = (false, max(nextStamp, known), next)
+    if readings % RollbackService.filePeriod == 0, !shell.ending.hasBegun { file.write(next) }
     readings += 1
   }
 

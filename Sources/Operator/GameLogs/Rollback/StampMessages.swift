@@ -8,8 +8,8 @@ package struct StampReading: Equatable, Sendable {
   package var serverStarted: UInt64 = 0
   /// Loading a dump creates the table of characters again.
   package var charactersCreated: UInt64 = 0
-  /// Of the table with the stamp.
-  package var lastChange: UInt64 = 0
+  /// Of any character. It takes a scan of the table, so a routine reading that finds a stamp has 0.
+  package var lastLogin: UInt64 = 0
 
   package init() {}
 
@@ -20,11 +20,11 @@ package struct StampReading: Equatable, Sendable {
       guard value <= Int64.max else { throw .invalid }
       return value
     }
-    (stamp, time, serverStarted, charactersCreated, lastChange) = try (number(), number(), number(), number(), number())
+    (stamp, time, serverStarted, charactersCreated, lastLogin) = try (number(), number(), number(), number(), number())
   }
 
   func write(into writer: inout Writer) {
-    for number in [stamp, time, serverStarted, charactersCreated, lastChange] { writer.u64(number) }
+    for number in [stamp, time, serverStarted, charactersCreated, lastLogin] { writer.u64(number) }
   }
 }
 

@@ -16,20 +16,27 @@ package struct StampRecord: Equatable, Sendable {
   private static let loadingTime: UInt64 = 600
 
   package let reading: StampReading
+  /// The last login at the very first reading. A database with a later one is no copy from before the first stamp.
+  private let loginBeforeStamp: UInt64
   /// Nil unless the node has stopped in order. Then the machine's boot id, or empty if the database was down already.
   package var stoppedInBoot: String?
 
-  package init(_ reading: StampReading) { self.reading = reading }
+  package init(_ reading: StampReading, after earlier: StampRecord? = nil) {
+    (self.reading, loginBeforeStamp) = (reading, earlier?.loginBeforeStamp ?? reading.lastLogin)
+  }
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    (reading, stoppedInBoot) = try readAll(bytes) { reader throws(WireError) in
-      let reading = try StampReading(from: &reader)
-      guard try reader.count(atMost: 1) == 1 else { return (reading, String?.none) }
-      return (reading, String(decoding: try reader.take(reader.remaining), as: UTF8.self))
+    (reading, loginBeforeStamp, stoppedInBoot) = try readAll(bytes) { reader throws(WireError) in
+      let (reading, login) = (try StampReading(from: &reader), try reader.u64())
+      guard try reader.count(atMost: 1) == 1 else { return (reading, login, String?.none) }
+      return (reading, login, String(decoding: try reader.take(reader.remaining), as: UTF8.self))
     }
   }
 
-  package var bytes: [UInt8] { written(40, reading.write) + (stoppedInBoot.map { [1] + Array($0.utf8) } ?? [0]) }
+  package var bytes: [UInt8] {
+    let stop: [UInt8] = stoppedInBoot.map { [1] + Array($0.utf8) } ?? [0]
+    return written(40, reading.write) + written(8) { $0.u64(loginBeforeStamp) } + stop
+  }
 
   /// - Parameter boot: the machine's boot id, or empty.
   package func verdict(on new: StampReading, boot: String) -> Verdict {
@@ -37,12 +44,13 @@ package struct StampRecord: Equatable, Sendable {
     // The start is computed from two queries, so it varies by a second.
     let hasRestarted = max(new.serverStarted, reading.serverStarted) > min(new.serverStarted, reading.serverStarted) + 1
     let mayHaveCrashed = hasRestarted && (boot.isEmpty || stoppedInBoot != boot)
-    if new.charactersCreated != reading.charactersCreated, new.charactersCreated >= reading.time { return .rolledBack }
+    let isRebuilt = new.charactersCreated != reading.charactersCreated && new.charactersCreated >= reading.time
     if new.stamp == 0 {
-      // Deleting the row is a later change, whereas a copy from before the first stamp has an earlier one.
-      let isOldCopy = hasRestarted && !mayHaveCrashed && new.lastChange != 0 && new.lastChange < reading.lastChange
-      return isOldCopy ? .rolledBack : .stampChanged
+      // A clean-up of orphaned variables deletes the row too, and `OPTIMIZE` or `ALTER` rebuilds a table.
+      let mayBeReplaced = isRebuilt || hasRestarted && !mayHaveCrashed
+      return mayBeReplaced && new.lastLogin <= loginBeforeStamp ? .rolledBack : .stampChanged
     }
+    if isRebuilt { return .rolledBack }
     if mayHaveCrashed { return reading.stamp - new.stamp > StampRecord.crashLoss ? .rolledBack : .current }
     let isLoading = new.charactersCreated + StampRecord.loadingTime > new.time
     return stoppedInBoot != nil || isLoading ? .rolledBack : .stampChanged

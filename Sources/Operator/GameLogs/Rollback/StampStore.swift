@@ -17,12 +17,12 @@ package final class StampStore {
   /// Uses a new connection, because the server may have restarted.
   package func read() -> StampAnswer {
     connection.take()?.target.database.close()
-    return answer { _ in nil }
+    return answer(isRoutine: false) { _ in nil }
   }
 
   package func advance(from old: UInt64, to new: UInt64) -> StampAnswer {
     // With normal priority, a write that waits for a dump's lock would block the char-server's reads.
-    answer { table in
+    answer(isRoutine: true) { table in
       guard old != new else { return nil }
       return old == 0
         ? "INSERT LOW_PRIORITY INTO \(table) (char_id, `key`, `index`, value) VALUES (0, 'mesh_stamp', 0, \(new))"
@@ -31,7 +31,7 @@ package final class StampStore {
     }
   }
 
-  private func answer(after statement: (_ table: String) -> String?) -> StampAnswer {
+  private func answer(isRoutine: Bool, after statement: (_ table: String) -> String?) -> StampAnswer {
     var answer = StampAnswer()
     do throws(DatabaseFailure) {
       let (target, started) = try connected()
@@ -40,7 +40,7 @@ package final class StampStore {
       } catch {
         answer.problem = error.description
       }
-      answer.reading = try StampStore.reading(of: target)
+      answer.reading = try StampStore.reading(of: target, isRoutine: isRoutine)
       answer.reading?.serverStarted = started
     } catch {
       connection.take()?.target.database.close()
@@ -64,17 +64,20 @@ package final class StampStore {
     return (target, now - min(now, uptime))
   }
 
-  private static func reading(of target: Target) throws(DatabaseFailure) -> StampReading {
-    func time(_ column: String, of table: String) -> String {
-      "(SELECT FLOOR(UNIX_TIMESTAMP(MAX(\(column)))) FROM information_schema.TABLES"
-        + " WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = _utf8mb4 \(SQL.bytes(table.utf8)))"
+  private static func reading(of target: Target, isRoutine: Bool) throws(DatabaseFailure) -> StampReading {
+    func latest(_ column: String, in source: String) -> String {
+      "(SELECT FLOOR(UNIX_TIMESTAMP(MAX(\(column)))) FROM \(source))"
     }
     var reading = StampReading()
     reading.stamp = try target.database.integer(
       "SELECT GREATEST(MAX(value), 0) FROM \(Quoting.sqlName(target.variables)) WHERE \(row)")
-    let (created, changed) = (time("CREATE_TIME", of: target.characters), time("UPDATE_TIME", of: target.variables))
-    let times = try target.database.integers("SELECT UNIX_TIMESTAMP(), \(created), \(changed)", count: 3)
-    (reading.time, reading.charactersCreated, reading.lastChange) = (times[0], times[1], times[2])
+    let entry: String =
+      "information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()"
+      + " AND TABLE_NAME = _utf8mb4 \(SQL.bytes(target.characters.utf8))"
+    let login = isRoutine && reading.stamp > 0 ? "0" : latest("last_login", in: Quoting.sqlName(target.characters))
+    let times = try target.database.integers(
+      "SELECT UNIX_TIMESTAMP(), \(latest("CREATE_TIME", in: entry)), \(login)", count: 3)
+    (reading.time, reading.charactersCreated, reading.lastLogin) = (times[0], times[1], times[2])
     return reading
   }
 }
