@@ -50,16 +50,15 @@ final class Services: ShellServices {
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
-    // The order matters twice. An event is announced before its consequences are. And `deploy` reports which
-    // map-servers are outdated, so `mapServers` must have seen a new world before it.
+    // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
+    // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
     all = [
       AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
-      waits, shards, voters, worlds, bridge,
+      waits, shards, voters, worlds, bridge, rollback,
       SiteService(shell, orders: orders, mapServers: mapServers, machine: machine), mapServers,
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
-      ClientService(shell, bridge: bridge), RenewalService(shell), rollback,
-      try DatabaseService(shell, rollback: rollback), sql,
+      ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell, rollback: rollback), sql,
       ShopUploader(shell), ShopPublisher(shell), saves, TablePublisher(shell),
       TableFollower(shell, mapServers: mapServers),
       HealthService(shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback]),

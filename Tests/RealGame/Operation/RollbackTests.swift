@@ -87,7 +87,15 @@ struct RollbackTests {
       try expect(player, "331 3")
     }
     game.test("running", tolerating: KnownLine.lostLinks) {
-      try withoutCharServer { try load(old) }
+      try withoutCharServer {
+        let jackpot = "SELECT value FROM mapreg WHERE varname = '$wins'"
+        try awaitRow("mapreg WHERE varname = '$wins' AND value = 3")
+        try game.loop.run(for: 2)
+        try player.ask("win")
+        try game.loop.run(for: 3)
+        guard try mesh.rathena.query(jackpot) == ["3"] else { throw LabError("a variable could overwrite a dump") }
+        try load(old)
+      }
       try mesh.home.control(["bridge", "rollback", "--yes"])
       try expectDump()
     }

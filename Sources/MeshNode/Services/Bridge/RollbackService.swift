@@ -58,7 +58,9 @@ final class RollbackService: Service {
 
   func tick(_ count: UInt64) {
     helper.tick()
-    guard case .watching = phase, !helper.isBusy else { return }
+    guard case .watching = phase else { return }
+    publishPhase()
+    guard !helper.isBusy else { return }
     if isStandby {
       // The serving bridge judges the database, or both would start the game again.
       if record.take() != nil { file.remove() }
@@ -124,11 +126,13 @@ final class RollbackService: Service {
   }
 
   private func publishPhase() {
-    if case .unverified = phase {
-      shell.rathena?.databaseAge = .unknown
-    } else {
-      shell.rathena?.databaseAge = isHeld ? .rolledBack : .current
-    }
+    shell.rathena?.databaseAge =
+      switch phase {
+      case .unverified: .unknown
+      // An operator stops the char-server to load a dump, which the next reading would show too late.
+      case .watching: shell.isCharServerLinked == true || isStandby ? .current : .unknown
+      case .held, .restarting: .rolledBack
+      }
   }
 
   private func ask(_ request: StampRequest, then done: @escaping (StampAnswer) -> Void) {
