@@ -26,6 +26,7 @@ struct FailoverSimulationTests {
     (.emptyHostVotes, .lostWrite), (.followsWhenDiverged, .differentDatabases), (.trustsCrashedPrimary, .repeatedWrite),
   ])
   func catchesPlantedBug(bug: FailoverBugs, violation: FailoverSimulation.Violation) {
-    #expect((0..<1_000).contains { simulate($0, bugs: bug).violation == violation })
+    // The rarest of these bugs needs one of the last seeds.
+    #expect((0..<1_000).reversed().contains { simulate($0, bugs: bug).violation == violation })
   }
 }

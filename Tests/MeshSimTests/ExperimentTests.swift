@@ -87,11 +87,11 @@ import Testing
 
   @Test func quietCostsTheSameAtEverySize() throws {
     let small = run(.quiet, nodes: 16, runs: 1)
-    let large = run(.quiet, nodes: 64, runs: 1)
+    let large = run(.quiet, nodes: tier(quick: 24, full: 64), runs: 1)
     let few = try #require(small.metric("bytes_per_second_per_node"))
     let many = try #require(large.metric("bytes_per_second_per_node"))
     #expect(many < 400)
-    #expect(abs(many - few) <= 0.05 * few, "\(few) B/s at 16 nodes, \(many) B/s at 64")
+    #expect(abs(many - few) <= 0.05 * few, "\(few) B/s at 16 nodes, \(many) B/s with more")
   }
 
   @Test func partitionsHeal() {

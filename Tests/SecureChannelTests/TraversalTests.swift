@@ -1,4 +1,5 @@
 import SecureChannel
+import TestTier
 import Testing
 import Wire
 
@@ -60,7 +61,7 @@ import Wire
   @Test(arguments: [true, false], [0, 0.05]) func twoHiddenHostsTalkThroughARelay(isSymmetric: Bool, loss: Double)
     throws
   {
-    for seed in 1...4 as ClosedRange<UInt64> {
+    for seed in 1...tier(quick: 1, full: 4) as ClosedRange<UInt64> {
       let lab = try mesh(reachable: 2, hidden: 2, isSymmetric: isSymmetric, seed: seed)
       let (one, two) = (lab.nodes[2], lab.nodes[3])
       let largest = lab.noise(DatagramSize.frameBody)

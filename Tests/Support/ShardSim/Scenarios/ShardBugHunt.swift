@@ -12,8 +12,8 @@ package enum ShardBugHunt {
   static let known: [ShardBugs: Known] = [
     .recordedSetForAcks: .directed("answer to an expansion is late, the new member takes over", 1),
     .recordedSetForPromises: .directed("answer to an expansion is late, the new member takes over", 1),
-    .floorMissing: .directed("power cut everywhere", 1),
-    .doubtMissing: .directed("answer to a request for the shard is late", 8),
+    .floorMissing: .directed("clean stop under load", 1),
+    .doubtMissing: .directed("request for the shard arrives late", 2),
     .seriesMissing: .directed("owner is stopped past its promises", 1),
     .lifeIgnored: .directed("moves one after the other", 1),
     .moveWithoutStop: .directed("move of an idle shard, the target learns of it before the old owner", 1),
@@ -24,19 +24,19 @@ package enum ShardBugHunt {
     .giveShorterThanHold: .directed("owner cut off from one member", 1),
     .acknowledgeWithoutAct: .directed("heartbeats are lost, links are not", 2),
     .recoverWithoutProof: .directed("all restart while the owner is cut off", 1),
-    .copyWithoutClosing: .directed("old voter loses power before its end is durable", 1),
+    .copyWithoutClosing: .directed("old voter loses power before its end is durable", 2),
     .voterAnswersBeforeSync: .soak(6),
     .staleEpochAccepted: .directed("old appends arrive in a new reign", 1),
     .duplicateRequestsApplied: .soak(1),
     .expandWithoutCatchUp: .directed("expansion while entries are under way", 1),
     .criticalFromMemory: .directed("power cut everywhere", 1),
-    .timeOutResolves: .directed("answer to a request for the shard is late", 2),
+    .timeOutResolves: .directed("answer to an expansion is late, the new member takes over", 1),
     .takeWithoutLapse: .soak(1),
     .versionUnchecked: .soak(13),
     .readUncommitted: .soak(1),
     .copyFromOne: .directed("new voters hear a voter that was away", 2),
     .storeIgnored: .directed("the only voter loses its disk", 1),
-    .ballotIgnored: .soak(9),
+    .ballotIgnored: .directed("three voters, one after the other restarts", 1),
   ]
 
   /// Where and how a bug was found; `nil`: it was not.
