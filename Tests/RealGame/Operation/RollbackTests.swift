@@ -87,9 +87,9 @@ struct RollbackTests {
       try expect(player, "331 3")
     }
     game.test("running", tolerating: KnownLine.lostLinks) {
+      let jackpot = "SELECT value FROM mapreg WHERE varname = '$wins'"
+      try awaitRow("mapreg WHERE varname = '$wins' AND value = 3")
       try withoutCharServer {
-        let jackpot = "SELECT value FROM mapreg WHERE varname = '$wins'"
-        try awaitRow("mapreg WHERE varname = '$wins' AND value = 3")
         try game.loop.run(for: 2)
         try player.ask("win")
         try game.loop.run(for: 3)
