@@ -20,7 +20,10 @@ extension ShardHost {
       isAbstaining = abstains
       touchAll()
     case .refresh(let shard): if let index = index(of: shard) { wantRead(index) }
-    case .ready(let shards): ready = shards
+    case .delays(let new):
+      guard new != delays else { return }
+      delays = new
+      touchAll()
     case .inquire(let shard): inquire(shard, &effects)
     case .unclean(let shard, let signed): takeUncleanly(shard, signed, &effects)
     }

@@ -33,8 +33,7 @@ package struct ShardHost {
   /// The log has lost records of shards that nobody can name: what it does not know may have stood in it.
   private(set) var hasStrayLoss = false
   var linksWanted: [HostID] = []
-  /// As `ShardCommand.ready` says; nil: it does not matter here.
-  var ready: Set<ShardID>?
+  var delays: [ShardID: TakeoverDelay] = [:]
 
   // Of the present turn.
   /// Replicas that something happened to.
@@ -91,6 +90,7 @@ package struct ShardHost {
       peers.update(host) { $0.advice = advice }
       touch(sharedWith: host)
     case .deadline(let timer): fire(timer, &effects)
+    case .stall(let span): excuseOthers(for: span)
     case .durable(let token): becomeDurable(token, &effects)
     case .admission(let admission): self.admission = admission
     case .storeFailed: failStore(&effects)

@@ -20,6 +20,8 @@ package enum ShardInput {
   /// What gossip says of a host. Advice: it makes members ask sooner and never grants anything.
   case advice(HostID, HostAdvice)
   case deadline(Timer)
+  /// This process has stood still for so many nanoseconds.
+  case stall(UInt64)
   /// The log has made everything durable up to and with the record that carried this token.
   case durable(token: UInt64)
   /// Whether the log takes new writes.
@@ -61,8 +63,8 @@ package enum ShardCommand: Sendable {
   case abstain(Bool)
   /// What is known here of a shard's record seems old: the register is read, if it was not a moment ago.
   case refresh(ShardID)
-  /// Something beside the shards takes seconds to load here, and is loaded for these: other candidates ask for the rest first.
-  case ready(Set<ShardID>)
+  /// For the shards whose takeover costs more than the change of the record.
+  case delays([ShardID: TakeoverDelay])
   /// A person wants to know what hosts have of the shard: everybody within reach is asked; see `inquiry(of:)`.
   case inquire(ShardID)
   /// The operator's signed word that `host` takes the shard (E7, unclean): the bytes of `UncleanOrder`.

@@ -92,7 +92,7 @@ package struct ShardSettings: Hashable, Sendable {
   package init() {}
 
   /// From an owner's last heartbeat until another one acts, when the voters answer the first or second question: its promise
-  /// lapses, and every other member is let ask first (E6).
+  /// lapses, and every other member is let ask first (E6). A `TakeoverDelay` can add to it.
   package var takeoverBound: UInt64 {
     give + patience + unreadyWait + stagger * UInt64(Record.membersLimit - 1) + proposalRetry
   }

@@ -37,16 +37,47 @@ import Wire
   @Test func whoCanServeAtOnceTakesOverFirst() {
     for ready in [3, 4] {
       let world = TestWorld.settled(4, list: [2, 3, 4])
-      for number in [3, 4] { world.command(world.host(number), .ready(number == ready ? [world.shard] : [])) }
+      for number in [3, 4] { world.delay(number, whileLinked: 0, turns: number == ready ? 0 : 1) }
       world.crash(2)
       #expect(world.run(atMost: 3_000) { world.acts(3) || world.acts(4) })
       #expect(world.acts(ready))
       #expect(world.violations == [])
     }
     let world = TestWorld.settled(4, list: [2, 3, 4])
-    for number in [3, 4] { world.command(world.host(number), .ready([])) }
+    for number in [3, 4] { world.delay(number, whileLinked: nil, turns: 1) }
     world.crash(2)
     #expect(world.run(atMost: 3_000) { world.acts(3) }, "somebody must")
+  }
+
+  @Test func aLinkedOwnerGetsAsLongAsATakeoverWouldCost() {
+    let world = TestWorld.settled(4, list: [2, 3, 4])
+    world.delay(3, whileLinked: nil, turns: 0)
+    world.delay(4, whileLinked: Nanoseconds.milliseconds(3_500), turns: 0)
+    let version = world.view(2)?.rec?.record.version
+    world.pause(2)
+    for number in [3, 4] { world.input(world.host(number), .advice(world.host(2), .suspect)) }
+    world.run(4_000)
+    world.input(world.host(2), .stall(Nanoseconds.seconds(4)))
+    world.unpause(2)
+    #expect(world.run(atMost: 100) { world.acts(2) })
+    world.run(2_000)
+    #expect(world.view(2)?.rec?.record.version == version, "no takeover, and no replica is dropped")
+    world.pause(2)
+    #expect(world.run(atMost: 5_500) { world.acts(4) })
+    #expect(world.violations == [])
+  }
+
+  @Test func aHostThatKeepsStallingStillDropsADeadMember() {
+    let world = TestWorld.settled(4, list: [2, 3, 4])
+    world.pause(4)
+    for _ in 0..<10 {
+      world.pause(2)
+      world.run(300)
+      world.input(world.host(2), .stall(Nanoseconds.milliseconds(300)))
+      world.unpause(2)
+      world.run(150)
+    }
+    #expect(world.view(2)?.rec?.record.members.map(\.host).sorted() == [world.host(2), world.host(3)])
   }
 
   @Test func withAMemberGoneTooItIsHeldAndGoesOnWithTheVoter() {

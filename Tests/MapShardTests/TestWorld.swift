@@ -166,6 +166,10 @@ final class TestWorld {
 
   func command(_ host: HostID, _ command: ShardCommand) { input(host, .command(command)) }
 
+  func delay(_ number: Int, whileLinked: UInt64?, turns: UInt64) {
+    command(host(number), .delays([shard: TakeoverDelay(whileLinked: whileLinked, turns: turns)]))
+  }
+
   private var requests: UInt64 = 0
 
   @discardableResult

@@ -59,6 +59,15 @@ import Wire
     #expect(result.redirects > 0 && result.logouts == 0, "seed \(seed)")
   }
 
+  @Test(arguments: 0..<3) func aStalledHostKeepsItsShards(host: Int) {
+    for seed in 1...tier(quick: 1, full: 20) as ClosedRange<UInt64> {
+      let result = GameSoak.run(seed: seed, kind: .mail, faults: [.stallHost(host, for: Nanoseconds.seconds(4))])
+      #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+      #expect(result.takeovers == 0, "seed \(seed)")
+      #expect(result.reEntries == 0, "seed \(seed)")
+    }
+  }
+
   @Test func aFullTownLosesNothing() {
     let stop = GameFault.stopMapServer(shard: 0)
     let result = GameSoak.run(

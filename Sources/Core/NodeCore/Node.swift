@@ -58,6 +58,7 @@ package struct Node<Channel: PeerChannel> {
     case .stall(let lateness):
       channel.handle(.stall(lateness), now: now, into: &effects.channel)
       membership.handle(.stall(lateness), now: now, into: &effects.membership)
+      shards.handle(.stall(lateness), now: now, into: &effects.shards)
     case .accepted(let connection, let from):
       channel.handle(.accepted(connection, from: from), now: now, into: &effects.channel)
     case .connected(let connection):

@@ -316,7 +316,7 @@ extension Node {
         into: &effects.shards)
     case .refresh(let shard): shards.handle(.command(.refresh(shard)), now: now, into: &effects.shards)
     case .abstain(let abstains): shards.handle(.command(.abstain(abstains)), now: now, into: &effects.shards)
-    case .ready(let ready): shards.handle(.command(.ready(ready)), now: now, into: &effects.shards)
+    case .ready(let loaded): delayTakeovers(loaded: loaded, now: now, into: &effects)
     case .wantLink(let host, let isWanted, let forPlayers):
       want(host, isWanted, by: forPlayers ? .players : .charLink, now: now, &effects)
     case .report(let host): channel.handle(.command(.report(host, .badMessage)), now: now, into: &effects.channel)
@@ -326,6 +326,14 @@ extension Node {
     case .countLostEntry: rathena.countLostEntry()
     case .announceQuarantines: announceQuarantines(now: now, into: &effects)
     }
+  }
+
+  mutating func delayTakeovers(loaded: Set<ShardID>, now: Now, into effects: inout NodeEffects) {
+    let costs = TakeoverCosts(
+      players: stewardship.play.playersByServedShard(now: now), loaded: loaded,
+      canServeMaps: rathena.duties.runsMapServers && stewardship.own?.resources.cores != 0,
+      isBridge: rathena.duties.bridge != nil, bridges: withRoles(now) { $1.hosts(withRole: .bridge).count })
+    shards.handle(.command(.delays(costs.delays)), now: now, into: &effects.shards)
   }
 
   /// The serving bridge tells the voters which hosts must own nothing. It repeats this with each report.

@@ -9,7 +9,7 @@ package struct StandbyPause {
   /// Fewer players are back before a map-server has started.
   private static let crowd: Int = 50
   /// About twice what a re-entry takes on a busy machine with two cores.
-  private static let perPlayer: UInt64 = Nanoseconds.milliseconds(20)
+  static let perPlayer: UInt64 = Nanoseconds.milliseconds(20)
   private static let longest: UInt64 = Nanoseconds.seconds(15)
 
   /// The owners that were alive at the last call.

@@ -63,6 +63,10 @@ struct Peers: Hashable, Sendable {
     return life != member.life
   }
 
+  mutating func updateAll(_ change: (inout Peer) -> Void) {
+    for index in table.values.indices { change(&table.values[index]) }
+  }
+
   /// Changes the entry of a host in place; makes one if there is room. False when the table is full.
   @discardableResult
   mutating func update(_ host: HostID, _ change: (inout Peer) -> Void) -> Bool {

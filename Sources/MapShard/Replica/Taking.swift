@@ -69,16 +69,25 @@ extension ShardHost {
     var at =
       settings.breaks(.takeWithoutLapse)
       ? 0 : replicas[index].freedAt ?? max(promiseEnd(to: record.owner), replicas[index].reignSince &+ settings.give)
-    if !isFreed, peers.advice(record.owner.host) == .alive, peers.isLinked(record.owner.host) {
-      at = at &+ settings.patience
+    if !isFreed {
+      // The end of the link touches the shard.
+      guard let patience = patience(with: record) else { return }
+      at = at &+ patience
     }
-    at = at &+ rank(index, record) &* settings.stagger
-    if let ready, !ready.contains(record.shard) { at = at &+ settings.unreadyWait }
+    at = at &+ rank(index, record) &* settings.stagger &+ (delays[record.shard]?.turns ?? 0) &* settings.unreadyWait
     guard now >= at else { return replicas[index].wake(at: at) }
     guard canAskVoters else { return }
     guard mayTake(index, record) else { return replicas[index].wake(at: promiseEnd(to: record.owner)) }
     guard isFreed || !isCutOff() else { return replicas[index].wake(at: now &+ settings.heartbeatPeriod) }
     take(index, record, isFreed: isFreed, &effects)
+  }
+
+  /// How long after its lease the owner may still come back. Nil: while its link is open.
+  private func patience(with record: Record) -> UInt64? {
+    let advice = peers.advice(record.owner.host)
+    guard peers.isLinked(record.owner.host), advice != .left, advice != .revoked else { return 0 }
+    guard let delay = delays[record.shard] else { return advice == .alive ? settings.patience : 0 }
+    return delay.whileLinked
   }
 
   /// From 0: my place among the members that are not suspected, by the order of placement.

@@ -219,7 +219,7 @@ package struct MapHost {
   private mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     links.ping(mesh, &effects)
     players.endClosedSockets(links, mesh, &effects)
-    effects.commands.append(.ready(links.loaded.union([.bridge])))
+    effects.commands.append(.ready(links.loaded))
     effects.schedule(TimerKind.ping.rawValue, for: .mapHost, at: mesh.now.monotonic &+ MapServerKeeper.pingPeriod)
   }
 

@@ -1,12 +1,12 @@
 import Control
 import MeshLab
 
-/// Stops all processes of some hosts for a while, and checks that the mesh has noticed.
+/// Stops all processes of some hosts for a while, and checks the mesh's response.
 ///
 /// `Mesh.wait` is of no use meanwhile, because it asks every host.
 struct Freezer {
   /// In seconds. Both are well beyond a lease, and below the 10 s after which a silent map-server is killed.
-  private static let (shortStall, longStall): (Double, Double) = (3, 5)
+  private static let (shortStall, longStall): (Double, Double) = (4, 5)
 
   let game: Game
   private var mesh: Mesh { game.mesh }
@@ -21,11 +21,13 @@ struct Freezer {
     }
   }
 
-  /// The bridge finds its leases expired when it wakes.
-  func freezeHome() throws {
-    let known = try lastPause()
+  /// Home finds its leases expired when it wakes, and goes on with the same bridge and map-servers.
+  func freezeHome(keeping shards: [String]) throws {
+    let (known, servers) = (try lastPause(), try shards.map(mesh.mapServer))
     try freeze([mesh.home], atLeast: Freezer.shortStall) {}
-    try awaitPause(after: known)
+    try game.loop.run(for: Freezer.longStall)
+    guard try lastPause() == known else { throw LabError("the bridge has paused") }
+    guard try shards.map(mesh.mapServer) == servers else { throw LabError("a shard has another map-server") }
   }
 
   /// The bridge gets no leases, while its char-server goes on answering.

@@ -56,8 +56,8 @@ struct SmokeGame {
     }
     if game.wants("frozen-home") || game.wants("home-node") { try spreadShards(to: unharmed) }
     if game.wants("frozen-home") {
-      try rounds.play("frozen-home", tolerating: [.finalStateUnsent]) { _ in
-        try freezer.freezeHome()
+      try rounds.play("frozen-home") { _ in
+        try freezer.freezeHome(keeping: shards)
         try mesh.settle()
       }
     }

@@ -110,6 +110,17 @@ package struct PlayReports: Sendable {
     received[host].flatMap { now.monotonic &- $0.at < PlayReports.life ? $0.report : nil }
   }
 
+  /// For each shard of which some host has reported a map-server.
+  func playersByServedShard(now: Now) -> [ShardID: Int] {
+    var players: [ShardID: Int] = [:]
+    for (report, at) in received.values where now.monotonic &- at < PlayReports.memory {
+      for (shard, entry) in report.shards where entry.server != .absent && players[shard] == nil {
+        players[shard] = lastKnownPlayers(of: shard, now: now)
+      }
+    }
+    return players
+  }
+
   /// An estimate from the doors or the map-server, whichever counted more.
   package func lastKnownPlayers(of shard: ShardID, now: Now) -> Int {
     var (atDoors, atServer) = (0, 0)

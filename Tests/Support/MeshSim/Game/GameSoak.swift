@@ -1,3 +1,5 @@
+import MapShard
+import NodeCore
 package import RathenaBridge
 package import RathenaProtocol
 import SecureChannel
@@ -19,6 +21,10 @@ package struct GameSoakResult: Sendable {
   package let redirects: Int
   /// How often doors have taken a player off a running map-server, which logs the player out.
   package let logouts: Int
+  /// How often a door has lost a player's map-server.
+  package let reEntries: Int
+  /// Proposed after the world has settled. Only for worlds in which no node restarts.
+  package fileprivate(set) var takeovers: Int = 0
   package let figures: String
   package let violation: Violation?
 
@@ -31,6 +37,7 @@ package struct GameSoakResult: Sendable {
     (self.seed, self.faults, diary) = (seed, faults, ledger.diary)
     (hosts, hash, events) = (world.settings.hosts, world.trace.hash, world.counters.events)
     (redirects, logouts) = (ledger.redirects, ledger.limbos[.moved] ?? 0)
+    reEntries = ledger.limbos[.lost] ?? 0
     figures =
       "\(ledger.entries) logins, \(ledger.disconnects) disconnects, \(ledger.mapChanges) changes of map, \(ledger.gains) gains, "
       + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
@@ -95,6 +102,8 @@ package enum GameSoak {
     let isBrief = game.settings.kind == .economy || game.settings.kind == .mail
     let faulty = isBrief ? Nanoseconds.seconds(6) : faulty
     world.run(until: isBrief ? game.ledger.isCalmFrom : settling)
+    var takeovers: Int { world.machines.reduce(0) { $0 + Int($1.process?.node.shards.counters.takes ?? 0) } }
+    let takeoversAtStart: Int = takeovers
     var faults: [String] = []
     if world.violation == nil {
       let isMail = wanted == nil && game.settings.kind == .mail
@@ -131,9 +140,11 @@ package enum GameSoak {
       world.run(until: max(world.time + faulty, plan.map(\.at).max() ?? 0))
     }
     if isBrief { world.finishBriefly(game) } else { world.finish(game) }
-    return GameSoakResult(
+    var result = GameSoakResult(
       of: world, game, seed: seed, faults: faults,
       replay: "mesh-sim soak --world \(game.settings.kind) --seeds 1 --first-seed \(seed)")
+    result.takeovers = takeovers - takeoversAtStart
+    return result
   }
 
   /// In two of three worlds the bridge ends while saves are unwritten, or while its state cannot be written.

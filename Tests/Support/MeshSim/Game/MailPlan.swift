@@ -40,7 +40,7 @@ enum MailPlan {
         TimedFault(after: span(upTo: 512, &chance), fault: outage(hosts, shards, &chance))
       }
       switch chance.below(8) {
-      case 0, 1: late = busyMoment(hosts, &chance)
+      case 0, 1: late = busyMoment(hosts, bridges: settings.bridges, &chance)
       case 2: late = slowCommit(hosts, shards, &chance)
       case 3: late = lostCrossing(&chance)
       default: break
@@ -68,11 +68,15 @@ enum MailPlan {
   }
 
   /// Home stalls for long enough to pause the bridge. The char-server and the other hosts recover a little later.
-  private static func busyMoment(_ hosts: Int, _ chance: inout Chance) -> LateAnswer {
+  private static func busyMoment(_ hosts: Int, bridges: Int, _ chance: inout Chance) -> LateAnswer {
     let stall: UInt64 = Nanoseconds.milliseconds(2_000 + chance.below(2_000))
-    let others: [TimedFault] = (1..<hosts).filter { _ in chance.below(2) == 0 }.map {
-      TimedFault(after: stall, fault: .stallHost($0, for: Nanoseconds.milliseconds(300 + chance.below(700))))
+    var others: [TimedFault] = (1..<hosts).filter { _ in chance.below(2) == 0 }.map {
+      TimedFault(
+        after: stall + span(upTo: 16, &chance),
+        fault: .stallHost($0, for: Nanoseconds.milliseconds(300 + chance.below(700))))
     }
+    // A sole bridge pauses only if it loses its shard, which it keeps while its links are open.
+    if bridges == 1 { others.append(TimedFault(after: 0, fault: .breakLinks(0))) }
     return LateAnswer(
       command: chance.below(2) == 0 ? Command.saveAnswer : Command.changeServerAnswer,
       delay: stall + Nanoseconds.milliseconds(chance.below(600)),
