@@ -22,8 +22,7 @@ struct BridgeParts {
   var postponedLoads: PostponedLoads = PostponedLoads()
   var relay: Relay = Relay()
   var gate: FirewallGate = FirewallGate()
-  /// False once this bridge is about to stop.
-  var mergesSaves: Bool = true
+  var isStopping: Bool = false
 
   init(settings: MultiplexerSettings) {
     self.settings = settings
@@ -92,7 +91,7 @@ struct BridgeParts {
       backend.upstream.endRounds(holding: account, &step)
     }
     // Without room, frames must meet the backlog's limit.
-    if mergesSaves, isLinked, backend.upstream.hasRoomToSend, let stream,
+    if !isStopping, isLinked, backend.upstream.hasRoomToSend, let stream,
       backend.servers.mayDelaySaves(of: stream, in: reign, shards: backend.shards, at: step.time)
     {
       let source = SaveMerger.Source(reign: reign, stream: stream, handled: backend.shards[reign.shard].handled)
@@ -111,8 +110,8 @@ struct BridgeParts {
   /// Ends the rounds that are due, or whose saves may wait no longer.
   mutating func reviewRounds(_ step: inout Step) {
     let (servers, shards, time) = (backend.servers, backend.shards, step.time)
-    backend.upstream.endRounds(&step) { [mergesSaves] in
-      !mergesSaves || !servers.mayDelaySaves(of: $0.stream, in: $0.reign, shards: shards, at: time)
+    backend.upstream.endRounds(&step) { [isStopping] in
+      isStopping || !servers.mayDelaySaves(of: $0.stream, in: $0.reign, shards: shards, at: time)
     }
   }
 

@@ -311,6 +311,8 @@ struct HostFrames {
     case Command.authRequest: return try enter(frame, at: stream, &parts, &step)
     case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &parts, &step)
     case Command.returnBoundItems:
+      // The answer could come too late, so the member keeps the items.
+      guard !parts.isStopping else { return nil }
       try parts.boundItems.add(frame, askedIn: stream.reign, &step)
       parts.advanceBoundItems(&step)
     case Command.changeServer, Command.backToCharSelect:

@@ -24,8 +24,10 @@ package struct Multiplexer {
   package var firewall: Firewall { parts.gate.firewall }
   /// Those for whom an answer with value waits.
   package var owedCharacters: [UInt32] { parts.answers.characters }
-  /// Lists of guild-bound items that are on their way to a storage, and exist only in this bridge's memory.
-  package var pendingItemReturns: Int { parts.guildStorages.pendingItemReturns }
+  /// Lists of guild-bound items that are on their way to a storage, of which the next bridge would know nothing.
+  package var pendingItemReturns: Int {
+    parts.guildStorages.pendingItemReturns + parts.backend.upstream.requests.count(of: .boundItems)
+  }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func repeatedRefusals(at time: UInt64) -> [RepeatedRefusals.Entry] {
@@ -43,7 +45,7 @@ package struct Multiplexer {
 
   /// Whether the char-server's next bytes answer every open keepalive, so that it has read all before them.
   func areKeepalivesAnswered(by pieces: [[UInt8]]) -> Bool {
-    let unanswered: Int = parts.backend.upstream.requests.openKeepalives
+    let unanswered: Int = parts.backend.upstream.requests.count(of: .keepalive)
     return unanswered > 0 && charServer.countKeepaliveAnswers(in: pieces, dialect: dialect) >= unanswered
   }
 
@@ -164,7 +166,7 @@ package struct Multiplexer {
     case .streamExtended(let id, let isLogged, let hasRelay, let allowsMerging):
       parts.backend.servers.noteExtension(
         of: id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging, shards: &parts.backend.shards)
-    case .stopMerging: parts.mergesSaves = false
+    case .stopMerging: (parts.isStopping, parts.boundItems) = (true, BoundItemRequests())
     case .sync: parts.backend.upstream.sync(&step)
     case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)

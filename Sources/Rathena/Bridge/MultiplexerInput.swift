@@ -125,7 +125,7 @@ package enum MultiplexerInput {
   /// The link is gone. Its players are still where they were (see `gone` and `owner`).
   case streamClosed(StreamID)
 
-  /// This bridge is about to stop, so no save may wait any more.
+  /// This bridge is about to stop, so no save may wait any more, and no guild-bound items may be taken.
   case stopMerging
   /// The char-server is to get and confirm everything that has come so far. See `GameCut`.
   case sync

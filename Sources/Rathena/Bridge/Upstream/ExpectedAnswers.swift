@@ -73,7 +73,8 @@ struct ExpectedAnswers {
     return (entry, found)
   }
 
-  var openKeepalives: Int { waiting.count(where: { $0.kind == .keepalive }) }
+  func count(of kind: AnswerKind) -> Int { waiting.count(where: { $0.kind == kind }) }
+
   var firstCustomRequest: Entry? { waiting.first { $0.customRequest != nil } }
 
   /// Whether an account is on its way in, by a request that still counts.

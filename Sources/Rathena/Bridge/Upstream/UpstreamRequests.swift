@@ -21,9 +21,10 @@ struct UpstreamRequests {
   var asked: UInt64 { expected.asked }
   /// No request up to this number is still open.
   var settled: UInt64 { expected.settled }
-  var openKeepalives: Int { expected.openKeepalives }
   /// The frame that a fork's own answer belongs to if it comes now.
   var openCustomRequest: ExpectedAnswers.Entry? { expected.firstCustomRequest }
+
+  func count(of kind: AnswerKind) -> Int { expected.count(of: kind) }
 
   func isEntering(_ account: UInt32, at stream: StreamID? = nil) -> Bool {
     expected.hasAuth(account: account, stream: stream)

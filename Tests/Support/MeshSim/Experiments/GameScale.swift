@@ -7,7 +7,7 @@ extension Experiment {
   /// Whole nodes with real cryptography. Every host is a door and may run map-servers, so each has a link to the bridge.
   package static let game: Experiment = Experiment(
     name: "game",
-    summary: "24 shards, 300 players in one town, one bridge and three voters; a shard's owner loses power",
+    summary: "24 shards, 300 players in one town, one bridge and three voters; a shard's owner is killed",
     anchors: [Anchor("commit 7882977", "its limit", [("bridge_links", 128)])], sizes: [500], loss: 0, runs: 1
   ) { trial in
     for run in 0..<trial.runs { GameScale.play(&trial, run: run) }
