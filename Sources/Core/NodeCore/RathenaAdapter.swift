@@ -328,7 +328,12 @@ extension Node {
     }
   }
 
-  mutating func delayTakeovers(loaded: Set<ShardID>, now: Now, into effects: inout NodeEffects) {
+  /// A map host does this with each of its pings.
+  mutating func delayTakeoversWithoutMapHost(now: Now, into effects: inout NodeEffects) {
+    if !rathena.duties.runsMapServers { delayTakeovers(loaded: [], now: now, into: &effects) }
+  }
+
+  private mutating func delayTakeovers(loaded: Set<ShardID>, now: Now, into effects: inout NodeEffects) {
     let costs = TakeoverCosts(
       players: stewardship.play.playersByServedShard(now: now), loaded: loaded,
       canServeMaps: rathena.duties.runsMapServers && stewardship.own?.resources.cores != 0,

@@ -279,8 +279,7 @@ extension Node {
     case .report:
       schedule(.report, at: now.monotonic &+ Stewardship.reportPeriod, into: &effects)
       sendReports(now: now, into: &effects)
-      // Otherwise the map host does this.
-      if !rathena.duties.runsMapServers { delayTakeovers(loaded: [], now: now, into: &effects) }
+      delayTakeoversWithoutMapHost(now: now, into: &effects)
     case .decide:
       schedule(.decide, at: now.monotonic &+ Stewardship.decisionPeriod, into: &effects)
       noteHolders(now: now, into: &effects)
