@@ -74,7 +74,7 @@ struct RollbackTests {
       try game.meshed.reconnect()
       try expect(player, "221 3")
     }
-    game.test("maintenance", tolerating: KnownLine.lostLinks) {
+    game.test("maintenance", tolerating: [.bridgeLost]) {
       try Host.stopNodes(of: [mesh.home])
       try player.ask("win")
       try mesh.rathena.query(
