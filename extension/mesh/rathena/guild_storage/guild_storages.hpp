@@ -75,6 +75,11 @@ class GuildStorages : public Module {
     });
   }
 
+  /// The node's confirmation then arrives before any player has entered.
+  void restore(Phase phase, Restoration&) override {
+    if (phase == Phase::done) announce();
+  }
+
   void after_timers() override {
     loans_.advance(gettick_nocache(), [this](int32 guild, const StorageLoans::Wish& wish) { ask(guild, wish); });
   }
@@ -113,7 +118,6 @@ class GuildStorages : public Module {
 
   /// Follows the characters' saves, so that a storage never leaves before the items that were taken from it are saved.
   void checkpoint() override {
-    if (!has_announced_) announce();
     for (const int32 guild : loans_.held()) {
       s_storage* storage = guild2storage2(guild);
       if (storage != nullptr && storage->dirty) intif_send_guild_storage(nobody, storage);
@@ -191,10 +195,7 @@ class GuildStorages : public Module {
   }
 
   /// A node that knows of loans confirms the return of guild 0.
-  void announce() {
-    has_announced_ = true;
-    request(nobody, 0);
-  }
+  void announce() { request(nobody, 0); }
 
   void ask(int32 guild, const StorageLoans::Wish& wish) {
     const auto fall_back = [this, guild, character = wish.character](const Answers& answers) {
@@ -252,7 +253,6 @@ class GuildStorages : public Module {
   /// Accounts by guild, which spare each checkpoint a search of all players.
   std::map<int32, int32> last_viewers_;
   bool is_active_ = false;
-  bool has_announced_ = false;
   bool is_probing_ = false;
   bool is_sending_ = false;
 };
