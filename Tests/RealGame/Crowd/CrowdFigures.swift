@@ -32,6 +32,11 @@ struct CrowdFigures {
   func measure() throws {
     try game.mesh.pin(Street.shard, to: game.mesh.hosts[1])
     try game.mesh.settle()
+    let percent = try Figure.numbers(in: "MESH_CROWD_QUOTA")?.first
+    let machines = percent == nil ? [] : [game.single.rathena.machine] + game.mesh.hosts.map(\.machine)
+    let groups = try machines.map(MachineGroup.init)
+    defer { for group in groups { group.dissolve() } }
+    for group in groups { try group.limit(toCores: percent.map { Double($0) / 100 }) }
     var references: [String: Sample] = [:]
     try eachScene(on: game.single) { street, title in references[title] = try sample(street, title) }
     try game.single.rathena.machine.powerOff()

@@ -22,24 +22,27 @@ enum Slowdown: String, CaseIterable {
   /// Returns the action that ends the slowdown.
   func begin(in game: Game, linkOf host: Host) throws -> End {
     switch self {
-    case .disk: try Slowdown.delaySyncs(of: game.mesh.hosts, in: game.loop)
+    case .disk: try Slowdown.delaySyncs(on: game.mesh.hosts.map(\.machine), of: ["mesh-node"], in: game.loop)
     case .database: try Slowdown.delayWrites(of: game.mesh.rathena)
     case .link: try Slowdown.narrowLine(to: host.machine)
     case .processor: try Slowdown.throttle(game.mesh.hosts.map { $0.machine.processes() })
     }
   }
 
-  /// Only the threads that do the disk work are traced, so the node's loop keeps its speed.
-  private static func delaySyncs(of hosts: [Host], in loop: GameLoop) throws -> End {
-    for host in hosts {
-      guard let node = host.node else { throw LabError("\(host.name) has no node") }
-      let threads = Files.names(in: "/proc/\(node)/task").filter { $0 != "\(node)" }
-      let words = ["strace", "-o", "/dev/null", "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=600000"]
-      try host.machine.launch(
-        words + threads.flatMap { ["-p", $0] }, in: host.machine.folder, log: host.machine.folder + "/strace.log")
+  /// Of a node, only the threads that do the disk work are traced, so that its loop keeps its speed.
+  static func delaySyncs(on machines: [Machine], of programs: [String], in loop: GameLoop) throws -> End {
+    let calls = "fsync,fdatasync"
+    for machine in machines {
+      for (program, process) in programs.flatMap({ name in machine.processes(named: name).map { (name, $0) } }) {
+        let workers = Files.names(in: "/proc/\(process)/task").filter { $0 != "\(process)" }.flatMap { ["-p", $0] }
+        let words = ["strace", "-o", "/dev/null", "-e", "trace=" + calls, "-e", "inject=\(calls):delay_enter=600000"]
+        try machine.launch(
+          words + (program == "mesh-node" ? workers : ["-f", "-p", "\(process)"]), in: machine.folder,
+          log: machine.folder + "/strace.log")
+      }
     }
     return {
-      func tracers() -> [pid_t] { hosts.flatMap { $0.machine.processes(named: "strace") } }
+      func tracers() -> [pid_t] { machines.flatMap { $0.processes(named: "strace") } }
       for tracer in tracers() { kill(tracer, SIGTERM) }
       try loop.wait(for: "the end of strace", every: 0.2) { tracers().isEmpty }
     }
