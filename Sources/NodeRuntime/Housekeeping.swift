@@ -50,6 +50,7 @@ extension Shell {
   private func tick(now: Now) {
     schedule(ShellTimer.tick, in: Shell.tickInterval)
     host.noteLateness(loop.takeWorstLateness(), at: now.monotonic)
+    host.note(longestTurn: loop.takeLongestTurn())
     host.sample(at: now.monotonic)
     var flags: LoadRecord.Flags = [.readsWorldFormat2, .readsLargeMaps]
     if identity.certificate.roles.contains(.bridge) { flags.insert(.bridge) }

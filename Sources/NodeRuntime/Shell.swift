@@ -201,10 +201,12 @@ extension Shell {
 extension Shell: LoopClient {
   package func stalled(by lateness: UInt64, now: Now) {
     node.handle(.stall(lateness), now: now, into: &effects)
+    services?.stalled(by: lateness)
     announceStall(lateness)
   }
 
   package func received(_ datagram: UnsafeMutableRawBufferPointer, from: Endpoint, on: Datagrams, now: Now) {
+    loop.begin("gossip")
     if let kind = datagram.first, kind == HelloLedger.Kind.response || kind == HelloLedger.Kind.cookie {
       addresses.hellos.answered(by: from)
     }
@@ -213,6 +215,7 @@ extension Shell: LoopClient {
   }
 
   package func due(_ timer: Wire.Timer, at: UInt64, now: Now) {
+    loop.begin(timer.room >= ShellTimer.supervisorRoom ? "housekeeping" : "timers")
     if timer.room == ShellTimer.room {
       fire(timer, now: now)
     } else if timer.room == ShellTimer.supervisorRoom {
@@ -222,7 +225,10 @@ extension Shell: LoopClient {
     }
   }
 
-  package func turnEnded(now: Now) { carryOut() }
+  package func turnEnded(now: Now) {
+    loop.begin("output")
+    carryOut()
+  }
 }
 
 extension Shell: DiskClient {
@@ -261,7 +267,12 @@ extension Shell: WorldDiskClient {
 extension Shell: LinkSocketsClient {
   func accepted(_ connection: ConnectionID, from: Endpoint) { handle(.accepted(connection, from: from)) }
   func connected(_ connection: ConnectionID) { handle(.connected(connection)) }
-  func received(_ connection: ConnectionID, _ bytes: UnsafeRawBufferPointer) { gather(.received(connection, bytes)) }
+
+  func received(_ connection: ConnectionID, _ bytes: UnsafeRawBufferPointer) {
+    loop.begin("other hosts")
+    gather(.received(connection, bytes))
+  }
+
   func drained(_ connection: ConnectionID) { give(.drained(connection)) }
   func closed(_ connection: ConnectionID) { give(.closed(connection)) }
   func measured(_ bytes: UInt64, in span: UInt64) { services?.measured(bytes, in: span) }

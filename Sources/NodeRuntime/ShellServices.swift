@@ -12,6 +12,8 @@ package protocol ShellServices: AnyObject {
   func nodeStarted()
   /// Once a second.
   func tick()
+  /// The node has stood still for so many nanoseconds. This comes before anything else of the turn.
+  func stalled(by span: UInt64)
   func follow(_ event: NodeEvent)
   /// After `Shell.settings` has changed.
   func reloaded()

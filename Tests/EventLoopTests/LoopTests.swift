@@ -29,6 +29,23 @@ extension EventLoopTests {
       return trace
     }
 
+    @Test func theLongestTurnIsNamedAfterItsLongestActivity() async throws {
+      try await withLoop { bench in
+        bench.due = { timer, _ in
+          guard timer.kind == 1 else { return }
+          bench.loop.begin("slow")
+          sleepMilliseconds(300)
+          bench.loop.begin("quick")
+          bench.schedule(2, inMilliseconds: 20)
+        }
+        bench.schedule(1, inMilliseconds: 0)
+        bench.runUndisturbed { bench.trace.last == "due 2" }
+        let turn = try #require(bench.loop.takeLongestTurn())
+        #expect(turn.cause == "slow" && turn.length >= Nanoseconds.milliseconds(300))
+        #expect(bench.loop.takeLongestTurn() == nil)
+      }
+    }
+
     @Test("a stall is told first, then the socket is emptied, then what is due fires")
     func stalledLoop() async throws {
       let trace = try await stalledTrace(datagrams: 300) { $0.trace.last == "due 2" }

@@ -1,3 +1,6 @@
+import Gossip
+import MapShard
+import NodeCore
 import RathenaMapHost
 import RathenaProtocol
 import Testing
@@ -53,8 +56,8 @@ struct HandoverTests {
     let streams = (1...12).map { PlayerStream(door: HostID(rawValue: 7), number: $0) }
     for stream in streams { servers.add(stream, to: shard) }
     #expect(open(&servers, at: 0) == [1, 2, 3, 4])
-    #expect(servers.answered(streams[0]) == shard)
-    #expect(servers.answered(streams[0]) == nil)
+    #expect(servers.answered(streams[0], with: 100) == shard)
+    #expect(servers.answered(streams[0], with: 100) == nil)
     #expect(open(&servers, at: 1) == [5])
     // One who waits goes; one who is in goes.
     #expect(servers.remove(streams[5])?.connection == nil)
@@ -65,5 +68,22 @@ struct HandoverTests {
     #expect(open(&servers, at: PlayerServers.enteringTime) == [8, 9])
     for stream in streams { _ = servers.remove(stream) }
     #expect(servers.count == 0 && servers.nextLook(at: shard) == nil)
+  }
+
+  @Test func aDoorWhoseConnectionsNeverEnterDoesNotUseUpTheSessions() {
+    var servers = PlayerServers()
+    for number: UInt64 in 1...2_000 { servers.add(PlayerStream(door: HostID(rawValue: 7), number: number), to: shard) }
+    let opened = (0..<100).flatMap { open(&servers, at: $0 * PlayerServers.enteringTime) }
+    #expect(opened.count == PlayerServers.strangersLimit)
+    servers.add(PlayerStream(door: HostID(rawValue: 8), number: 5_000), to: shard)
+    #expect(open(&servers, at: 100 * PlayerServers.enteringTime) == [5_000])
+  }
+
+  @Test(arguments: [OwnerReason.placement, .relief, .drain])
+  func onlyAnOptionalMoveWaitsForABusyHost(reason: OwnerReason) {
+    let (busy, idle) = (LoadRecord(processor: 190), LoadRecord(processor: 20))
+    #expect(reason.waitsForCalm(owner: idle, target: busy) == (reason != .drain))
+    #expect(reason.waitsForCalm(owner: busy, target: idle) == (reason == .placement))
+    #expect(!reason.waitsForCalm(owner: idle, target: nil))
   }
 }

@@ -114,7 +114,7 @@ private struct PostOffice {
   }
 
   private mutating func readSocket() {
-    rig.bridge.settle(into: &rig.effects)
+    rig.bridge.settle(in: rig.mesh, into: &rig.effects)
     var (cutter, frames) = (FrameCutter(table: .toCharServer), [[UInt8]]())
     for case .write(_, let bytes) in rig.effects.actions {
       try? cutter.cut(rig.effects.bytes(of: bytes)) { frames.append(Array($0)) }

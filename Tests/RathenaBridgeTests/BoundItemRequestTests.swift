@@ -89,7 +89,7 @@ import Wire
     let crossing = Made.changeServer(player, map: "map1", address: Made.door(1))
     rig.send(crossing)
     #expect(rig.send(removal) == .withheld)
-    rig.down(Made.changeAnswer(crossing))
+    rig.follow(player, from: 2, to: 1)
     rig.enter(player, at: 1)
     #expect(!rig.upstream.contains(removal))
     rig.forget()

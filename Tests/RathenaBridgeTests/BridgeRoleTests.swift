@@ -101,9 +101,8 @@ struct BridgeRig {
   /// The host of the door in the 2b06 for a player who crosses to another map.
   mutating func crossingDoor(for player: PlayerKey) -> UInt8? {
     let request = Made.changeServer(player, map: "in2", address: .virtual)
-    up(request)
     _ = effects.takeToHosts()
-    down(Made.changeAnswer(request))
+    up(request)
     let frames = effects.takeToHosts().map { Array($0.dropFirst(5)) }
     return frames.first { $0.count > 2 && $0.command == Command.changeServerAnswer }?[
       ChangeServerFrame.addressOffset + 3]

@@ -23,6 +23,7 @@ struct CaptureReplayTests {
     var sawUp: [[UInt8]] = []
     /// What each map-server has got.
     var sawDown: [StreamID: [[UInt8]]] = [:]
+    var lastDoor: UInt64 = 0
 
     init() throws {
       var cutters: [String: FrameCutter] = [:]
@@ -63,14 +64,23 @@ struct CaptureReplayTests {
             if record.kind == .fromClient {
               sawUp.append(frame)
               rig.up(stream, reign, frame)
+              if frame.command == Command.changeServer { try connectAgain(after: frame) }
             } else {
               sawDown[stream, default: []].append(frame)
               if frame.command == Command.authAccepted { home[account(frame, at: 4)] = record.relay }
               if Replay.comesOverOneLink(frame, on: record, home: home) { rig.down(readdressed(frame)) }
+              if frame.command == Command.authAccepted { rig.handle(.door(Made.doorID(lastDoor), .closed)) }
             }
           }
         }
       }
+    }
+
+    /// The recorded clients cross by connecting again.
+    private mutating func connectAgain(after request: [UInt8]) throws {
+      let change = try request.frame(.toCharServer, ChangeServerFrame.init)
+      lastDoor += 1
+      rig.handle(.door(Made.doorID(lastDoor), .enter(DoorPlayer(key: change.player, loginID1: change.loginID1))))
     }
 
     private static func comesOverOneLink(_ frame: [UInt8], on record: Capture.Record, home: [UInt32: Int]) -> Bool {

@@ -34,7 +34,7 @@ import Wire
   /// Since the last call.
   private mutating func toCharServer() -> [UInt8] {
     let known = rig.effects.actions.count
-    rig.bridge.settle(into: &rig.effects)
+    rig.bridge.settle(in: rig.mesh, into: &rig.effects)
     var bytes: [UInt8] = []
     for case .write(_, let range) in rig.effects.actions[known...] { bytes += rig.effects.bytes(of: range) }
     return bytes

@@ -58,7 +58,7 @@ import Wire
     var rig = stage()
     rig.send(crossing)
     if moment == 0 { rig.down(divorced) }
-    rig.down(Made.changeAnswer(crossing))
+    rig.follow(player, from: 2, to: 1)
     if moment == 1 { rig.down(divorced) }
     rig.enter(player, at: 1)
     if moment == 2 { rig.down(divorced) }
@@ -81,7 +81,7 @@ import Wire
     rig.handle(.streamExtended(StreamID(1), isLogged: true, hasRelay: hasRelay))
     rig.send(crossing)
     if moment == 0 { rig.send(removal) }
-    rig.down(Made.changeAnswer(crossing))
+    rig.follow(player, from: 2, to: 1)
     if moment == 1 { rig.send(removal) }
     rig.enter(player, at: 1)
     if moment == 2 { rig.send(removal) }
@@ -131,7 +131,7 @@ import Wire
     let notice: [UInt8] = pair(Command.adoptionEnded, other.character, player.character) + [9, 0, 0, 0]
     rig.down(notice)
     rig.send(crossing)
-    rig.down(Made.changeAnswer(crossing))
+    rig.follow(player, from: 2, to: 1)
     rig.enter(player, at: 1)
     rig.forget()
     rig.send(lastQuestion, from: 1)

@@ -22,7 +22,7 @@ import Wire
   /// What has gone to the char-server since the last call.
   private mutating func takeWritten() -> [UInt8] {
     rig.effects.actions.removeAll { if case .write = $0 { true } else { false } }
-    rig.bridge.settle(into: &rig.effects)
+    rig.bridge.settle(in: rig.mesh, into: &rig.effects)
     return rig.effects.actions.flatMap { action -> [UInt8] in
       if case .write(_, let bytes) = action { Array(rig.effects.bytes(of: bytes)) } else { [] }
     }

@@ -324,7 +324,7 @@ struct HandshakeTests {
   func standbyPassesNothing() {
     var rig = Rig.stage(serving: 2)
     let player = Made.player(1)
-    let asked = Made.changeServer(player, map: "map2", address: Made.door(2))
+    let asked = Made.changeServer(player, map: "elsewhere", address: Made.door(2))
     rig.enter(player, at: 1)
     rig.up(one, Rig.reign(1), [UInt8](hex: "4030 0400"))
     rig.up(one, Rig.reign(1), asked)
@@ -335,7 +335,7 @@ struct HandshakeTests {
     rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(1))]))
     rig.forget()
     let frames = [
-      [UInt8](hex: "4038 0500 01"), Made.changeAnswer(Made.changeServer(player, map: "map2", address: .virtual)),
+      [UInt8](hex: "4038 0500 01"), Made.changeAnswer(asked),
       Made.authAccepted(Made.player(2)), Made.saveAnswer(player), Made.kick(player),
       [UInt8](hex: "0138 0c00 07000000 00000000"),
       [UInt8](hex: "0038 0600 0000"), [UInt8](hex: "222b 00 00 01000000"), [UInt8](hex: "002b 05000000"),

@@ -200,18 +200,42 @@ struct OutageTests {
     #expect(rig.commandsUp.contains(Command.changeServer))
   }
 
-  @Test(arguments: [("map2", true), ("nowhere", false)])
-  func anUnansweredCrossingGoesOnInsideTheMesh(map: String, isGranted: Bool) throws {
+  @Test func aCrossingDoesNotWaitForASlowCharServer() throws {
     var rig = stage()
-    let request = Made.changeServer(player, map: map, address: Made.door(2))
-    rig.up(one, Rig.reign(1), request)
+    rig.up(one, Rig.reign(1), Made.save(player, value: 9, size: CharStatus.usualSize))
+    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
+    rig.handle(.door(door, ReEntryTests.reenter(.crossing, map: "map2")))
+    rig.pass(Nanoseconds.milliseconds(499))
+    #expect(rig.doors.isEmpty)
+    rig.pass(Nanoseconds.milliseconds(1))
+    #expect(rig.doors.map(\.verdict) == [ReEntryTests.route(Rig.reign(2), "map2")])
     rig.forget()
-    rig.handle(.upstreamClosed)
-    let answer = try #require(rig.takeDownstream(one).first)
-    #expect(answer[..<10] == Made.changeAnswer(request, refused: !isGranted)[..<10])
-    guard isGranted else { return }
-    rig.handle(.door(door, ReEntryTests.reenter(.crossing, map: map)))
-    #expect(rig.doors.map(\.verdict) == [ReEntryTests.route(Rig.reign(2), map)])
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    try #require(rig.takeDownstream(StreamID(2)).first).frame(.toMapServer) {
+      let status = try AuthAcceptedFrame($0).status
+      #expect(try status.zeny == 9 && status.lastMap == Made.map("map2") && status.lastX == 10)
+    }
+    for table: UInt8 in 1...3 { rig.up(StreamID(2), Rig.reign(2), Made.askStorage(player, table: table)) }
+    #expect(rig.takeDownstream(StreamID(2)).count == 3 && !rig.commandsUp.contains(Command.askStorage))
+    rig.down(Made.changeAnswer(ReEntryTests.announcement("map2", 10, 20)))
+    #expect(rig.doors.isEmpty && rig.row(player) == PresenceRow(player: player, reign: Rig.reign(2)))
+  }
+
+  @Test func aGrantedWarpOutlivesItsMapServer() {
+    var rig = stage()
+    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
+    rig.handle(.door(door, ReEntryTests.reenter(.lost, map: "map1")))
+    #expect(rig.upstream.last?.prefix(44) == ReEntryTests.announcement("map2", 10, 20).prefix(44))
+  }
+
+  @Test func aClientThatCrossesByConnectingAgainIsAnnounced() {
+    var rig = stage()
+    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
+    rig.handle(.door(door, .closed))
+    rig.handle(.door(Made.doorID(2), .enter(Made.doorPlayer(1))))
+    #expect(rig.commandsUp == [Command.changeServer])
+    rig.down(Made.changeAnswer(ReEntryTests.announcement("map2", 10, 20)))
+    #expect(rig.doors.map(\.verdict) == [ReEntryTests.route(Rig.reign(2), "map2")])
   }
 
   @Test("of whom too little is known waits for the char-server")

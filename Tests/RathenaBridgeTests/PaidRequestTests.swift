@@ -211,7 +211,7 @@ import Wire
     let stored = first.effects.writes.filter { !isGiven || !$0.key.starts(with: "@answer/".utf8) }
     var next = BridgeRig { mesh in mesh.stored = stored.compactMap { write in write.value.map { (write.key, $0) } } }
     handIn(to: &next)
-    next.bridge.settle(into: &next.effects)
+    next.bridge.settle(in: next.mesh, into: &next.effects)
     let sent = next.effects.actions.flatMap { action -> [UInt8] in
       if case .write(_, let bytes) = action { Array(next.effects.bytes(of: bytes)) } else { [] }
     }

@@ -69,8 +69,7 @@ extension Rig {
     var message = RelayMessage(topic: 17, .carry, body: body)
     message.actor = Person.visitor.character
     relay(message, from: from)
-    send(Made.changeServer(Person.visitor.key, map: "map\(to)", address: Made.door(UInt32(to))), from: from)
-    down(Made.changeAnswer(try #require(upstream.last)))
+    cross(.visitor, from: from, to: to)
     send(Made.authRequest(Person.visitor.key), from: to)
     down(Person.visitor.entry(changing: true))
     return try RecordFields(bytes: try #require(relays[StreamID(to)]?.last).body)

@@ -130,6 +130,11 @@ extension Rig {
     down(person.entry(group: group))
   }
 
+  mutating func cross(_ person: Person, from: UInt64 = 2, to: UInt64 = 1) {
+    send(Made.changeServer(person.key, map: "map\(to)", address: Made.door(UInt32(to))), from: from)
+    follow(person.key, from: from, to: to, door: person.door)
+  }
+
   mutating func logout(_ person: Person, at shard: UInt64 = 2) {
     send(person.save(final: true), from: shard)
     down(Made.saveAnswer(person.key))
@@ -151,6 +156,9 @@ extension Rig {
     let (sent, seen, before) = (upstream.count, events.count, multiplexer.counters)
     up(StreamID(shard), Rig.reign(shard), frame)
     if let refusal = refusal(since: seen) { return .refused(refusal) }
+    if frame.command == Command.changeServer, downstream[StreamID(shard)]?.last?.command == Command.changeServerAnswer {
+      return .passed
+    }
     let isLocal = [0x2af8, 0x2afa, 0x2afe, 0x2aff, 0x2b13, 0x2b18, 0x2b23, 0x3002].contains(frame.command)
     if isLocal, multiplexer.counters.framesWithoutStream == before.framesWithoutStream { return .passed }
     return upstream[sent...].contains { $0.command == frame.command } ? .passed : .withheld

@@ -110,9 +110,9 @@ extension [UInt8] {
     request.overwrite(at: 10) { $0.u32(0) }
     request.overwrite(at: 49) { $0.u32(99) }
     rig.send(request)
+    rig.follow(visitor.key, from: 2, to: 1, door: visitor.door)
     let sent = try #require(rig.upstream.last)
     #expect(sent.number(at: 10) == 88 && sent.number(at: 49) == 5)
-    rig.down(Made.changeAnswer(sent))
     #expect(try #require(rig.takeDownstream(StreamID(2)).last).number(at: 10) == 0)
   }
 
@@ -334,8 +334,8 @@ extension [UInt8] {
     var rig = Rig.trustStage(class: trustClass)
     rig.login(visitor, group: 99)
     rig.send(Made.changeServer(visitor.key, map: "map1", address: Made.door(1)))
-    rig.down(Made.changeAnswer(try #require(rig.upstream.last)))
     rig.handle(.door(Made.doorID(666), .enter(visitor.doorPlayer)))
+    rig.down(Made.changeAnswer(try #require(rig.upstream.last)))
     rig.send(Made.authRequest(visitor.key), from: 1)
     rig.down(visitor.entry(group: 99, changing: true))
     #expect(try #require(rig.takeDownstream(StreamID(1)).last).number(at: 20) == (trustClass == 0 ? 99 : 0))
@@ -536,8 +536,7 @@ extension [UInt8] {
     var rig = Rig.trustStage()
     rig.login(visitor, at: 1)
     rig.down(visitor.guild())
-    rig.send(Made.changeServer(visitor.key, map: "map2", address: Made.door(2)), from: 1)
-    rig.down(Made.changeAnswer(rig.upstream.last ?? []))
+    rig.cross(visitor, from: 1, to: 2)
     rig.send(Made.authRequest(visitor.key))
     rig.forget()
     rig.down(visitor.entry(changing: true, guild: visitor.things, party: visitor.things))

@@ -176,15 +176,14 @@ struct ReEntryTests {
     }
   }
 
-  @Test("he crosses: the char-server has let him go, and he is announced again, for the door comes in his place")
+  @Test("a crossing is granted at once, and announced when the door asks")
   func crosses() {
     var rig = stage()
     let request = Made.changeServer(player, map: "map2", address: Made.door(2))
     rig.up(one, Rig.reign(1), request)
-    rig.down(Made.changeAnswer(Made.changeServer(player, map: "map2", address: .virtual)))
-    rig.forget()
+    #expect(rig.takeDownstream(one) == [Made.changeAnswer(request)])
     rig.handle(.door(door, Self.reenter(.crossing, map: "map2")))
-    #expect(rig.upstream == [Self.announcement("map2")])
+    #expect(rig.upstream == [Self.announcement("map2", 10, 20)])
     rig.down(Made.changeAnswer(Self.announcement("map2")))
     #expect(verdicts(rig) == [Self.route(Rig.reign(2), "map2")] && rig.downstream.isEmpty)
   }
@@ -193,7 +192,6 @@ struct ReEntryTests {
   func loginDuringCrossing(isClientGone: Bool) {
     var rig = stage()
     rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
-    rig.down(Made.changeAnswer(Made.changeServer(player, map: "map2", address: .virtual)))
     if isClientGone { rig.handle(.door(door, .closed)) }
     rig.forget()
     rig.down(Made.kick(player))
@@ -249,8 +247,8 @@ struct ReEntryTests {
   @Test("the char-server does not let him cross, and his map-server sends him away for it: he stays where he was")
   func stranded() {
     var rig = stage()
-    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "map2", address: Made.door(2)))
-    rig.down(Made.changeAnswer(Made.changeServer(player, map: "map2", address: .virtual), refused: true))
+    rig.up(one, Rig.reign(1), Made.changeServer(player, map: "elsewhere", address: Made.door(2)))
+    rig.down(Made.changeAnswer(Made.changeServer(player, map: "elsewhere", address: .virtual), refused: true))
     rig.handle(.door(door, Self.reenter(.dismissed)))
     #expect(rig.upstream.count == 1)
     rig.up(one, Rig.reign(1), Made.offline(player))

@@ -203,8 +203,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     var rig = Rig.relayStage()
     rig.login(visitor)
     #expect(rig.relay(message(17, .carry, by: visitor)).isEmpty)
-    rig.send(Made.changeServer(visitor.key, map: "map1", address: Made.door(1)))
-    rig.down(Made.changeAnswer(try #require(rig.upstream.last)))
+    rig.cross(visitor)
     rig.send(Made.authRequest(visitor.key), from: 1)
     rig.down(visitor.entry(changing: isCrossing))
     #expect((rig.relays[StreamID(1)] ?? []).map(\.topic) == (isCrossing ? [17] : []))
@@ -215,8 +214,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     rig.login(visitor)
     rig.relay(message(17, .carry, by: visitor, body: [7]))
     rig.send(visitor.save())
-    rig.send(Made.changeServer(visitor.key, map: "map1", address: Made.door(1)))
-    rig.down(Made.changeAnswer(try #require(rig.upstream.last)))
+    rig.cross(visitor)
     for attempt in 0..<2 {
       if attempt == 1, isSaved { rig.send(visitor.save(), from: 1) }
       rig.send(Made.authRequest(visitor.key), from: 1)

@@ -386,7 +386,7 @@ import Wire
     #expect(next.row(player)?.state == .playing && !next.multiplexer.hasKeptSaves)
   }
 
-  @Test func aCrossingThatIsAnsweredDuringAMoveNeedsNoDecision() {
+  @Test func aCrossingJustBeforeAMoveNeedsNoDecision() {
     var rig = Rig.stage(serving: 2)
     rig.handle(.door(door, .holds(Made.doorPlayer(1))))
     rig.enter(player, at: 1)
@@ -394,10 +394,9 @@ import Wire
     for frame in [Made.save(player), crossing] { rig.up(one, Rig.reign(1), frame) }
     rig.ownersCatchUp = false
     rig.handle(.owner(Rig.reign(1).shard, Made.reign(1, host: 9, epoch: 2)))
-    rig.down(Made.changeAnswer(crossing))
     var next = nextBridge(after: rig)
     Made.save(player).withUnsafeBytes { next.handle(.leftSave($0, Rig.reign(1), sequence: 4)) }
-    #expect(next.journal.count == 1 && !next.multiplexer.hasKeptSaves)
+    #expect(next.upstream.contains(Made.save(player)) && !next.multiplexer.hasKeptSaves)
   }
 
   /// A refusal would bring the player back without the warp's fee.
@@ -408,17 +407,15 @@ import Wire
     rig.enter(player, at: 1)
     let crossing = Made.changeServer(player, map: "map2", address: Made.door(2))
     rig.up(one, Rig.reign(1), crossing)
-    rig.down(Made.changeAnswer(crossing))
-    if hasArrived { rig.enter(player, at: 2) }
+    if hasArrived {
+      rig.follow(player, from: 1, to: 2)
+      rig.enter(player, at: 2)
+    }
     var next = nextBridge(after: rig)
     next.handle(.door(door, .holds(Made.doorPlayer(1))))
     if isDestinationLost { next.handle(.owner(Rig.reign(2).shard, Made.reign(2, host: 9, epoch: 2))) }
     next.up(one, Rig.reign(1), crossing)
-    #expect(next.commandsUp.contains(Command.changeServer) != hasArrived)
-    guard !hasArrived else { return }
-    next.down(Made.changeAnswer(crossing))
-    #expect(next.takeDownstream(one).contains(Made.changeAnswer(crossing)))
-    #expect(next.row(player)?.state == .crossing && next.row(player)?.reign.shard == Rig.reign(2).shard)
+    #expect(next.takeDownstream(one).contains(Made.changeAnswer(crossing)) != hasArrived)
   }
 
   /// The link to the char-server outlasts a short pause, so `answer` can arrive before the host has resent anything.
@@ -456,32 +453,18 @@ import Wire
   }
 
   @Test(arguments: [false, true])
-  func aCrossingThatIsAnsweredAfterAPauseDoesNotLockItsPlayerOut(isCaughtUp: Bool) {
+  func aCrossingThatIsRepeatedAfterAPauseDoesNotLockItsPlayerOut(isCaughtUp: Bool) {
     var rig = Rig.stage(serving: 2)
     let (save, crossing) = (Made.save(player), Made.changeServer(player, map: "map2", address: Made.door(2)))
     rig.enter(player, at: 1)
     for frame in [save, crossing] { rig.up(one, Rig.reign(1), frame) }
-    pause(&rig, thenReceive: Made.changeAnswer(crossing), isCaughtUp: isCaughtUp)
+    pause(&rig, thenReceive: [], isCaughtUp: isCaughtUp)
     save.withUnsafeBytes { rig.handle(.frame($0, reopened, Rig.reign(1).epoch, sequence: 4)) }
     #expect(rig.upstream.contains(save) && rig.journal.isEmpty)
     rig.up(reopened, Rig.reign(1), crossing)
-    rig.down(Made.changeAnswer(crossing))
     let hasKeptSaves = rig.multiplexer.hasKeptSaves
     #expect(!hasKeptSaves && rig.takeDownstream(reopened).contains(Made.changeAnswer(crossing)))
-    #expect(rig.row(player)?.state == .crossing && rig.row(player)?.reign == Rig.reign(2))
-  }
-
-  /// The host's repeated request may wait in a backlog, which drops it if the row has left the shard.
-  @Test func aCrossingThatIsAnsweredAfterItsLinkLeavesTheRowAtItsShard() {
-    var rig = Rig.stage(serving: 2)
-    let crossing = Made.changeServer(player, map: "map2", address: Made.door(2))
-    rig.enter(player, at: 1)
-    rig.up(one, Rig.reign(1), crossing)
-    pause(&rig, thenReceive: [], isCaughtUp: false)
-    rig.up(reopened, Rig.reign(1), Made.users([player]))
-    rig.down(Made.changeAnswer(crossing))
-    #expect(rig.multiplexer.counters.rareBranches.contains(.crossingAnsweredAfterItsLink))
-    #expect(rig.row(player)?.state == .playing && rig.row(player)?.reign == Rig.reign(1))
+    #expect(rig.row(player)?.state == .crossing)
   }
 
   @Test func aSaveFromBeforeALogoutNeedsNoDecision() {

@@ -12,7 +12,7 @@ import Wire
   private mutating func outages(seconds: Int, answering scopes: [UInt8]) -> [HomeServerOutage?] {
     (0..<seconds).map { _ in
       rig.handle(.probeServers)
-      rig.bridge.settle(into: &rig.effects)
+      rig.bridge.settle(in: rig.mesh, into: &rig.effects)
       guard case .write(_, let range)? = rig.effects.actions.last else { return .charServerAway }
       let question = Array(rig.effects.bytes(of: range).suffix(13))
       for scope in scopes where question.command == Command.askRegistry && question[9 + Int(scope)] == 1 {

@@ -41,7 +41,7 @@ private struct BridgePair {
   }
 
   mutating func deliverPermissions() {
-    serving.bridge.settle(into: &serving.effects)
+    serving.bridge.settle(in: serving.mesh, into: &serving.effects)
     for message in serving.effects.takeToHosts() {
       message.withUnsafeBytes { (bytes: UnsafeRawBufferPointer) -> Void in
         guard case .reply(StandbyEdits.topic, let body)? = try? CharLinkMessage.FromBridge(bytes) else { return }
@@ -121,7 +121,7 @@ private struct BridgePair {
     [UInt8](repeating: 1, count: size).withUnsafeBytes {
       rig.receive(.request(topic: StandbyEdits.topic, $0), from: HostID(rawValue: 3))
     }
-    rig.bridge.settle(into: &rig.effects)
+    rig.bridge.settle(in: rig.mesh, into: &rig.effects)
     #expect(rig.effects.toHosts.isEmpty)
   }
 }

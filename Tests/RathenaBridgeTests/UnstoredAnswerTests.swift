@@ -83,7 +83,7 @@ import Wire
     }
     let later: [UInt8] = Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 632: 78])
     handIn([mail, later], &next)
-    next.bridge.settle(into: &next.effects)
+    next.bridge.settle(in: next.mesh, into: &next.effects)
     let sent: [UInt8] = next.effects.actions.flatMap { action -> [UInt8] in
       if case .write(_, let bytes) = action { Array(next.effects.bytes(of: bytes)) } else { [] }
     }

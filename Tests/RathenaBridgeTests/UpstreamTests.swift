@@ -119,7 +119,7 @@ struct UpstreamTests {
     }
     #expect(rig.upstream == [[UInt8](hex: "232b"), [UInt8](hex: "232b")])
     rig.down([UInt8](hex: "242b"))
-    rig.now.monotonic += Nanoseconds.seconds(59)
+    rig.now.monotonic += Nanoseconds.seconds(119)
     rig.fireKeepalive()
     #expect(rig.upstreamCloses == 0)
     rig.now.monotonic += Nanoseconds.seconds(1)
@@ -129,7 +129,7 @@ struct UpstreamTests {
     // A timer of the old link says nothing about a new one.
     rig.connect()
     rig.forget()
-    rig.now.monotonic += Nanoseconds.seconds(100)
+    rig.now.monotonic += Nanoseconds.seconds(200)
     rig.handle(.deadline(Timer(kind: 1, token: 1)))
     #expect(rig.upstreamCloses == 1 && rig.upstream.isEmpty)
   }
@@ -288,15 +288,13 @@ struct UpstreamTests {
   func unanswered() {
     var rig = Rig.stage(serving: 2)
     rig.enter(player, at: 1)
-    let question = Made.changeServer(player, map: "map2", address: Made.door(2))
+    let question = Made.changeServer(player, map: "elsewhere", address: Made.door(2))
     rig.up(one, Rig.reign(1), question)
     rig.up(two, Rig.reign(2), Made.authRequest(Made.player(2)))
     rig.forget()
     rig.handle(.upstreamClosed)
     #expect(rig.commandsDown(one) == [Command.changeServerAnswer] && rig.commandsDown(two) == [Command.authRefused])
-    var granted = Made.changeAnswer(question)
-    granted.replaceSubrange(10..<14, with: [0, 0, 0, 0])
-    #expect(rig.takeDownstream(one) == [granted])
+    #expect(rig.takeDownstream(one).first?[..<10] == Made.changeAnswer(question, refused: true)[..<10])
   }
 
   @Test("much that waits goes out in slices, and later frames stay behind it")

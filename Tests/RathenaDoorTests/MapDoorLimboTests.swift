@@ -219,18 +219,19 @@ struct MapDoorLimboTests {
     #expect(rig.serverCloses == 1 && rig.end == .serverLost)
   }
 
-  @Test("a map-server that answers no ticks is left, before the client gives up")
+  @Test("the door answers ticks for a silent map-server, and leaves it after two minutes")
   func silentServer() {
     var rig = MapDoorRig.playing()
     rig.client(Rig.askTick)
-    rig.pass(Nanoseconds.seconds(14))
+    rig.pass(Nanoseconds.seconds(4))
     rig.client(Rig.askTick)
-    #expect(rig.serverCloses == 0 && rig.toClient.isEmpty)
+    #expect(rig.toClient.isEmpty)
+    rig.pass(Nanoseconds.seconds(115))
+    rig.client(Rig.askTick)
+    #expect(rig.serverCloses == 0 && rig.toClient.count == 6)
     rig.pass(Nanoseconds.seconds(1))
     rig.client(Rig.askTick)
     #expect(rig.serverCloses == 1 && rig.reports == [Rig.question(.lost)])
-    rig.client(Rig.askTick)
-    #expect(rig.toClient.count == 6)
     // One that says anything lives.
     rig = MapDoorRig.playing()
     for _ in 1...10 {
@@ -251,7 +252,7 @@ struct MapDoorLimboTests {
     }
     rig.client(Rig.loadEnd + Rig.askTick)
     #expect(rig.serverCloses == 0 && rig.reports.isEmpty)
-    rig.pass(Nanoseconds.seconds(15))
+    rig.pass(Nanoseconds.seconds(120))
     rig.client(Rig.askTick)
     #expect(rig.serverCloses == 1)
   }

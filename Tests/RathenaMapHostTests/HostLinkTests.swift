@@ -13,6 +13,18 @@ struct HostLinkTests {
   private let keepaliveAnswer = [UInt8](hex: "242b")
   private let castles = [UInt8](hex: "4030 0400")
 
+  @Test func aPetThatTheLastMapServerHasAskedForArrivesOnce() {
+    var rig = HostLinkRig.serving()
+    let pet = Made.numbers(0x3881, player.account, 0)
+    rig.up(
+      written(14) {
+        $0.u16(0x3081)
+        for field in [player.account, player.character, 7] { $0.u32(field) }
+      })
+    for _ in 0..<2 { rig.down(pet) }
+    #expect(rig.toMapServer.count { $0 == pet } == 1)
+  }
+
   @Test(
     "from the start to play: nothing that it says of itself is numbered, all else is, and saves go to the outbox too")
   func start() {

@@ -37,6 +37,23 @@ import Wire
     #expect(host.seats(standbys: 3, in: mesh).count == 3)
   }
 
+  @Test func heirsLoadInTurnForAsLongAsTheOwnerIsSilent() {
+    var (mesh, host, effects) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)), RathenaEffects())
+    let (shard, owner) = (ShardID(rawValue: 1), Made.reign(1, host: 2))
+    let order = [owner.host, HostID(rawValue: 3), mesh.ownHost]
+    mesh.placements = [ShardPlacement(shard: shard, owner: owner, members: order, succession: order)]
+    mesh.dead = [owner.host]
+    for input in [MapHostInput.begin, .suspected(owner.host)] { host.handle(input, in: mesh, into: &effects) }
+    func isAwaited(after seconds: UInt64, isFirstHeirLoaded: Bool = false) -> Bool {
+      mesh.now.monotonic += Nanoseconds.seconds(seconds)
+      return host.seats(standbys: 0, in: mesh) { _, _ in isFirstHeirLoaded }[shard]?.isAwaited == true
+    }
+    #expect(!isAwaited(after: 4) && isAwaited(after: 1) && isAwaited(after: 100))
+    #expect(!isAwaited(after: 0, isFirstHeirLoaded: true))
+    mesh.dead = []
+    #expect(!isAwaited(after: 0))
+  }
+
   @Test func aShardThatCameAndWentIsNotLoadedAgain() {
     var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
     var effects = RathenaEffects()

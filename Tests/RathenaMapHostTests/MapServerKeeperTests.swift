@@ -146,12 +146,24 @@ struct MapServerKeeperTests {
 
     // The host is suspended for an hour; the deadline comes late, and the bytes that waited come after it.
     rig.now.monotonic += Nanoseconds.seconds(3_600)
+    rig.handle(.stall(Nanoseconds.seconds(3_600)))
     rig.pass(0)
     #expect(rig.server(1) == second)
     rig.say(.heard, of: second)
     rig.pass(MapServerKeeper.silenceLimit)
     #expect(rig.events.contains(.stopping(second, .silent)))
     #expect(rig.events.contains(.exited(second, .signal(9), stop: .silent, restart: Nanoseconds.milliseconds(100))))
+  }
+
+  @Test func onlyTheTimeInWhichAMapServerCouldRunCountsAsSilence() throws {
+    var (rig, server) = try serving()
+    for _ in 0..<99 {
+      rig.pass(MapServerKeeper.silenceLimit / 10)
+      rig.say(.waited(MapServerKeeper.silenceLimit / 10 * 95 / 100), of: server)
+    }
+    #expect(rig.server(1) == server)
+    rig.pass(MapServerKeeper.silenceLimit)
+    #expect(rig.events.contains(.stopping(server, .silent)))
   }
 
   @Test("one that prints while it loads lives; one that serves may do so for a while, as when it reads scripts anew")

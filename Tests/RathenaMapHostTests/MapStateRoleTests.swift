@@ -74,9 +74,22 @@ private struct HostRig {
     for frame in [[UInt8](hex: "f92a 00"), Made.welcome] {
       frame.withUnsafeBytes { handle(.bridge(.frame(stream: UInt32(process), $0))) }
     }
-    return written.compactMap {
+    return restored
+  }
+
+  var restored: [MapRecordChange] {
+    written.compactMap {
       $0.withUnsafeBytes { if case .change(let record)? = try? ExtensionMessage($0) { record } else { nil } }
     }
+  }
+
+  /// False when no timer is due.
+  mutating func turn() -> Bool {
+    host.settle(in: mesh, into: &effects)
+    let due = effects.deadlines.filter { $0.at <= mesh.now.monotonic }
+    effects.deadlines.removeAll { $0.at <= mesh.now.monotonic }
+    for deadline in due { handle(.deadline(deadline.timer)) }
+    return !due.isEmpty
   }
 
   var written: [[UInt8]] {
@@ -156,6 +169,25 @@ private struct HostRig {
     rig.commit([request, buyer])
     var successor = HostRig(epoch: 2, inherited: rig.log)
     #expect(successor.takeSent() == (revision == .current ? [request, buyer] : [buyer]))
+  }
+
+  @Test func manyRecordsAreReplayedAndRestoredInSlices() {
+    let records = (0...2 * MapRecords.slice).map { record(.groundItem, "item \($0)") }
+    var rig = HostRig()
+    rig.start()
+    rig.commit([], records)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.sight == nil)
+    while successor.turn() {}
+    successor.acknowledge()
+    #expect(successor.start().count == MapRecords.slice)
+    let isRestore: ([UInt8]) -> Bool = { $0 == ExtensionMessage.restore(hasState: true, isReduced: false).encoded() }
+    #expect(!successor.written.contains(where: isRestore))
+    while successor.turn() {}
+    #expect(successor.restored.sorted { $0.key < $1.key } == records.sorted { $0.key < $1.key })
+    let welcome = Made.welcome.withUnsafeBytes { ExtensionMessage.link($0).encoded() }
+    let rest = Array(successor.written.drop { !isRestore($0) }.joined())
+    #expect(rest.firstRange(of: welcome) != nil)
   }
 
   @Test(arguments: [true, false]) func anAnnouncedCreationIsLoggedWithoutABridge(isAnnounced: Bool) {
@@ -401,7 +433,7 @@ private struct HostRig {
     rig.handle(.lost(HostRig.shard))
     rig.mesh.stored = rig.log.entries()
     rig.handle(.acting(HostRig.shard, Epoch(4)))
-    #expect(rig.sight?.records == [state[0]])
+    #expect(rig.sight?.records.sorted == [state[0]])
   }
 
   @Test(arguments: [false, true])
@@ -427,7 +459,10 @@ private struct HostRig {
     let sent = rig.effects.takeToBridge()
     #expect(
       sent.count == 2 && sent.last == CharLinkMessage.FromHost.marker(stream: 1, cut: 7, hasRecords: true).encoded())
-    #expect(rig.host.events.contains { if case .marked(_, 7, [state[1]]) = $0 { true } else { false } })
+    #expect(
+      rig.host.events.contains {
+        if case .marked(_, 7, let records) = $0 { records.sorted == [state[1]] } else { false }
+      })
     rig.commit([Made.save(Made.player(3))])
     rig.acknowledge()
     rig.commit([Made.save(Made.player(4))], [state[2]])
@@ -680,7 +715,7 @@ private struct HostRig {
     rig.say(ExtensionMessage.change(state[0]).encoded() + [UInt8](hex: hex))
     rig.commit([seller, buyer])
     #expect(rig.effects.actions.contains { if case .close(rig.link) = $0 { true } else { false } })
-    #expect(rig.log.writes.isEmpty && rig.sight?.records == [] && rig.events.count == 1)
+    #expect(rig.log.writes.isEmpty && rig.sight?.records.sorted == [] && rig.events.count == 1)
   }
 
   @Test func aReloadStaysBetweenTheNodeAndItsExtension() {

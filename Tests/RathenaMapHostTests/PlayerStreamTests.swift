@@ -78,8 +78,8 @@ private struct StreamRig {
     for _ in 0..<20 { [UInt8](hex: "232b").withUnsafeBytes { socket(.received($0), on: Self.charLink) } }
   }
 
-  mutating func act(_ player: Int) {
-    Self.tick.withUnsafeBytes { handle(.stream(.toServer(streams[player].number, $0), from: streams[player].door)) }
+  mutating func act(_ player: Int, _ packet: [UInt8] = tick) {
+    packet.withUnsafeBytes { handle(.stream(.toServer(streams[player].number, $0), from: streams[player].door)) }
   }
 
   mutating func resume(_ player: Int, at door: UInt64) {
@@ -227,6 +227,27 @@ private struct StreamRig {
     rig.setLink(to: door, isFull: false)
     rig.wait(milliseconds: 60)
     #expect(rig.input.allSatisfy { $0 == StreamRig.tick } && rig.received.allSatisfy { $0 == Made.walk(1) })
+  }
+
+  @Test func aFullLinkHoldsTheHeaviestSenderFirst() {
+    var rig = StreamRig(doors: [2, 2])
+    for _ in 0..<100 { rig.act(0) }
+    rig.setLink(to: 2, isFull: true)
+    rig.write(Made.walk(1), to: 0)
+    rig.wait(milliseconds: 600)
+    for player in 0..<2 { rig.act(player) }
+    #expect(rig.input.map(\.count) == [600, 6])
+    rig.wait(milliseconds: 4_000)
+    rig.act(1)
+    #expect(rig.input.map(\.count) == [600, 6])
+  }
+
+  @Test func aFloodEndsOnlyItsOwnStream() {
+    var rig = StreamRig(doors: [4, 2])
+    for player in 0..<2 { rig.write(Made.walk(1), to: player) }
+    for _ in 0..<100 { rig.act(0, [UInt8](repeating: 1, count: 16 << 10)) }
+    rig.act(1)
+    #expect(rig.ended == [0] && rig.resets == 0 && rig.input[0].count <= 256 << 10 && rig.input[1] == StreamRig.tick)
   }
 
   @Test func aLinkThatStaysFullHoldsInputForTenSecondsAndEndsOnlyAnOverrunStream() {

@@ -23,6 +23,7 @@ package struct Node<Channel: PeerChannel> {
   var health: HealthExchange = HealthExchange()
   var waitingWrites: WaitingWrites = WaitingWrites()
   var isBridgeWaiting: Bool = false
+  var ownLoad: LoadRecord?
   var linkNeeds = LinkNeeds()
   var transfers = TransferLedger()
   var persists = PersistLedger()
@@ -59,6 +60,7 @@ package struct Node<Channel: PeerChannel> {
       channel.handle(.stall(lateness), now: now, into: &effects.channel)
       membership.handle(.stall(lateness), now: now, into: &effects.membership)
       shards.handle(.stall(lateness), now: now, into: &effects.shards)
+      excuseForRathena(lateness, now: now, into: &effects)
     case .accepted(let connection, let from):
       channel.handle(.accepted(connection, from: from), now: now, into: &effects.channel)
     case .connected(let connection):
@@ -119,6 +121,7 @@ package struct Node<Channel: PeerChannel> {
       shards.handle(.command(.releaseAll), now: now, into: &effects.shards)
       membership.handle(.command(.leave), now: now, into: &effects.membership)
     case .setLoad(let load):
+      ownLoad = load
       membership.handle(.command(.setLoad(load)), now: now, into: &effects.membership)
     case .setEndpoint(let endpoint):
       membership.handle(.command(.setEndpoint(endpoint)), now: now, into: &effects.membership)

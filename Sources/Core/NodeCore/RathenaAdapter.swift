@@ -69,6 +69,10 @@ extension Node {
   /// Nil without a game, and while the bridge is of an earlier release.
   package func gameHealth(now: Now) -> GameHealth? {
     guard let world = worlds.store.active?.world else { return health.recentReport(now: now) }
+    // As long as a probe of the char-server may take.
+    if let since = rathena.bridgePausedSince, now.monotonic &- since >= Nanoseconds.seconds(2) {
+      return GameHealth(troubles: [.noBridge])
+    }
     guard var evidence = rathena.healthEvidence else {
       let hasLeft = rathena.bridge.flatMap(membership.status) == .left
       return (hasLeft ? nil : health.recentReport(now: now))
@@ -186,6 +190,10 @@ extension Node {
     run(now, &effects) { $0.fire(timer, $1, &$2) }
   }
 
+  mutating func excuseForRathena(_ stall: UInt64, now: Now, into effects: inout NodeEffects) {
+    run(now, &effects) { $0.tellBridge(.stall(stall), $1, &$2) }
+  }
+
   mutating func worldChanged(isActivated: Bool, now: Now, into effects: inout NodeEffects) {
     let world = worlds.store.active ?? worlds.store.newestWhole
     let isActive = isActivated && worlds.store.active != nil
@@ -234,7 +242,9 @@ extension Node {
       case .acting(.bridge, _): break
       // After a release, player moves would go unrecorded, and the next bridge would refuse their saves.
       case .held(.bridge, _, .released), .lost(.bridge, _, _): roles.serve(false, mesh, &effects)
-      // The only bridge keeps serving while copies of its state are replaced, because no other can take over.
+      // The bridge waits for its lease by itself.
+      case .held(.bridge, _, .silent): break
+      // No other host can take the place of the only bridge.
       case .held(.bridge, _, _): if !mesh.otherBridges.isEmpty { roles.serve(false, mesh, &effects) }
       case .acting(let shard, let epoch): roles.tell(.acting(shard, epoch), mesh, &effects)
       case .held(let shard, _, _): roles.tell(.held(shard), mesh, &effects)
@@ -397,7 +407,7 @@ extension Node {
   mutating func followRathena(now: Now, into effects: inout NodeEffects) -> Bool {
     var happened = false
     resumeBridge(now, &effects)
-    followBridgeMove(now, &effects)
+    endBridgeEarly(now, &effects)
     while effects.rathena.hasMessages {
       happened = true
       // A door's report of an intent goes ahead of the packet that it describes.
@@ -431,11 +441,11 @@ extension Node {
   }
 
   /// A moving shard forwards new writes to its next owner, who has read the state by then. The bridge would then act on
-  /// entries that its successor neither knows nor erases, so it pauses from the start of the move.
-  private mutating func followBridgeMove(_ now: Now, _ effects: inout NodeEffects) {
-    guard rathena.isActive, shards.queues(of: .bridge)?.movingSince != nil,
-      withRoles(now, { !$1.otherBridges.isEmpty })
-    else { return }
+  /// entries that its successor neither knows nor erases, so it stops serving at the start of the move.
+  private mutating func endBridgeEarly(_ now: Now, _ effects: inout NodeEffects) {
+    guard rathena.isActive else { return }
+    let isMoving = shards.queues(of: .bridge)?.movingSince != nil
+    guard withRoles(now, { isMoving && !$1.otherBridges.isEmpty || $0.mustEndPause($1) }) else { return }
     run(now, &effects) { $0.serve(false, $1, &$2) }
     waitingWrites.forget(.bridge)
     isBridgeWaiting = true
@@ -444,7 +454,7 @@ extension Node {
   /// A bridge reads its state only once, so all earlier writes must be in it. It would otherwise leave an attachment in
   /// its mail although a later bridge finds the kept answer.
   ///
-  /// The wait ends: a paused bridge adds no writes, a move has a time limit, the owner drops replicas that lag, and it
+  /// The wait ends: a standby adds no writes, a move has a time limit, the owner drops replicas that lag, and it
   /// releases the shard if its own store fails.
   private mutating func resumeBridge(_ now: Now, _ effects: inout NodeEffects) {
     guard isBridgeWaiting, shards.acts(for: .bridge, at: now), let queues = shards.queues(of: .bridge) else { return }

@@ -40,6 +40,8 @@ package struct RathenaRoles {
   // MARK: Status
 
   package var isActive: Bool { ownBridge?.isActive ?? false }
+  /// The monotonic time since when the serving bridge has waited for a lease.
+  package var bridgePausedSince: UInt64? { ownBridge?.pausedSince }
   package var multiplexer: Multiplexer? { ownBridge?.multiplexer }
   /// Changes of doors and returns of guild-bound items, which the next bridge could not finish.
   package var pendingTransfers: Int {
@@ -333,7 +335,7 @@ package struct RathenaRoles {
     isClientTableMeasured = protocols.isClientMeasured
     applyClientRules(mesh, &effects)
     aliasKey = world?.salt ?? []
-    tell(.clientPackets(protocols.client?.sent), mesh, &effects)
+    tell(.clientPackets(protocols.client?.sent, fromClients: protocols.client?.received), mesh, &effects)
     tell(.dialect(protocols.link), mesh, &effects)
     tellBridge(.dialect(protocols.link), mesh, &effects)
     let templates = Set((world?.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
@@ -392,7 +394,7 @@ package struct RathenaRoles {
   /// Called when no message between local roles is left.
   mutating func settle(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     mapHost.settle(in: mesh, into: &effects)
-    ownBridge?.settle(into: &effects)
+    ownBridge?.settle(in: mesh, into: &effects)
     if door.awaitsCharServer, ownBridge?.acceptsLogins == true {
       door.handle(.charServerReady, in: mesh, into: &effects)
     }
@@ -524,9 +526,20 @@ package struct RathenaRoles {
     tell(.bridgeUnderstands(revision), mesh, &effects)
   }
 
+  private func namedBridge(_ mesh: any MeshView) -> Reign? {
+    let placed = mesh.placement(of: .bridge)?.owner
+    return introduced?.epoch ?? .none > placed?.epoch ?? .none ? introduced : placed
+  }
+
+  /// A paused bridge may hear of its successor before its own copy of the shard does.
+  func mustEndPause(_ mesh: any MeshView) -> Bool {
+    guard bridgePausedSince != nil else { return false }
+    let own = mesh.record(of: .bridge)?.reign.epoch ?? .none
+    return ownBridge?.isPauseFull == true || namedBridge(mesh)?.epoch ?? .none > own
+  }
+
   private mutating func findBridge(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    var named = mesh.placement(of: .bridge)?.owner
-    if let introduced, introduced.epoch > named?.epoch ?? .none { named = introduced }
+    let named = namedBridge(mesh)
     // This host may be named before it can act. Until then no bridge serves.
     let found = isActive ? mesh.ownHost : named?.host == mesh.ownHost ? nil : named?.host
     guard found != bridge else { return }

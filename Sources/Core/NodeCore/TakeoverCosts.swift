@@ -24,10 +24,9 @@ struct TakeoverCosts {
       delays[shard] =
         if loaded.contains(shard) {
           TakeoverDelay(whileLinked: TakeoverCosts.reEntry(of: count), turns: 0)
-        } else if canServeMaps {
-          TakeoverDelay(whileLinked: TakeoverCosts.longest, turns: 1)
         } else {
-          TakeoverDelay(whileLinked: nil, turns: 2)
+          // The owner's map-server may yet play on, until one is loaded here.
+          TakeoverDelay(whileLinked: nil, turns: canServeMaps ? 1 : 2)
         }
     }
     // A restarted bridge is no member, so another host must take the shard to give it back.

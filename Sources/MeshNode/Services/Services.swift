@@ -100,6 +100,7 @@ final class Services: ShellServices {
     for service in all { service.tick(ticks) }
   }
 
+  func stalled(by span: UInt64) { mapServers.stalled(by: span) }
   func follow(_ event: NodeEvent) { for service in all { service.follow(event) } }
   func reloaded() { for service in all { service.reloaded() } }
   func stop() { for service in all { service.stop() } }

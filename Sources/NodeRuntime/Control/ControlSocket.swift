@@ -76,7 +76,8 @@ package final class ControlSocket: ListenerClient {
   package func acceptFailed(_ error: UVError, by listener: Listener) { refusedConnections &+= 1 }
 
   func answer(_ request: ControlRequest, _ connection: ControlConnection) -> ControlAnswer {
-    answering.answer(request, for: connection)
+    loop.begin("request " + request.verb)
+    return answering.answer(request, for: connection)
   }
 
   func refusedChange(_ request: ControlRequest, by user: UInt32) { answering.refusedChange(request, by: user) }

@@ -1,3 +1,4 @@
+package import EventLoop
 import Glibc
 package import Gossip
 
@@ -19,6 +20,8 @@ package final class HostMeasurements {
   /// Bytes of this process that are in memory.
   package private(set) var residentBytes: UInt64 = 0
   package var loopLag: UInt64 { lateness.worst }
+  /// Of the last minute.
+  package var longestTurn: LoopTurn? { turns.max { $0.length < $1.length } }
 
   private let group: ControlGroup
   private let stat: ProcFile?
@@ -26,6 +29,7 @@ package final class HostMeasurements {
   private let statm: ProcFile?
   private let pageSize: UInt64
   private var lateness = LatenessWindow()
+  private var turns: [LoopTurn] = []
   private var last: (at: UInt64, machine: ProcText.ProcessorTime?, group: UInt64?)?
 
   /// `root` is `/`; tests give a folder that looks like it.
@@ -44,6 +48,9 @@ package final class HostMeasurements {
   package func noteLateness(_ nanoseconds: UInt64, at monotonic: UInt64) {
     lateness.note(nanoseconds, at: monotonic)
   }
+
+  /// Once a second.
+  package func note(longestTurn turn: LoopTurn?) { if let turn { turns = turns.suffix(59) + [turn] } }
 
   package func sample(at monotonic: UInt64) {
     lateness.advance(to: monotonic)

@@ -36,6 +36,12 @@ package enum ProcText {
     return user &+ system
   }
 
+  /// Whether the process runs, waits for a processor, or waits for the disk: field 3 of /proc/PID/stat.
+  package static func isAwake(_ stat: String) -> Bool {
+    let state: Character? = stat.lastIndex(of: ")").flatMap { stat[$0...].dropFirst(2).first }
+    return state == "R" || state == "D"
+  }
+
   /// `MemTotal:       24683128 kB` in bytes.
   package static func kilobytes(_ name: String, in meminfo: String) -> UInt64? {
     for line in meminfo.split(separator: "\n") where line.hasPrefix(name + ":") {

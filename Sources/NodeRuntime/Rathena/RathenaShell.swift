@@ -97,6 +97,7 @@ extension Shell: PlainSocketsClient {
   package func opened(_ connection: PlainConnectionID) { gather(.rathena(.opened(connection))) }
 
   package func received(_ connection: PlainConnectionID, _ bytes: UnsafeRawBufferPointer) {
+    loop.begin("game")
     note(.heard, on: connection)
     gather(.rathena(.received(connection, bytes)))
   }

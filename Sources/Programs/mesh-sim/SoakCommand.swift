@@ -20,7 +20,7 @@ struct SoakCommand: ParsableCommand {
     /// Ownership alone.
     case shards
     /// Whole nodes that serve a game.
-    case game, breaks, crowd, economy, moves, mail
+    case game, breaks, crowd, economy, moves, mail, stalls
   }
 
   private static let seedsForAllBranches: Int = 300
@@ -37,6 +37,7 @@ struct SoakCommand: ParsableCommand {
       economy: drops, trades and boss kills with the extension, under all faults. moves: the same with stops and moves only.
       mail: the same with mail, guild-bound items, late answers, stalled hosts and small queues. \
       From \(seedsForAllBranches) seeds on, it also fails if no seed reaches one of the bridge's rare branches.
+      stalls: 1,000 players with mail, slow disks and stalled hosts. Nothing may be restarted or resent.
       gossip: membership of 5 to 48 nodes, 10 simulated minutes. shards: ownership of 3 to 6 hosts, 40 simulated seconds.
       """)
 
@@ -57,7 +58,7 @@ struct SoakCommand: ParsableCommand {
 
   func validate() throws {
     if seeds < 1 { throw ValidationError("--seeds must be at least 1") }
-    if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves, .mail].contains(world) || seeds > 1 || json {
+    if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves, .mail, .stalls].contains(world) || seeds > 1 || json {
       throw ValidationError("--trace is for one world: --seeds 1 of shards, or of a world with a game")
     }
   }
@@ -114,6 +115,7 @@ struct SoakCommand: ParsableCommand {
     case .economy: SoakOutcome(GameSoak.run(seed: seed, kind: .economy), isTraced: trace)
     case .moves: SoakOutcome(GameSoak.run(seed: seed, kind: .moves), isTraced: trace)
     case .mail: SoakOutcome(GameSoak.run(seed: seed, kind: .mail), isTraced: trace)
+    case .stalls: SoakOutcome(GameSoak.run(seed: seed, kind: .stalls), isTraced: trace)
     case .crowd: SoakOutcome(GameSoak.run(seed: seed, kind: .crowd), isTraced: trace)
     }
   }

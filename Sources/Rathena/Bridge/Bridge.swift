@@ -28,6 +28,7 @@ package struct Bridge {
   private var drill: Drill?
   private var freshStart: FreshStart?
   private var cut: GameCut?
+  private var pause: BridgePause?
 
   /// - Parameter freshStart: the state with which a `FreshStart` begins; nil to continue the mesh's own.
   package init(settings: MultiplexerSettings, freshStart: SavedGame? = nil) {
@@ -37,6 +38,10 @@ package struct Bridge {
   }
 
   package var isStartingFresh: Bool { freshStart != nil }
+  /// The monotonic time since when this bridge has waited for a lease.
+  package var pausedSince: UInt64? { pause?.start }
+  /// Too much waits for the lease, so the bridge must stop serving.
+  package var isPauseFull: Bool { pause?.isFull == true }
   package var isClosed: Bool { multiplexer.parts.backend.upstream.isGameClosed }
   package var acceptsLogins: Bool { !isClosed && multiplexer.areMapsAnnounced }
   package var outage: HomeServerOutage? { charServer.isDatabaseDown ? .database : multiplexer.outage }
@@ -44,6 +49,7 @@ package struct Bridge {
 
   package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
     let first = effects.toHosts.count
+    pauseWithoutLease(mesh, &effects)
     dispatch(input, mesh, &effects)
     gateMessages(from: first, mesh, &effects)
   }
@@ -79,6 +85,7 @@ package struct Bridge {
     case .begin: charServer.open(&effects)
     case .serve(true): if !isActive { beginServing(mesh, &effects) }
     case .serve(false): if isActive { endServing(mesh, &effects) }
+    case .stall(let span): if pause == nil { run(.stall(span), mesh, &effects) }
     case .dialect(let dialect): run(.dialect(dialect), mesh, &effects)
     case .world(let shards, let rules):
       freshStart?.shards = shards.map(\.shard)
@@ -113,7 +120,7 @@ package struct Bridge {
       publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
-      if isActive { takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
+      if isActive, pause == nil { takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
       if isClosed { close(mesh, &effects) }
       if isActive, freshStart?.advance(multiplexer, mesh, &effects) == true {
         for host in freshStart.take()?.ignored.sorted() ?? [] { effects.send(.serving, to: host) }
@@ -148,7 +155,8 @@ package struct Bridge {
       cut = GameCut(id: id, timer: TimerKind.cut.rawValue, multiplexer, mesh, &effects)
       run(.sync, mesh, &effects)
     case .endCut(let id):
-      if let cut, cut.id == id { report(.ended(cut.outcome(multiplexer, mesh)), mesh, &effects) }
+      guard let cut, cut.id == id else { return }
+      report(.ended(pause == nil ? cut.outcome(multiplexer, mesh) : .failure(.unlinked)), mesh, &effects)
     case .deadline(let timer): fire(timer, mesh, &effects)
     }
   }
@@ -160,6 +168,7 @@ package struct Bridge {
     guard id == charServer.connection else { return }
     let first = effects.toHosts.count
     defer { gateMessages(from: first, mesh, &effects) }
+    pauseWithoutLease(mesh, &effects)
     switch input {
     case .opened:
       run(.upstreamOpened, mesh, &effects)
@@ -167,10 +176,10 @@ package struct Bridge {
     case .received(let bytes) where charServer.isGated: deliver(charServer.hold(bytes), mesh, &effects)
     case .received(let bytes): run(.upstream(bytes), mesh, &effects)
     case .closed:
-      let (pause, rest) = charServer.closed()
+      let (delay, rest) = charServer.closed()
       deliver(rest, mesh, &effects)
       run(.upstreamClosed, mesh, &effects)
-      effects.schedule(TimerKind.charServer.rawValue, for: .bridge, at: mesh.now.monotonic &+ pause)
+      effects.schedule(TimerKind.charServer.rawValue, for: .bridge, at: mesh.now.monotonic &+ delay)
     }
   }
 
@@ -183,7 +192,10 @@ package struct Bridge {
   }
 
   /// Called when no message between local roles is left.
-  package mutating func settle(into effects: inout RathenaEffects) {
+  package mutating func settle(in mesh: any MeshView, into effects: inout RathenaEffects) {
+    let first = effects.toHosts.count
+    if pause != nil, mayServe(mesh) { resume(mesh, &effects) } else { pauseWithoutLease(mesh, &effects) }
+    if effects.toHosts.count > first { gateMessages(from: first, mesh, &effects) }
     charServer.flush(isLinked: multiplexer.isLinked, &effects)
     standbyEdits.answer(multiplexer, &effects)
   }
@@ -234,10 +246,17 @@ package struct Bridge {
     case .drill: if drill?.start.monotonic == timer.subject { endDrill() }
     case .cut: advanceCut(mesh, &effects)
     case nil:
-      // An answer that waits for the database check proves no save, but it does prove that TCP holds no leftovers.
-      let isFence: Bool = timer.kind == MultiplexerTimer.leftovers.rawValue
-      if isFence, multiplexer.areKeepalivesAnswered(by: charServer.heldPieces) { return }
-      run(.deadline(Timer(kind: timer.kind, subject: timer.subject, token: timer.token)), mesh, &effects)
+      let input = MultiplexerInput.deadline(Timer(kind: timer.kind, subject: timer.subject, token: timer.token))
+      switch MultiplexerTimer(rawValue: timer.kind) {
+      case .lastRead: step(input, mesh, &effects)
+      // An answer that waits proves no save, but it does prove that TCP holds no leftovers.
+      case .leftovers
+      where multiplexer.areKeepalivesAnswered(by: (pause?.charServerBytes ?? []) + charServer.heldPieces):
+        break
+      case .leftovers where pause != nil:
+        if multiplexer.isFenceOverdue(on: timer.token, at: mesh.now.monotonic) { charServer.reset() }
+      default: run(input, mesh, &effects)
+      }
     }
   }
 
@@ -303,20 +322,48 @@ package struct Bridge {
   }
 
   private mutating func endServing(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let waiting: BridgePause? = pause.take()
     isActive = false
     admission.stopServing()
     outgoing.commitGate.abandon(nil, &effects)
     doors.spares.reset()
     endDrill()
     run(.active(false), mesh, &effects)
+    waiting?.forEachInput { run($0, mesh, &effects) }
+    for timer in waiting?.timers ?? [] { run(.deadline(timer), mesh, &effects) }
+    if waiting != nil { learnOwners(mesh, &effects) }
     closeStreams(of: nil, mesh, &effects)
     if !mesh.otherBridges.isEmpty { outgoing.forgetRecentWrites() }
     events.append(.active(false))
   }
 
+  /// No other host can take the place of the only bridge, so that one needs no lease.
+  private func mayServe(_ mesh: any MeshView) -> Bool { mesh.mayAct(for: .bridge) || mesh.otherBridges.isEmpty }
+
+  /// After a stall, any input can arrive before the news that another bridge has taken over.
+  private mutating func pauseWithoutLease(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard isActive, pause == nil, !mayServe(mesh) else { return }
+    run(.fence, mesh, &effects)
+    pause = BridgePause(at: mesh.now.monotonic)
+  }
+
+  /// Timers come last, because what they wait for may be among the other inputs.
+  private mutating func resume(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard let waiting = pause.take() else { return }
+    run(.stall(mesh.now.monotonic &- waiting.start), mesh, &effects)
+    waiting.forEachInput { run($0, mesh, &effects) }
+    learnOwners(mesh, &effects)
+    replayDeferredMessages(mesh, &effects)
+    for timer in waiting.timers { run(.deadline(timer), mesh, &effects) }
+  }
+
+  private mutating func learnOwners(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for shard in multiplexer.parts.backend.shards.entries.keys.sorted() { learnOwner(of: shard, mesh, &effects) }
+  }
+
   /// Takes the newer of the steward's word and the register's.
   private mutating func learnOwner(of shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    guard shard != .bridge else { return }
+    guard shard != .bridge, pause == nil else { return }
     var owner = mesh.placement(of: shard)?.owner
     if let recorded = mesh.record(of: shard)?.reign, recorded.epoch >= owner?.epoch ?? .none { owner = recorded }
     guard let owner, multiplexer.owner(of: shard) != owner else { return }
@@ -352,10 +399,13 @@ package struct Bridge {
     if case .request(let topic, let body) = message {
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
     }
+    if case .begin = message { admission.removeDeferred(of: id) }
+    // A save waits as it came, because its whole frame is a hundred times as large.
+    guard pause == nil, !admission.hasDeferred(id) else { return admission.postpone(bytes, from: id, &effects) }
     if case .update(let stream, let epoch, let sequence, let update) = message {
       guard let frame = admission.decode(update, from: id) else {
         // The host starts over. A later acknowledgement on the stream would cover the lost save.
-        guard streams[id, stream] != nil || admission.hasDeferred(id) else { return }
+        guard streams[id, stream] != nil else { return }
         return startOver(id, mesh, &effects)
       }
       let whole = frame.withUnsafeBytes {
@@ -363,14 +413,8 @@ package struct Bridge {
       }
       return whole.withUnsafeBytes { receive($0, from: id, mesh, &effects) }
     }
-    if case .begin = message { admission.removeDeferred(of: id) }
-    let (mayServe, hasNewLease) = admission.checkLease(mesh)
-    if hasNewLease { replayDeferredMessages(mesh, &effects) }
-    guard mayServe, !admission.hasDeferred(id), knowsReign(of: message, from: id, mesh, &effects),
-      !admission.awaitsHello(before: message, from: host, mesh)
-    else {
-      return admission.postpone(bytes, from: id, &effects)
-    }
+    guard knowsReign(of: message, from: id, mesh, &effects), !admission.awaitsHello(before: message, from: host, mesh)
+    else { return admission.postpone(bytes, from: id, &effects) }
     updateTrust(of: host, mesh, &effects)
     apply(message, from: host, mesh, &effects)
   }
@@ -411,6 +455,7 @@ package struct Bridge {
   private mutating func replayDeferredMessages(
     of hosts: [HostID]? = nil, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
+    guard pause == nil else { return }
     for host in hosts ?? admission.deferredHosts {
       guard var waiting = admission.removeDeferred(of: host) else { continue }
       while let message = waiting.first {
@@ -488,6 +533,15 @@ package struct Bridge {
   // MARK: The multiplexer
 
   private mutating func run(_ input: MultiplexerInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if pause == nil { step(input, mesh, &effects) } else { pause?.keep(input) }
+  }
+
+  private mutating func step(_ input: MultiplexerInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    switch input {
+    // After a pause, what the multiplexer has just written can be for a connection that has ended.
+    case .upstreamOpened, .upstreamClosed: charServer.discardOutput()
+    default: break
+    }
     multiplexer.handle(input, now: mesh.now, into: &output)
     for message in output.upstream { charServer.write(output.bytes(message)) }
     if output.closesUpstream { charServer.reset() }

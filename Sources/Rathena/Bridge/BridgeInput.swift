@@ -7,6 +7,8 @@ package enum BridgeInput {
   case begin
   /// This host has gained or lost the right to serve.
   case serve(Bool)
+  /// This node has stood still for so many nanoseconds.
+  case stall(UInt64)
   case dialect(LinkDialect)
   case world([ServedShard], WorldRules)
   /// The register or the steward may name a new owner.

@@ -119,16 +119,6 @@ struct BridgeParts {
   mutating func answerFromCache(_ frame: Frame, from stream: Downstream, _ step: inout Step) throws(WireError)
     -> Bool
   {
-    if !isLinked, frame.command == Command.changeServer {
-      // The map-server would drop the player after a minute without an answer, so the player waits at the door instead.
-      let change = try ChangeServerFrame(frame)
-      guard backend.shards.hasMap(change.map), let row = presence.row(account: change.player.account) else {
-        return false
-      }
-      step.answer(stream.id, upTo: ChangeServerFrame.answerSize) { $0.changeGrantedFrame(frame) }
-      sessions.beginCrossing(row, to: change.map, &backend, &step)
-      return true
-    }
     var answers: [[UInt8]]?
     if let player = backend.cache.enteringPlayer(of: frame, presence) {
       answers = try backend.cache.answers(to: frame, of: player, isLinked: isLinked, layout: step.dialect.character)
@@ -153,6 +143,21 @@ struct BridgeParts {
     let first = step.effects.downstream.count
     step.answer(stream, upTo: failure.count) { $0.append(failure) }
     gate.noteUnbooked(first..<step.effects.downstream.count)
+  }
+
+  /// Answers a 2b05 for a map of the mesh. A script may have taken a fee for the warp, so the answer waits for nobody. The
+  /// char-server hears of the crossing when the player's door asks for the next map-server.
+  mutating func grantCrossing(_ frame: Frame, from stream: Downstream, _ step: inout Step) throws(WireError)
+    -> FrameRefusal?
+  {
+    let change = try ChangeServerFrame(frame)
+    guard let row = presence.row(account: change.player.account) else { return .notHere }
+    // The firewall closes the stay.
+    _ = gate.inspect(frame, from: stream.id, in: stream.reign, mayBeRepeated: false, policy, backend.shards, &step)
+    backend.upstream.endRound(of: stream.reign, &step)
+    step.send(to: stream.id, upTo: ChangeServerFrame.answerSize) { $0.changeGrantedFrame(frame) }
+    sessions.beginCrossing(row, to: DoorPlace(map: change.map, x: change.x, y: change.y), &backend, &step)
+    return nil
   }
 
   mutating func refuseCrossing(

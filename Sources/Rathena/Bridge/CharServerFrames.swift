@@ -155,20 +155,6 @@ struct CharServerFrames {
     step.report(.upstreamLost)
   }
 
-  /// Treats an unanswered crossing like one that comes during the outage, because a script may have taken a fee for it.
-  private func grantCrossing(
-    _ entry: ExpectedAnswers.Entry, from stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step
-  ) -> Bool {
-    guard var request = entry.crossing, parts.backend.shards.isCurrent(stream.reign),
-      parts.presence.row(account: entry.player.account)?.reign == stream.reign
-    else { return false }
-    // The bridge has put in the second login number, which a volunteer must not learn.
-    request.overwrite(at: 10) { $0.u32(0) }
-    return request.asFrame(step.dialect.toCharServer) { frame -> Bool in
-      (try? parts.answerFromCache(frame, from: stream, &step)) == true
-    } ?? false
-  }
-
   /// A map-server would wait a minute for a lost answer. It sends the player away instead, and the door brings the player back.
   private func giveUp(_ entry: ExpectedAnswers.Entry, _ parts: inout BridgeParts, _ step: inout Step) {
     if entry.kind == .guildStorage { parts.guildStorages.end(entry, by: nil, &parts.backend, &step) }
@@ -177,7 +163,6 @@ struct CharServerFrames {
       step.answer(stream.id, upTo: 19) { $0.authRefusedFrame(request) }
     } else if entry.kind == .changeServer, let address = entry.address {
       step.counters.answeredHere &+= 1
-      if grantCrossing(entry, from: stream, &parts, &step) { return step.reach(.crossingGrantedWithoutAnswer) }
       parts.refuseCrossing(of: entry.player, address, stream.id, &step)
     } else if entry.kind == .clans, stream.phase == .listed, !step.effects.closedStreams.contains(stream.id) {
       // A map-server asks for clans once per link.
@@ -195,10 +180,10 @@ struct CharServerFrames {
     let route = FrameCatalogue.route(of: frame.command) ?? .everyone(.all)
     if route == .bridge { return receiveHandshake(frame, &parts, &step) }
     guard parts.isActive else {
-      // Only a new link puts it back into its mail, and a paused bridge would keep this one.
+      // Only a new link puts it back into its mail, and a standby would keep this one.
       if frame.command == Command.attachment, parts.settings.isDatabaseReplicated { return reset(&parts, &step) }
       if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
-      // After the pause, this link counts the mail as delivered.
+      // If this bridge serves again, this link counts the mail as delivered.
       if UnstoredRefunds.isRefund(frame) { PaidRequests.record(undelivered: frame, &step) }
       parts.creations.takeRequest(answeredBy: frame)
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
@@ -423,7 +408,7 @@ struct CharServerFrames {
     return map.map { shards.shard(of: $0) == shard } ?? true
   }
 
-  /// 2b06.
+  /// 2b06, for an announcement or for a map outside the mesh.
   private func receiveCrossing(_ frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
     guard let answer = try? ChangeServerFrame(frame),
       let entry = parts.backend.upstream.requests.request(
@@ -433,10 +418,8 @@ struct CharServerFrames {
       return parts.doorRequests.announcementAnswered(
         answer, of: door, &parts.sessions, parts.backend, &step)
     }
-    // On its next link, the host resends the player's saves and asks again. Both need the row where it is.
     guard let stream = entry.stream.flatMap({ parts.backend.servers[$0] }), let address = entry.address else {
-      step.counters.withoutReceiver &+= 1
-      return step.reach(.crossingAnsweredAfterItsLink)
+      return forward(frame, to: nil, &parts, &step)
     }
     var bytes = written(frame.count) { $0.frame(frame, address: address, at: ChangeServerFrame.addressOffset) }
     if parts.policy.isVolunteer(stream.reign.host) { bytes.overwrite(at: 10) { $0.u32(0) } }
@@ -445,11 +428,7 @@ struct CharServerFrames {
     guard let row = parts.presence.row(account: answer.player.account),
       row.reign == entry.reign.map(parts.backend.shards.reignToday)
     else { return }
-    if parts.backend.upstream.link.isNeighbour(entry.address) {
-      parts.sessions.left(row.player.account, &parts.backend, &step)
-    } else {
-      parts.sessions.beginCrossing(row, to: answer.map, &parts.backend, &step)
-    }
+    parts.sessions.left(row.player.account, &parts.backend, &step)
   }
 
   /// 2b21. The map-server may have a new link by now.

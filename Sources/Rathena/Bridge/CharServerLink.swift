@@ -80,6 +80,8 @@ struct CharServerLink {
 
   mutating func reset() { isResetting = true }
 
+  mutating func discardOutput() { (pending, isResetting) = ([], false) }
+
   /// Turns everything written since the last call into one socket write.
   mutating func flush(isLinked: Bool, _ effects: inout RathenaEffects) {
     if let connection {

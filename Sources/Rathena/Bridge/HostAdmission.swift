@@ -11,7 +11,6 @@ struct HostAdmission {
   private var trust: [HostID: HostTrust] = [:]
   /// Messages that wait until this bridge has heard of their reign or their sender's certificate, or has a lease again.
   private var deferred: [HostID: MessageQueue] = [:]
-  private var waitsForLease: Bool = false
   /// For each host whose mail has had to wait on its present link, when it began to.
   private var mailWaits: [HostID: UInt64] = [:]
 
@@ -42,22 +41,11 @@ struct HostAdmission {
     (deferred[host], histories[host], mailWaits[host]) = (nil, nil, nil)
   }
 
-  mutating func stopServing() {
-    waitsForLease = false
-    (deferred, histories, mailWaits) = ([:], [:], [:])
-  }
+  mutating func stopServing() { (deferred, histories, mailWaits) = ([:], [:], [:]) }
 
   /// The whole save. Nil when the update does not fit the host's earlier saves.
   mutating func decode(_ update: SaveUpdate, from id: HostID) -> [UInt8]? {
     try? histories[id, default: SaveHistory()].decode(update)
-  }
-
-  /// After a stall, messages can arrive before the news that another bridge has taken over.
-  mutating func checkLease(_ mesh: any MeshView) -> (mayServe: Bool, isNew: Bool) {
-    let mayServe = mesh.mayAct(for: .bridge) || mesh.otherBridges.isEmpty
-    let hasNewLease = mayServe && waitsForLease
-    waitsForLease = !mayServe
-    return (mayServe, hasNewLease)
   }
 
   /// Nil when nothing has changed since the last call.

@@ -176,10 +176,6 @@ struct HostFrames {
       return .staleReign
     }
     guard isPreparing || stream.phase == .serving else { return .notServing }
-    if frame.command == Command.changeServer, let ids = try? frame.subject(), let account = ids.account {
-      let shard: ShardID? = parts.policy.accounts.record(of: ids)?.shard
-      parts.sessions.takeBack(account, to: stream.reign, enteredLast: shard, parts.backend, &step)
-    }
     return authorise(frame, from: Sender(stream), until: deadline, &parts, &step)
   }
 
@@ -225,6 +221,10 @@ struct HostFrames {
     case Command.sendMail: ReturnedAttachment.receiver(of: frame, layout: dialect.mail)
     default: nil
     }
+  }
+
+  mutating func postponeParked(by span: UInt64, _ step: inout Step) {
+    if parked.postponeDeadlines(by: span) { step.schedule(.parked, after: ParkedFrames.patience) }
   }
 
   mutating func retryParked(_ parts: inout BridgeParts, _ step: inout Step) {
@@ -315,6 +315,8 @@ struct HostFrames {
       guard !parts.isStopping else { return nil }
       try parts.boundItems.add(frame, askedIn: stream.reign, &step)
       parts.advanceBoundItems(&step)
+    case Command.changeServer where try parts.backend.shards.hasMap(ChangeServerFrame(frame).map):
+      return try parts.grantCrossing(frame, from: stream, &step)
     case Command.changeServer, Command.backToCharSelect:
       let stated = try withStatedLogin(frame, parts.sessions, isVolunteer: isVolunteer, step.dialect)
       return stated.asFrame(step.dialect.toCharServer) {

@@ -12,7 +12,7 @@ package struct Multiplexer {
   private var dialect: LinkDialect = .stock
   private var hosts: HostFrames = HostFrames()
   private var charServer: CharServerFrames = CharServerFrames()
-  /// An attachment that is restored after that pause may exist only on this host.
+  /// The bridge has stopped serving before a commit. An attachment that is restored afterwards may exist only on this host.
   private var hasPausedBeforeCommit: Bool = false
   private var isOnlyBridge: Bool = false
 
@@ -47,6 +47,10 @@ package struct Multiplexer {
   func areKeepalivesAnswered(by pieces: [[UInt8]]) -> Bool {
     let unanswered: Int = parts.backend.upstream.requests.count(of: .keepalive)
     return unanswered > 0 && charServer.countKeepaliveAnswers(in: pieces, dialect: dialect) >= unanswered
+  }
+
+  func isFenceOverdue(on connection: UInt32, at time: UInt64) -> Bool {
+    parts.backend.upstream.link.connection == connection && parts.backend.upstream.link.isLastAnswerOverdue(at: time)
   }
 
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
@@ -95,6 +99,11 @@ package struct Multiplexer {
     }
     switch input {
     case .active(let isActive): setActive(isActive, &step)
+    case .stall(let span):
+      parts.backend.upstream.link.excuseSilence(for: span, at: step.time)
+      parts.backend.upstream.checks.postponeDeadlines(by: span)
+      hosts.postponeParked(by: span, &step)
+    case .fence: parts.backend.upstream.fence(&step)
     case .dialect(let dialect): self.dialect = dialect
     case .worldRules(let rules):
       parts.relay.adopt(rules, at: step.time)

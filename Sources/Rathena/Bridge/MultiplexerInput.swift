@@ -81,6 +81,10 @@ package enum MultiplexerInput {
   /// Answers a `DoorQuestion`. Nil: the player stays at this door.
   case nextDoor(DoorID, DoorAddress?)
 
+  /// The bridge has stood still for so many nanoseconds, which count against nobody.
+  case stall(UInt64)
+  /// The bridge pauses, and another one may begin to write.
+  case fence
   /// Whether no other host has the role of a bridge.
   case onlyBridge(Bool)
   /// The replicas have all changes up to this `MultiplexerEffects.commitTicket`.

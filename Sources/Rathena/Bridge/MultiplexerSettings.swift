@@ -23,8 +23,8 @@ package struct MultiplexerSettings: Sendable {
   package var mapLimit = 2_040
   /// A stock map-server asks when its link was silent for 60 s. A third of that: two may get lost in a stalled char-server.
   package var keepalive = Nanoseconds.seconds(20)
-  /// The link is given up when nothing came for so long; stock gives up at twice 60 s.
-  package var silence = Nanoseconds.seconds(60)
+  /// The link is given up when nothing came for so long, as stock does.
+  package var silence = Nanoseconds.seconds(120)
   /// Char-links at once: one map-server per shard and host, and one standby.
   package var streamLimit = 1_024
   /// Kept for the char-server while it is away.
@@ -38,6 +38,8 @@ package struct MultiplexerSettings: Sendable {
   package var proofWait = Nanoseconds.seconds(1)
   /// A door's question waits so long for a map-server; the door may ask again.
   package var doorWait = Nanoseconds.seconds(30)
+  /// A re-entry that has waited this long for the char-server is served from the cache.
+  package var databasePatience: UInt64 = Nanoseconds.milliseconds(500)
   /// How often it is looked at besides what changes.
   package var doorLook = Nanoseconds.seconds(1)
   /// A map-server that stops sends all clients away, and says so to the bridge a moment later, by another way: who is meant

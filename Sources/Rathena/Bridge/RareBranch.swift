@@ -1,11 +1,9 @@
 /// A branch of the bridge that only an unlucky order of events reaches. A long soak of the simulator must reach each.
 package enum RareBranch: String, CaseIterable, Sendable {
-  /// The char-server has answered a logout from before a pause, and the host has not resent its saves yet.
+  /// The char-server has answered a logout from before the bridge last stopped serving, and the host has not resent its saves yet.
   case logoutAnsweredBeforeResend
-  /// The host that has asked for a crossing has lost its link before the answer, and will ask again.
-  case crossingAnsweredAfterItsLink
-  /// The answer to a crossing was lost with the char-server's link, or with the previous bridge.
-  case crossingGrantedWithoutAnswer, crossingTakenBack
+  /// The char-server is slow, so a player has entered from the cache.
+  case entryAheadOfCharServer
   /// A mail without an answer was looked up in the database.
   case mailRepeated, mailLeftOut
   /// The answer with an attachment was lost, and the claim has replaced it.

@@ -185,14 +185,16 @@ package struct MapDoor {
     case .greeting: greet(bytes, now: now, into: &effects)
     case .playing,
       .entering where !entry.isIn && !entry.awaitsFirstAnswer:
+      var asksForTick: Bool = false
       write(.toServer, upTo: 2 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
         door.cutOfClient(bytes, into: &effects) { door, packet, _ in
           guard door.mayPass(packet, now: now) else { return }
+          if ClientPacket.command(of: packet) == ClientPacket.askTick { asksForTick = true }
           if door.isClientRaw { writer.append(packet) } else { ClientPacket.pass(packet, into: &writer) }
         }
         door.counters.toServer &+= UInt64(writer.count)
       }
-      leaveSilentServer(now: now, into: &effects)
+      if asksForTick { answerForSilentServer(now: now, into: &effects) }
     case _ where entry.isIn:
       // An answer is never longer than its question.
       write(.toClient, upTo: 3 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
@@ -476,9 +478,13 @@ package struct MapDoor {
     beginLimbo(.lost, now: now, into: &effects)
   }
 
-  /// It hangs, or the way to it does. A client would give up too.
-  private mutating func leaveSilentServer(now: Now, into effects: inout MapDoorEffects) {
-    guard let since = unansweredSince, now.monotonic &- since >= settings.serverSilence, canReturn(now) else { return }
+  /// A re-entry would lead to the same slow map-server, so the door only keeps the client from giving up.
+  private mutating func answerForSilentServer(now: Now, into effects: inout MapDoorEffects) {
+    guard let since = unansweredSince, now.monotonic &- since >= settings.tickPatience, canReturn(now) else { return }
+    write(.toClient, upTo: 6, into: &effects) { door, writer, _ in writer.tickPacket(door.standing.tick(now)) }
+    counters.ticksAnswered &+= 1
+    effects.answersForServer = true
+    guard now.monotonic &- since >= settings.serverSilence else { return }
     effects.closesServer = true
     loseServer(now: now, into: &effects)
   }

@@ -46,6 +46,8 @@ package struct MapDoorEffects {
   package var opensServer: Reign?
   /// The client's socket, when `toClient` is written. Nothing follows.
   package var closesClient: MapDoorEnd?
+  /// `toClient` has a packet of the door's own, although the map-server's stream goes on.
+  var answersForServer: Bool = false
   package var deadlines: [Deadline] = []
   package var events: [MapDoorEvent] = []
 
@@ -65,6 +67,7 @@ package struct MapDoorEffects {
     closesServer = false
     opensServer = nil
     closesClient = nil
+    answersForServer = false
     deadlines.clear()
     events.clear()
   }
@@ -131,9 +134,11 @@ package struct MapDoorSettings: Sendable {
   /// Map-servers that a player may lose in `lossSpan`. More: it is he who makes them close.
   package var lossLimit = 8
   package var lossSpan = Nanoseconds.seconds(60)
-  /// A map-server that has not answered a client's tick for so long is left. Clients ask every ten seconds or so, and give
-  /// up after half a minute; a door answers them.
-  package var serverSilence = Nanoseconds.seconds(15)
+  /// After so long without an answer from the map-server, the door answers the client's ticks. Clients ask every ten
+  /// seconds or so, and give up after half a minute.
+  package var tickPatience: UInt64 = Nanoseconds.seconds(5)
+  /// After so long, the map-server is left. Its host ends one that hangs much sooner.
+  package var serverSilence = LinkLimits.limbo
   /// Nil: packets are not checked.
   package var checks: PacketRules?
 

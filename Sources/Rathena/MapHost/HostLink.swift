@@ -25,6 +25,7 @@ package struct HostLink {
 
   /// 2b17, 2b26 and the like while the bridge is away: far more than a map-server says in a takeover.
   package static let heldLimit = 1 << 20
+  static let (loadPet, pet): (UInt16, UInt16) = (0x3081, 0x3881)
 
   package internal(set) var counters = HostLinkCounters()
   var frameCounts: FrameCounts = FrameCounts()
@@ -68,6 +69,8 @@ package struct HostLink {
   var unreadLists: Set<CharacterList> = []
   /// Characters who have asked for the attachment of a mail during this stay.
   var mailReaders: Set<UInt32> = []
+  /// Accounts whose pet has been asked for. A slow char-server may still owe an answer to the player's last map-server.
+  var petOwners: Set<UInt32> = []
   package internal(set) var guildStorages = OpenGuildStorages()
   /// 2b00 so far, and the 2b23 that each brings: what was written before a ping has been read when it is answered.
   var pings: UInt64 = 0

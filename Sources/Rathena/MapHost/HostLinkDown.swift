@@ -157,6 +157,8 @@ extension HostLink {
     case Command.statusChanges:
       if wasAsked, let account = try? answer.u32(at: 4) { arrivals.end(account) }
       return true
+    // rAthena would make a second pet.
+    case HostLink.pet: return (try? answer.u32(at: 4)).flatMap { petOwners.remove($0) } != nil
     case Command.quests, Command.achievements:
       // One that comes behind his final save is read by nobody.
       guard let list = CharacterList(answer), wasAsked else { return false }

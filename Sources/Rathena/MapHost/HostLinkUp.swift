@@ -174,6 +174,9 @@ extension HostLink {
     {
       mailReaders.insert(character)
     }
+    if frame.command == HostLink.loadPet, petOwners.count < LinkLimits.players, let account = try? frame.u32(at: 2) {
+      petOwners.insert(account)
+    }
     transfers.note(frame)
   }
 
@@ -182,6 +185,7 @@ extension HostLink {
     questions.forget(player)
     arrivals.end(player.account)
     mailReaders.remove(player.character)
+    petOwners.remove(player.account)
     held.noteDeparture(of: player.character)
   }
 

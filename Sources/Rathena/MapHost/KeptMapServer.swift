@@ -65,7 +65,7 @@ struct KeptMapServer {
   }
 
   /// Players wait for it, so it does not wait for standbys and empty shards to load.
-  var isUrgent: Bool { wish.map { $0.isOwner && $0.players > 0 } ?? false }
+  var isUrgent: Bool { wish.map { ($0.isOwner || $0.isAwaited) && $0.players > 0 } ?? false }
 
   /// Why a running one has to end.
   var reasonToStop: MapServerStop? {
@@ -96,6 +96,14 @@ struct KeptMapServer {
     let longest = quietSince &+ MapServerKeeper.standbySilenceLimit
     // One that reads all its scripts anew prints and does nothing else.
     return hasServed ? min(longest, max(quietSince, printedAt) &+ MapServerKeeper.silenceLimit) : longest
+  }
+
+  mutating func excuse(for span: UInt64, at now: UInt64) {
+    func shift(_ moment: inout UInt64) { if moment > 0 { moment = min(moment &+ span, now) } }
+    shift(&quietSince)
+    shift(&printedAt)
+    shift(&askedToEndAt)
+    if case .ending(let killAt) = phase { phase = .ending(killAt: killAt &+ span) }
   }
 
   mutating func begin(_ server: MapServer, _ wish: MapServerWish) {

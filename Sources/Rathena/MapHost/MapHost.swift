@@ -13,8 +13,8 @@ package enum MapHostInput {
   /// Asks the serving map-servers for a sign of life.
   case probe
   case dialect(LinkDialect)
-  /// The lengths of the packets for clients, if they are known.
-  case clientPackets(FrameTable?)
+  /// The lengths of the packets for and from clients, if they are known.
+  case clientPackets(FrameTable?, fromClients: FrameTable? = nil)
   /// Maps that are copied into instances.
   case templates(Set<LinkMapName>)
   case permits(PermitTable?)
@@ -63,7 +63,7 @@ package enum MapHostEvent: Sendable {
   case mapState(ShardID, MapStateEvent)
   case reloaded(ShardID, ReloadAnswer)
   /// The shard's records at its marker. The shell keeps them for the bridge.
-  case marked(ShardID, cut: UInt64, records: [MapRecordChange])
+  case marked(ShardID, cut: UInt64, records: MapRecords)
   /// `seats` now includes shards of a host that may have failed.
   case mayInherit
   /// The outbox has no room for a save.
@@ -72,6 +72,8 @@ package enum MapHostEvent: Sendable {
   case notADoor(HostID)
   /// A player re-enters, because too much output waited for the link to this door.
   case outputOverrun(HostID)
+  /// A player's stream has ended, because it has brought too much input from this door.
+  case inputOverrun(HostID)
   /// The map-server's players re-enter, because it has sent a malformed frame on the play link.
   case malformedPlay(ShardID)
 }
@@ -80,7 +82,7 @@ package enum MapHostEvent: Sendable {
 /// their shards.
 package struct MapHost {
   enum TimerKind: UInt8 {
-    case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry, batch, closed
+    case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry, batch, closed, slices
   }
 
   /// At least `ShardSettings.moveLimit`. By then a move has been cancelled, or the shard is held until its outcome is known.
@@ -132,7 +134,7 @@ package struct MapHost {
     case .privateDatabase: links.hasPrivateDatabase = true
     case .freshStart(let game): links.startFresh(from: game)
     case .dialect(let dialect): links.use(dialect)
-    case .clientPackets(let table): players.use(table)
+    case .clientPackets(let table, let fromClients): players.use(table, fromClients: fromClients)
     case .permits(let permits): links.permits = permits
     case .templates(let templates): links.use(templates: templates)
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
@@ -192,6 +194,7 @@ package struct MapHost {
     if links.takeWishToSendMore() {
       effects.schedule(TimerKind.moreSaves.rawValue, for: .mapHost, at: mesh.now.monotonic)
     }
+    if links.takeWishForSlices() { effects.schedule(TimerKind.slices.rawValue, for: .mapHost, at: mesh.now.monotonic) }
   }
 
   private mutating func fire(_ timer: Timer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -206,6 +209,7 @@ package struct MapHost {
       guard links.isBridgeThere, let (epoch, next) = handovers.plan(of: shard, token: timer.token) else { return }
       effects.sendToBridge(.moving(shard, epoch, to: next))
     case .ping: ping(mesh, &effects)
+    case .slices: links.advanceSlices(mesh, &effects)
     case .closed: if players.closedSockets.needPing(links) { links.ping(mesh, &effects, as: .probe) }
     case .entrance: players.lookAtEntrance(of: shard)
     case .batch: players.endBatch(mesh, &effects)
@@ -255,8 +259,11 @@ package struct MapHost {
       let isDoor = mesh.host(host).roles.contains(.door)
       if !isDoor { events.append(.notADoor(host)) }
       let isOpen = links.serves(shard) && mesh.now.monotonic >= closedUntil[shard] ?? 0
-      if !(isDoor && isOpen && players.open(stream, to: shard)) { effects.send(.ended(number), to: host) }
-    case .toServer(_, let bytes): players.deliver(bytes, of: stream, mesh, &effects)
+      if !(isDoor && isOpen && players.open(stream, to: shard, now: mesh.now)) {
+        effects.send(.ended(number), to: host)
+      }
+    case .toServer(_, let bytes):
+      if !players.deliver(bytes, of: stream, mesh, &effects) { events.append(.inputOverrun(host)) }
     case .keep(_, let token): players.keep(stream, token: token, now: mesh.now)
     case .mark(_, let offset): players.announce(offset, on: stream)
     case .takeOver(_, let old, let token, let offset):

@@ -44,8 +44,6 @@ package struct MapServerKeeper {
   package static let noticeTime: UInt64 = Nanoseconds.seconds(3)
   /// For a successor that has been asked to load, and has not reported.
   package static let replacementPause = Nanoseconds.seconds(30)
-  /// A deadline that comes later than this says that this host stood still, and so could not hear anybody.
-  private static let lateness = Nanoseconds.seconds(1)
 
   private let settings: MapServerKeeperSettings
   private var kept: [ShardID: KeptMapServer] = [:]
@@ -87,6 +85,12 @@ package struct MapServerKeeper {
     case .news(.printed, let server):
       if kept[server.shard]?.server == server { kept[server.shard]?.printedAt = now.monotonic }
       return
+    case .news(.waited(let span), let server):
+      if kept[server.shard]?.server == server { kept[server.shard]?.excuse(for: span, at: now.monotonic) }
+      return
+    case .stall(let span):
+      for shard in kept.keys { kept[shard]?.excuse(for: span, at: now.monotonic) }
+      return
     case .news(let news, let server): take(news, of: server, now)
     case .stopAll: isStopping = true
     case .deadline(let timer):
@@ -104,6 +108,11 @@ package struct MapServerKeeper {
 
   /// Whether the process that the shard has now has served players.
   package func hasServed(_ shard: ShardID) -> Bool { kept[shard].map { $0.hasProcess && $0.hasServed } ?? false }
+
+  /// Whether the shard's process is a standby that is still loading, and for which nobody waits.
+  package func loadsAtLeisure(_ shard: ShardID) -> Bool {
+    kept[shard].map { $0.isLoading && $0.wish?.isOwner == false && $0.wish?.isAwaited == false } ?? false
+  }
 
   package var loadingCount: Int { kept.values.count(where: \.isLoading) }
 
@@ -224,16 +233,14 @@ package struct MapServerKeeper {
     case .unlinked: entry.isLinked = false
     case .outdated: entry.mustStop = .outdated
     case .moving: entry.mustStop = entry.replacement?.hasBegun ?? false ? .otherFiles : .moving
-    case .heard, .printed: break
+    case .heard, .printed, .waited: break
     }
     kept[server.shard] = entry
   }
 
   private mutating func lookForHangs(_ now: Now, into effects: inout MapServerKeeperEffects) {
-    let late = now.monotonic &- (armed?.at ?? now.monotonic)
     for shard in sortedShards {
       guard var entry = kept[shard], let server = entry.server else { continue }
-      if late >= MapServerKeeper.lateness { entry.quietSince = now.monotonic }
       if let moment = entry.hangsAt, moment <= now.monotonic {
         let reason = entry.isLinked ? MapServerStop.silent : .notLinked
         effects.events.append(.stopping(server, reason))

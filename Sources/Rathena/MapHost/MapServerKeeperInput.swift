@@ -18,6 +18,8 @@ package struct MapServerWish: Hashable, Sendable {
   package var players: Int = 0
   /// Another host has loaded a standby with the newest files.
   package var hasSuccessor: Bool = false
+  /// The shard's owner is silent, and the takeover waits for this standby.
+  package var isAwaited: Bool = false
 
   package init(shard: ShardID, name: String, maps: [String], edition: UInt32 = 0, isOwner: Bool, isHeld: Bool) {
     self.shard = shard
@@ -51,6 +53,8 @@ package enum MapServerNews: Hashable, Sendable {
   case linked
   /// Anything has come from it.
   case heard
+  /// It has waited so many nanoseconds for a processor or the disk, which count against none of its limits.
+  case waited(UInt64)
   /// It has been let in (2afb): players may be there from now on.
   case serving
   case unlinked
@@ -90,6 +94,8 @@ package enum MapServerKeeperInput: Sendable {
   case notStarted(MapServer, MapServerObstacle)
   case exited(MapServer, MapServerExit)
   case news(MapServerNews, of: MapServer)
+  /// The node has stood still for so many nanoseconds, and so could not hear anybody.
+  case stall(UInt64)
   /// The node ends: nothing is started any more.
   case stopAll
   case deadline(Timer)

@@ -23,6 +23,9 @@ package struct MapServerLinks {
     var isDistrusted: Bool = false
     /// Of the shard's last map-server, if the bridge knows it.
     var authorClass: UInt8?
+    var restore: MapState.Restore?
+    /// What the extension gets after the restore.
+    var afterRestore: [UInt8] = []
 
     var hasExtension: Bool { extensionLink.state == .active }
   }
@@ -51,6 +54,8 @@ package struct MapServerLinks {
   private(set) var seats: [ShardID: Seat] = [:]
   /// One for each seat.
   private var states: [ShardID: MapState] = [:]
+  /// Shards that this host owns, and whose journal it is still reading.
+  private var replays: [ShardID: (reign: Reign, replay: MapJournal.Replay)] = [:]
   private var outlet: BridgeOutlet = BridgeOutlet()
   /// Of the present bridge, or else of the last one.
   private var bridgeRevision: LinkRevision = .first
@@ -64,6 +69,8 @@ package struct MapServerLinks {
   private var isEnding: Bool = false
   /// The outbox has more to send than fits into one turn.
   private var hasMoreSaves: Bool = false
+  /// A replay or a restore has further slices, and no timer for them yet.
+  private var hasMoreSlices: Bool = false
   /// Everything but what open links have received, which they count themselves.
   private var counted: FrameCounts = FrameCounts()
 
@@ -175,7 +182,7 @@ package struct MapServerLinks {
     else { return batch }
     for refund in refunds {
       counted.toMapServer[refund.command, default: 0] &+= 1
-      effects.write(ExtensionMessage.relay(refund.message), to: id)
+      write(.relay(refund.message), to: id, &effects)
     }
     if !refunds.isEmpty { handle(.probe, id, mesh, &effects) }
     return entries[id]?.refunds.takeBatch()
@@ -239,24 +246,56 @@ package struct MapServerLinks {
   /// This host owns the shard in this reign and may act.
   mutating func begin(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let shard = reign.shard
+    var replayed: (journal: MapJournal, recovery: MapJournal.Recovery)?
+    if states[shard] == nil, erased?.contains(shard) ?? true {
+      replayed = advanceReplay(for: reign, mesh)
+      guard replayed != nil else { return }
+    }
     seats[shard] = Seat(reign: reign, mayAct: true)
-    if states[shard] != nil {
-      rewrite(shard, mesh, &effects)
-    } else if erased?.insert(shard).inserted == true {
+    if let replayed {
       states[shard] = MapState(reign)
-      MapState.erase(shard, mesh, &effects)
-      if let saved = restored[shard] { states[shard]?.adopt(saved.records, now: mesh.now, &effects) }
-    } else {
-      states[shard] = MapState(reign)
-      for save in states[shard]?.recover(mesh, &effects) ?? [] {
+      for save in states[shard]?.recover(replayed.journal, replayed.recovery, mesh, &effects) ?? [] {
         save.key.withUnsafeBytes { key in
           save.value.withUnsafeBytes { handle(.logged(shard, key: key, value: $0), mesh, &effects) }
         }
       }
+    } else if states[shard] != nil {
+      rewrite(shard, mesh, &effects)
+    } else {
+      erased?.insert(shard)
+      states[shard] = MapState(reign)
+      MapState.erase(shard, mesh, &effects)
+      if let saved = restored[shard] { states[shard]?.adopt(saved.records, now: mesh.now, &effects) }
     }
     for id in links(of: shard) { handle(.reign(reign), id, mesh, &effects) }
     handle(.owner(reign), mesh, &effects)
     resume(shard, mesh, &effects)
+  }
+
+  /// Nil while slices remain.
+  private mutating func advanceReplay(for reign: Reign, _ mesh: any MeshView)
+    -> (journal: MapJournal, recovery: MapJournal.Recovery)?
+  {
+    var replay =
+      replays.removeValue(forKey: reign.shard).flatMap { $0.reign == reign ? $0.replay : nil }
+      ?? MapJournal.Replay(mesh.entries(of: reign.shard, prefix: JournalEntry.prefix))
+    replay.advance()
+    if let result = replay.result { return result }
+    (replays[reign.shard], hasMoreSlices) = ((reign, replay), true)
+    return nil
+  }
+
+  mutating func takeWishForSlices() -> Bool {
+    defer { hasMoreSlices = false }
+    return hasMoreSlices
+  }
+
+  /// One slice of each replay and restore. The replay of a paused shard goes on with its next `begin`.
+  mutating func advanceSlices(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for reign in replays.values.map(\.reign).sorted(by: { $0.shard < $1.shard }) where mesh.mayAct(for: reign.shard) {
+      begin(reign, mesh, &effects)
+    }
+    for id in entries.keys.sorted() { advanceRestore(id, mesh, &effects) }
   }
 
   /// The shard's log may lack the latest writes.
@@ -290,12 +329,14 @@ package struct MapServerLinks {
 
   /// Another host has the shard: whoever played for it here has no say any more.
   mutating func lose(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    replays[shard] = nil
     guard seats.removeValue(forKey: shard) != nil else { return }
     (unlinked[shard], states[shard]) = (nil, nil)
     outlet.abandon(shard, into: &effects)
     handle(.lost(shard), mesh, &effects)
     for id in links(of: shard) {
       entries[id]?.waiting = []
+      entries[id]?.restore = nil
       if entries[id]?.link.state == .serving { effects.actions.append(.close(id)) }
     }
   }
@@ -484,7 +525,7 @@ package struct MapServerLinks {
         counted.toMapServer[Command.of($0), default: 0] &+= 1
         forgetMail(answeredBy: $0, on: id, mesh, &effects)
       }
-      effects.write(ExtensionMessage.relay(message), to: id)
+      write(.relay(message), to: id, &effects)
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
     case .endCut(let cut): endCut(cut, mesh, &effects)
     case .verdict, .order, .blocks, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply, .mark:
@@ -533,12 +574,14 @@ package struct MapServerLinks {
     for message in said.toMapServer {
       counted.toMapServer[Command.of(effects.bytes(of: message)), default: 0] &+= 1
       if hasExtension {
-        effects.write(ExtensionMessage.link(effects.bytes(of: message)), to: id)
+        write(.link(effects.bytes(of: message)), to: id, &effects)
       } else {
         effects.actions.append(.write(id, message))
       }
     }
     for event in said.events { events.append(.mapServer(shard, event)) }
+    // A takeover may be waiting for this standby.
+    if said.events.contains(.loggedIn) { effects.commands.append(.ready(loaded)) }
     if said.closesMapServer { effects.actions.append(.close(id)) }
     if said.asksForSaves { handle(.resend(reign), mesh, &effects) }
   }
@@ -549,8 +592,27 @@ package struct MapServerLinks {
     if outlet.revision >= .relay, entries[id]?.link.state == .serving {
       send(.relay(stream: number, message), of: shard, &effects)
     } else if let receipt = message.receipt(receivers: 0) {
-      effects.write(ExtensionMessage.relay(receipt), to: id)
+      write(.relay(receipt), to: id, &effects)
     }
+  }
+
+  private mutating func write(_ message: ExtensionMessage, to id: PlainConnectionID, _ effects: inout RathenaEffects) {
+    guard entries[id]?.restore != nil else { return effects.write(message, to: id) }
+    entries[id]?.afterRestore += written(message.sizeLimit) { message.write(into: &$0) }
+  }
+
+  private mutating func advanceRestore(_ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard var restore = entries[id]?.restore.take(), let shard = entries[id]?.link.reign.shard,
+      let messages = states[shard]?.advance(&restore, now: mesh.now, &effects)
+    else { return }
+    for message in messages { effects.write(message, to: id) }
+    guard case .restore? = messages.last else {
+      entries[id]?.restore = restore
+      hasMoreSlices = true
+      return
+    }
+    if let rest = entries[id]?.afterRestore, !rest.isEmpty { rest.withUnsafeBytes { effects.write($0, to: id) } }
+    entries[id]?.afterRestore = []
   }
 
   /// The map-server is about to be admitted.
@@ -563,10 +625,14 @@ package struct MapServerLinks {
       let saved = restored.removeValue(forKey: shard)
       let screen = StateScreen(permits, shard: shard, authorClass: saved?.authorClass ?? entry.authorClass, mesh)
       let isDistrusted = saved?.isDistrusted ?? entry.isDistrusted
-      let messages = states[shard]?.restore(
+      let restore = states[shard]?.beginRestore(
         into: entry.process, isDistrusted: isDistrusted, screen: screen, now: mesh.now, &effects)
-      for message in messages ?? [] { effects.write(message, to: id) }
-      if case .restore(hasState: true, isReduced: false)? = messages?.last { hasShopRecords = true }
+      if restore == nil, states[shard] != nil {
+        effects.write(ExtensionMessage.restore(hasState: true, isReduced: false), to: id)
+      }
+      hasShopRecords = restore == nil ? states[shard] != nil : states[shard]?.isRestoredWhole == true
+      entries[id]?.restore = restore
+      advanceRestore(id, mesh, &effects)
     } else {
       states[shard]?.discard(&effects)
     }

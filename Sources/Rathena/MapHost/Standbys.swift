@@ -9,6 +9,8 @@ package struct MapServerSeat: Hashable, Sendable {
   package var isHeld: Bool
   /// Players on the shard or waiting for it, as last reported.
   package var players: Int = 0
+  /// The shard's owner is silent, and the takeover waits for this standby.
+  package var isAwaited: Bool = false
 
   package static let standby: MapServerSeat = MapServerSeat(isOwner: false, isHeld: false)
 }
@@ -19,11 +21,15 @@ struct Standbys {
   private static let preparedFor: UInt64 = Nanoseconds.seconds(90)
   /// How long a loaded map-server keeps its place after another host has become first in line. Loading one takes seconds.
   private static let grace: UInt64 = Nanoseconds.seconds(60)
-  /// Longer than a takeover takes with any profile.
+  /// How long an heir goes on loading although gossip has nothing against the owner, whose link has closed.
   private static let headStart: UInt64 = Nanoseconds.seconds(6)
+  /// Each further heir begins to load this much later, because the first one may be unable to.
+  private static let nextHeirDelay: UInt64 = Nanoseconds.seconds(5)
 
   /// Shards that this host is about to get, with the end of the wait.
   private var prepared: [ShardID: UInt64] = [:]
+  /// Shards whose owner may have failed.
+  private var inherited: [ShardID: (owner: HostID, since: UInt64)] = [:]
   /// Shards with a standby, with the end of its grace.
   private var loaded: [ShardID: UInt64] = [:]
 
@@ -36,14 +42,31 @@ struct Standbys {
 
   /// Starts loading while the suspected owner's leases run out. Returns whether there is anything to load.
   mutating func prepareToInherit(from owner: HostID, _ mesh: any MeshView) -> Bool {
-    let inherited = mesh.placements.filter {
-      $0.owner?.host == owner && $0.heirs(of: owner).first == mesh.ownHost && $0.shard != .bridge
-        && loaded[$0.shard] == nil
+    let shards = mesh.placements.filter {
+      $0.owner?.host == owner && $0.heirs(of: owner).contains(mesh.ownHost) && $0.shard != .bridge
     }
-    for entry in inherited {
-      prepared[entry.shard] = max(prepared[entry.shard] ?? 0, mesh.now.monotonic &+ Standbys.headStart)
+    for entry in shards where inherited[entry.shard]?.owner != owner {
+      inherited[entry.shard] = (owner, mesh.now.monotonic)
     }
-    return !inherited.isEmpty
+    return shards.contains { loaded[$0.shard] == nil }
+  }
+
+  /// The inherited shards that this host must load. An owner with an open link keeps its shard until one heir has.
+  private mutating func awaitedShards(hasStandby: (ShardID, HostID) -> Bool, _ mesh: any MeshView) -> [ShardID] {
+    let now = mesh.now.monotonic
+    inherited = inherited.filter { shard, failure in
+      now < failure.since &+ Standbys.headStart
+        || !mesh.isAlive(failure.owner) && mesh.placement(of: shard)?.owner?.host == failure.owner
+    }
+    return inherited.compactMap { shard, failure in
+      guard let entry = mesh.placement(of: shard), let owner = entry.owner?.host,
+        owner == failure.owner || owner == mesh.ownHost
+      else { return nil }
+      let earlier = entry.heirs(of: failure.owner).prefix { $0 != mesh.ownHost }
+      guard !earlier.isEmpty else { return shard }
+      let isDue = now >= failure.since &+ UInt64(earlier.count) * Standbys.nextHeirDelay
+      return isDue && !mesh.isAlive(failure.owner) && !earlier.contains { hasStandby(shard, $0) } ? shard : nil
+    }
   }
 
   mutating func seats(
@@ -53,7 +76,8 @@ struct Standbys {
     let (now, standby) = (mesh.now.monotonic, MapServerSeat.standby)
     var seats = owned
     // The move has happened. If the shard leaves again, this host has no reason to load it once more.
-    for shard in owned.keys { prepared[shard] = nil }
+    for shard in owned.keys { (prepared[shard], inherited[shard]) = (nil, nil) }
+    let awaited = awaitedShards(hasStandby: hasStandby, mesh)
     for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
     var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
     for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
@@ -74,6 +98,7 @@ struct Standbys {
     let chosen = candidates.sorted { ($0.priority, $0.shard) < ($1.priority, $1.shard) }.prefix(count)
     loaded = Dictionary(uniqueKeysWithValues: chosen.map { ($0.shard, $0.end) })
     for candidate in chosen { seats[candidate.shard] = standby }
+    for shard in awaited { seats[shard] = MapServerSeat(isOwner: false, isHeld: false, isAwaited: true) }
     return seats
   }
 }

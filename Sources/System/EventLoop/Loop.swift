@@ -99,6 +99,7 @@ package final class Loop {
   /// When the present turn began, `Now.monotonic`.
   package private(set) var awakeSince: UInt64 = 0
   private var reportedLateness: UInt64 = 0
+  private var turns: TurnMeter = TurnMeter()
 
   /// Also makes the process ignore SIGPIPE. (Tests wait longer, so that a wake-up that is missed shows.)
   package init(longestWait: UInt64 = Loop.longestWait) throws(UVError) {
@@ -174,6 +175,12 @@ package final class Loop {
     return worst
   }
 
+  /// Names what the turn does from now on.
+  package func begin(_ activity: String) { turns.begin(activity) }
+
+  /// The longest turn since the last call.
+  package func takeLongestTurn() -> LoopTurn? { turns.takeLongest() }
+
   // MARK: A turn
 
   /// Callbacks between the wait and the check handler call this first, so that `stalled` comes before them.
@@ -192,11 +199,15 @@ package final class Loop {
     isInTurn = false
     reportedLateness = 0
     settle()
+    turns.endTurn(at: lastNow.monotonic)
   }
 
   private func measureLateness() {
     readClock()
-    if !hasMeasured { awakeSince = lastNow.monotonic }
+    if !hasMeasured {
+      awakeSince = lastNow.monotonic
+      turns.beginTurn(at: awakeSince)
+    }
     hasMeasured = true
     let expected = min(expectedWake, deadlines.earliest ?? .max)
     let late = lastNow.monotonic > expected ? lastNow.monotonic - expected : 0

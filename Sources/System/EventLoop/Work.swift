@@ -58,7 +58,10 @@ package final class Lane {
     for job in rest { job.done() }
   }
 
-  func wokeUp() { loop.wakeUp() }
+  func wokeUp() {
+    loop.wakeUp()
+    loop.begin("finished job")
+  }
 }
 
 /// Written on a pool thread before libuv's queue hands the job back, read on the loop afterwards.

@@ -23,17 +23,19 @@ struct Freezer {
 
   /// Home finds its leases expired when it wakes, and goes on with the same bridge and map-servers.
   func freezeHome(keeping shards: [String]) throws {
-    let (known, servers) = (try lastPause(), try shards.map(mesh.mapServer))
+    let (known, servers) = (try lastStop(), try shards.map(mesh.mapServer))
     try freeze([mesh.home], atLeast: Freezer.shortStall) {}
     try game.loop.run(for: Freezer.longStall)
-    guard try lastPause() == known else { throw LabError("the bridge has paused") }
+    guard try lastStop() == known else { throw LabError("the bridge has stopped serving") }
     guard try shards.map(mesh.mapServer) == servers else { throw LabError("a shard has another map-server") }
   }
 
-  /// The bridge gets no leases, while its char-server goes on answering.
+  /// The bridge gets no leases, while its char-server goes on answering. The bridge waits, and keeps its state.
   func freezeAllButHome() throws {
-    let known = try lastPause()
-    try freeze(mesh.hosts.filter { $0 !== mesh.home }, atLeast: Freezer.shortStall) { try awaitPause(after: known) }
+    let known = try lastStop()
+    try freeze(mesh.hosts.filter { $0 !== mesh.home }, atLeast: Freezer.shortStall) {}
+    try game.loop.run(for: Freezer.longStall)
+    guard try lastStop() == known else { throw LabError("the bridge has stopped serving") }
   }
 
   private func freeze(_ hosts: [Host], atLeast seconds: Double, meanwhile: () throws -> Void) throws {
@@ -44,14 +46,10 @@ struct Freezer {
     try game.loop.run(for: end - LabClock.now)
   }
 
-  private func awaitPause(after known: UInt64) throws {
-    try game.loop.wait(for: "a pause of the bridge", every: 0.2) { try lastPause() > known }
-  }
-
-  /// The number of the event with which home has last reported a pause of the bridge, or 0.
-  private func lastPause() throws -> UInt64 {
+  /// The number of the event with which home has last reported that the bridge has stopped serving, or 0.
+  private func lastStop() throws -> UInt64 {
     let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
-    let pause = reply.events.last { $0.origin == nil && $0.name.rawValue == "bridge.standby" }
-    return pause?.sequence ?? 0
+    let stop = reply.events.last { $0.origin == nil && $0.name.rawValue == "bridge.standby" }
+    return stop?.sequence ?? 0
   }
 }

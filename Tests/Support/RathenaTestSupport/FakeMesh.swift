@@ -11,6 +11,7 @@ struct FakeMesh: MeshView {
   var ownHost: HostID = HostID(rawValue: 1)
   var hosts: [HostID: MeshHost] = [:]
   var dead: Set<HostID> = []
+  var hasLeases = true
   /// In place of the usual ones.
   var endpoints: [HostID: Endpoint] = [:]
   var roundTrips: [HostID: UInt64] = [:]
@@ -49,7 +50,7 @@ struct FakeMesh: MeshView {
   func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? {
     members.first.map { (Reign(shard: shard, host: $0, epoch: Epoch(1)), members) }
   }
-  func mayAct(for shard: ShardID) -> Bool { true }
+  func mayAct(for shard: ShardID) -> Bool { hasLeases }
   func holdsCopy(of shard: ShardID) -> Bool { true }
   func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {
     stored.filter { $0.key.starts(with: prefix) }

@@ -49,5 +49,14 @@ extension Rig {
     down(Made.authAccepted(player))
   }
 
+  /// After a granted crossing, the player's door asks for the next map-server, and the char-server agrees.
+  mutating func follow(_ player: PlayerKey, from: UInt64, to: UInt64, door: DoorID = Made.doorID(1)) {
+    let (held, place) = (DoorPlayer(key: player, loginID1: 77), DoorPlace(map: Made.map("map\(to)"), x: 10, y: 20))
+    let sent = upstream.count
+    handle(.door(door, .holds(held)))
+    handle(.door(door, .reenter(held, from: Rig.reign(from), place: place, isDead: false, cause: .crossing)))
+    if let asked = upstream[sent...].last(where: { $0.command == Command.changeServer }) { down(Made.changeAnswer(asked)) }
+  }
+
   func row(_ player: PlayerKey) -> PresenceRow? { multiplexer.presence.row(account: player.account) }
 }

@@ -177,6 +177,9 @@ extension Node {
     case .keep: target = owner
     case .invite, .drop: return
     }
+    func load(of host: HostID) -> LoadRecord? { host == membership.host ? ownLoad : membership.member(host)?.load }
+    // The move expires, and is then decided anew.
+    guard !action.reason.waitsForCalm(owner: load(of: owner), target: load(of: target)) else { return }
     stewardship.counters.wishesSent &+= 1
     let reason = action.reason.change ?? .placement
     let wish = MoveWish(shard: action.shard, to: target, reason: reason, plan: action.plan)

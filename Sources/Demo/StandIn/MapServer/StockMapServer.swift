@@ -116,15 +116,14 @@ package struct StockMapServer: Part {
       return effects.steps += stock.steps
     }
     var saves = PartEffects()
-    for (account, player) in players.sorted(by: { $0.key < $1.key })
-    where player.state == .playing && player.missingStorage.isEmpty
-      && (state.replacesAll || state.changed.contains(account))
-    {
+    let isSaving = isDue || state.replacesAll || stock.sends(to: charServer)
+    for account in (!isSaving ? [] : state.replacesAll ? Array(players.keys) : Array(state.changed)).sorted() {
+      guard let player = players[account], player.state == .playing, player.missingStorage.isEmpty else { continue }
       if state.replacesAll { saves.steps.append(.send(charServer, state.answers.receipts(of: player.character.player))) }
       save(player, .checkpoint, into: &saves)
     }
     var (frames, others): ([UInt8], [PartStep]) = ([], [])
-    for step in stock.steps + (isDue || state.replacesAll || stock.sends(to: charServer) ? saves.steps : []) {
+    for step in stock.steps + saves.steps {
       if case .send(charServer, let bytes) = step { frames += bytes } else { others.append(step) }
     }
     if isDue || !frames.isEmpty, let batch = meshExtension?.commit(frames) { effects.steps.append(.send(charServer, batch)) }

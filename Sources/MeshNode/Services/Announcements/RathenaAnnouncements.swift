@@ -84,6 +84,10 @@ struct RathenaAnnouncer {
       Announcement(
         name: .bridgeLimit, level: .warning, subject: door,
         text: "the link to \(names(door)) is too slow: 2 MiB waited for one player, who now sees a loading screen")
+    case .mapHost(.inputOverrun(let door)):
+      Announcement(
+        name: .bridgeLimit, level: .warning, subject: door,
+        text: "the door of \(names(door)) has sent too much for one player, whose connection to the map-server is closed")
     case .mapHost(.malformedPlay(let shard)):
       Announcement(
         name: .mapServerFault, level: .warning, subject: own,

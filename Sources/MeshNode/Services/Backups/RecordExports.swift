@@ -1,3 +1,4 @@
+import EventLoop
 import NodeCore
 import NodeRuntime
 import RathenaMapHost
@@ -11,10 +12,13 @@ final class RecordExports: Service {
   private static let lifetime: UInt64 = 900
 
   unowned let shell: Shell
+  private let encoding: Lane
+  /// The bridge's last question, if its list was not ready.
+  private var openQuestion: RecordPiece?
   private var lists: [ShardID: (cut: UInt64, bytes: [UInt8], until: UInt64)] = [:]
   private var second: UInt64 = 0
 
-  init(_ shell: Shell) { self.shell = shell }
+  init(_ shell: Shell) { (self.shell, encoding) = (shell, shell.loop.lane(atOnce: 1, waiting: MapServerLinks.limit)) }
 
   func tick(_ count: UInt64) {
     second = count
@@ -24,13 +28,21 @@ final class RecordExports: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     case .rathena(.mapHost(.marked(let shard, let cut, let records))):
-      lists[shard] = (cut, RecordList.bytes(of: records), second + RecordExports.lifetime)
+      encoding.run({ RecordList.bytes(of: records.sorted) }) { [weak self] bytes in
+        guard let self, let bytes else { return }
+        lists[shard] = (cut, bytes, second + RecordExports.lifetime)
+        answerQuestion()
+      }
     case .rathena(.reply(RecordExports.topic, let bytes)):
-      guard let question = bytes.withUnsafeBytes({ try? RecordPiece($0) }), let list = lists[question.shard],
-        list.cut == question.cut
-      else { return }
-      gather(.rathena(.request(topic: RecordExports.topic, question.answer(from: list.bytes).bytes)))
+      openQuestion = bytes.withUnsafeBytes { try? RecordPiece($0) }
+      answerQuestion()
     default: break
     }
+  }
+
+  private func answerQuestion() {
+    guard let question = openQuestion, let list = lists[question.shard], list.cut == question.cut else { return }
+    openQuestion = nil
+    gather(.rathena(.request(topic: RecordExports.topic, question.answer(from: list.bytes).bytes)))
   }
 }

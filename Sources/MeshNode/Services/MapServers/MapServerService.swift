@@ -70,6 +70,7 @@ final class MapServerService: Service {
       supervisor?.checkTreeAndBuild()
     }
     supervisor?.watchLoading()
+    supervisor?.watchWaits()
     if supervisor?.outdatedCount ?? 0 > 0 { lookForStandbys() }
     wishMapServers()
     if runsAny, !shell.ending.hasBegun { tellSteward() }
@@ -151,6 +152,7 @@ final class MapServerService: Service {
       seats[shard.id].map { seat in
         var wish = lastWishes[shard.id] ?? MapServerWish(shard, of: world, isOwner: seat.isOwner, isHeld: seat.isHeld)
         (wish.isOwner, wish.isHeld, wish.players) = (seat.isOwner, seat.isHeld, seat.players)
+        wish.isAwaited = seat.isAwaited
         wish.hasSuccessor = sightings.hasStandby(of: shard.id)
         lastWishes[shard.id] = wish
         return wish
@@ -182,6 +184,7 @@ final class MapServerService: Service {
     wishMapServers()
   }
 
+  func stalled(by span: UInt64) { supervisor?.stalled(by: span) }
   func stop(_ shard: ShardID) { supervisor?.stop(shard) }
   func stopAll(whenDone done: @escaping () -> Void) { supervisor?.stopAll(whenDone: done) }
   func due(_ timer: Wire.Timer, now: Now) { supervisor?.due(timer, now: now) }

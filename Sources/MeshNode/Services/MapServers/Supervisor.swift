@@ -32,7 +32,6 @@ package final class Supervisor {
   package static let room: UInt8 = ShellTimer.supervisorRoom
   /// How long the last words of a process are waited for when somebody else holds its pipes.
   static let outputLimit: UInt64 = 1_000_000_000
-  private static let nanosecondsPerTick = 1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK))))
   /// Of the keeper's timers it is 0.
   private static let outputTimer: UInt8 = 1
   private static let readTimer: UInt8 = 2
@@ -45,6 +44,7 @@ package final class Supervisor {
     let output: MapServerOutput
     let sandbox: SandboxStatus
     let edition: UInt32
+    var share: ProcessShare
     var exit: MapServerExit?
     /// It has not begun a char-link yet, so it may still read any file.
     var isLoading = true
@@ -154,6 +154,7 @@ package final class Supervisor {
     var current = wishes
     for index in current.indices { current[index].edition = reloads.edition(edition, of: current[index].shard) }
     handle(.wishes(current))
+    adjustPriorities()
     let known = Set(wishes.map(\.shard)).union(running.keys)
     names = names.filter { known.contains($0.key) || keeper.server(of: $0.key) != nil }
     refusals = refusals.filter { names[$0.key] != nil }
@@ -213,10 +214,25 @@ package final class Supervisor {
     }
     if case .serving = news, running[server.shard]?.server == server { witness?.serves(server.shard) }
     handle(.news(news, of: server))
+    if case .linked = news { adjustPriorities() }
   }
 
   /// Once a second.
   func watchLoading() { endIfTreeDiffers(running.values.filter(\.isLoading).map(\.server), on: watching) }
+
+  /// Once a second. A map-server that waits for a processor or the disk is slow, and does not hang.
+  func watchWaits() {
+    for server in running.values.filter({ $0.exit == nil }).map(\.server) {
+      guard let wait = running[server.shard]?.share.takeWait(at: loop.now.monotonic), wait > 0 else { continue }
+      handle(.news(.waited(wait), of: server))
+    }
+  }
+
+  func stalled(by span: UInt64) { handle(.stall(span)) }
+
+  private func adjustPriorities() {
+    for shard in running.keys where running[shard]?.exit == nil { running[shard]?.share.yield(keeper.loadsAtLeisure(shard)) }
+  }
 
   /// The tree was the world's when these map-servers started. After an edit, they may have loaded what is not deployed.
   private func endIfTreeDiffers(_ servers: [MapServer], on lane: Lane) {
@@ -343,6 +359,7 @@ package final class Supervisor {
         try start(server, login, plan, status, folder, edition: edition)
         refusals[server.shard] = nil
         handle(.started(server))
+        adjustPriorities()
       } catch {
         refuse(
           server,
@@ -389,7 +406,8 @@ package final class Supervisor {
     output.missed = { [weak self] path in self?.tolerates(missing: path, in: server) ?? false }
     output.closed = { [weak self] in self?.reportEnd(server) }
     running[server.shard] = Running(
-      server: server, child: child, output: output, sandbox: sandbox, edition: edition)
+      server: server, child: child, output: output, sandbox: sandbox, edition: edition,
+      share: ProcessShare(process: child.processID))
     logins[server] = login
   }
 
@@ -578,10 +596,7 @@ package final class Supervisor {
   /// Of each process that serves, since it began, in nanoseconds. To load takes a whole core for seconds, and says nothing
   /// of what the shard costs.
   package var processorTimes: [ShardID: UInt64] {
-    running.filter { keeper.hasServed($0.key) }.compactMapValues { server in
-      ProcFile.text("/proc/\(server.child.processID)/stat").flatMap(ProcText.processTime)
-        .map { $0 &* Supervisor.nanosecondsPerTick }
-    }
+    running.filter { keeper.hasServed($0.key) }.compactMapValues { $0.share.processorTime }
   }
 
   /// Sorted by name.

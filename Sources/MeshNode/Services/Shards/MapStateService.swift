@@ -10,7 +10,7 @@ import Wire
 /// The map state for `mesh-ctl map`: live on the owner, and replayed from the local copy on a replica.
 final class MapStateService: Service {
   unowned let shell: Shell
-  private lazy var mapStateLane: Lane = loop.lane(atOnce: 1, waiting: 4)
+  private lazy var mapStateLane: Lane = loop.lane(atOnce: 1, waiting: ControlSocket.connectionLimit)
 
   init(_ shell: Shell) { self.shell = shell }
 
@@ -18,9 +18,10 @@ final class MapStateService: Service {
   {
     let isOwner = shell.shards.owns(shard.id)
     var reply = MapStateReply(shard: shard.name, source: isOwner ? .owner : .none)
+    let records: @Sendable () -> [MapRecordChange]
     if isOwner {
       guard let sight = shell.roles.mapState(of: shard.id, now: loop.now) else { return .line(reply.line()) }
-      reply.summarise(sight.records)
+      records = { sight.records.sorted }
       (reply.isLogged, reply.lagSeconds) = (sight.isLogged, Double(sight.lag) / 1e9)
       reply.reports = sight.reports.map { MapStateReply.text($0, limit: 300) }
       reply.lastRestore = sight.lastRestore.map {
@@ -28,21 +29,24 @@ final class MapStateService: Service {
           at: Timestamp(nanoseconds: $0.time), applied: $0.applied, dropped: $0.dropped,
           seconds: Double($0.microseconds) / 1e6, reduction: $0.reduction?.words)
       }
-      return .line(reply.line())
+    } else {
+      // A former replica keeps an outdated copy.
+      guard shell.keepsCopy(of: shard.id), let state = shell.shards.committedState(of: shard.id) else {
+        return .line(reply.line())
+      }
+      reply.source = .replica
+      records = {
+        var journal = MapJournal()
+        _ = journal.recover(from: state.items(withPrefix: JournalEntry.prefix).map { ($0.key, $0.value) })
+        return journal.all()
+      }
     }
-    // A former replica keeps an outdated copy.
-    guard shell.keepsCopy(of: shard.id), let state = shell.shards.committedState(of: shard.id) else {
-      return .line(reply.line())
-    }
-    reply.source = .replica
-    let replay: @Sendable () -> MapStateReply = { [reply] in
-      var (reply, journal) = (reply, MapJournal())
-      let entries = state.items(withPrefix: JournalEntry.prefix)
-      _ = journal.recover(from: entries.map { ($0.key, $0.value) })
-      reply.summarise(journal.all())
+    let summarise: @Sendable () -> MapStateReply = { [reply] in
+      var reply = reply
+      reply.summarise(records())
       return reply
     }
-    let hasBegun = mapStateLane.run(replay) { if let line = $0?.line(), connection.isOpen { connection.send(line) } }
+    let hasBegun = mapStateLane.run(summarise) { if let line = $0?.line(), connection.isOpen { connection.send(line) } }
     guard hasBegun else {
       throw Fault(.shardBusy, ["shard": shard.name, "why": "too many requests wait on this host"])
     }

@@ -85,7 +85,7 @@ final class StatusService: Service {
     let observed = shell.addresses.sightings.ownEndpoints.last
     let datagrams = shell.ports.datagrams.counters
     let streams = shell.links.totals
-    return OwnHost(
+    var own = OwnHost(
       id: identity.host.description, name: identity.name, state: shell.joining.state, address: "\(shell.ownAddress)",
       observedAddress: observed == shell.ownAddress ? nil : observed.map { "\($0)" }, roles: certificate.roles.words,
       trustClass: Int(certificate.trustClass), contributor: certificate.contributor,
@@ -97,6 +97,9 @@ final class StatusService: Service {
       residentBytes: shell.host.residentBytes, receivedBytes: datagrams.bytesReceived &+ streams.bytesReceived,
       sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: shell.channel.sessionCount,
       links: shell.links.count)
+    own.longestTurnSeconds = shell.host.longestTurn.map { Double($0.length) / 1e9 }
+    own.longestTurnCause = shell.host.longestTurn?.cause
+    return own
   }
 
   private func viewAgreement() -> ViewAgreement {

@@ -181,6 +181,9 @@ package struct OwnHost: Codable, Hashable, Sendable {
   package var certificateNotAfter: Timestamp
   /// Worst lateness of the loop in the last 5 s.
   package var loopLagSeconds: Double
+  /// The longest turn of the loop in the last minute, and the activity that took most of it.
+  package var longestTurnSeconds: Double?
+  package var longestTurnCause: String?
   package var residentBytes: UInt64
   /// Running sums since the start, datagrams and streams together.
   package var receivedBytes: UInt64

@@ -35,6 +35,8 @@ package enum ServiceUnit {
       WatchdogSec=30
       LimitNOFILE=65536
       LimitMEMLOCK=64M
+      # A standby loads at a low priority, and then returns to the ordinary one.
+      LimitNICE=20
       NoNewPrivileges=yes
       CapabilityBoundingSet=
       PrivateDevices=yes

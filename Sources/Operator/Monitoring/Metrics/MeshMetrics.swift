@@ -59,6 +59,9 @@ package struct MeshMetrics {
       status.map { [([("network", $0.network.name), ("host", $0.own.name), ("version", $0.own.version)], 1)] } ?? [])
     out.gauge("mesh_node_uptime_seconds", "Time since the node started.", own?.uptimeSeconds)
     out.gauge("mesh_node_resident_bytes", "The node's resident memory.", own?.residentBytes.metric)
+    out.gauge(
+      "mesh_node_longest_turn_seconds", "The longest turn of the node's event loop in a minute.",
+      own?.longestTurnCause.map { [([("cause", $0)], own?.longestTurnSeconds)] } ?? [])
     out.counter(
       "mesh_node_network_bytes_total", "The node's traffic with other hosts.",
       Self.by("direction", ["received": own?.receivedBytes, "sent": own?.sentBytes]))

@@ -7,7 +7,7 @@ struct ParkedFrames {
     let frame: [UInt8]
     let stream: StreamID
     let epoch: Epoch
-    let deadline: UInt64
+    fileprivate(set) var deadline: UInt64
   }
 
   static let patience: UInt64 = Nanoseconds.seconds(2)
@@ -27,6 +27,12 @@ struct ParkedFrames {
   }
 
   func contains(_ command: UInt16) -> Bool { entries.contains { $0.frame.withUnsafeBytes(Command.of) == command } }
+
+  /// False when nothing waits.
+  mutating func postponeDeadlines(by span: UInt64) -> Bool {
+    for index in entries.indices { entries[index].deadline &+= span }
+    return !entries.isEmpty
+  }
 
   mutating func takeAll() -> [Entry] {
     guard !entries.isEmpty else { return [] }

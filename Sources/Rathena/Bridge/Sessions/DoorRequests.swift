@@ -3,6 +3,9 @@ import Wire
 
 /// Decides when and where a door may bring its player to a map-server (`docs/internals/re-entry.md`).
 struct DoorRequests {
+  /// Who gives the character to the next map-server.
+  private enum Source { case cache, cacheAheadOfCharServer, charServer }
+
   private let settings: MultiplexerSettings
   private var evictions: Evictions = Evictions()
   private var lost: LostSessions = LostSessions()
@@ -85,7 +88,8 @@ struct DoorRequests {
         return
       }
       guard step.time &- request.since < settings.doorWait else {
-        return sessions.answer(door, backend.upstream.isReady ? .notYet : .outage, &step)
+        let isServing = backend.upstream.isReady && !backend.upstream.hasBacklog && !request.isAnnounced
+        return sessions.answer(door, isServing ? .notYet : .outage, &step)
       }
       if wasDismissedAlone(request, of: door, &sessions, backend.shards, at: step.time) {
         return sessions.answer(door, .refused, &step)
@@ -104,7 +108,8 @@ struct DoorRequests {
   }
 
   private func lookAgain(at request: DoorTable.Request, of door: DoorID, _ sessions: Sessions, _ step: inout Step) {
-    var pause = settings.doorLook
+    let waited: UInt64 = step.time &- request.since
+    var pause = waited == 0 ? settings.databasePatience : settings.doorLook - waited % settings.doorLook
     if case .reenter(_, _, _, _, .dismissed) = request.question, sessions.doors[door]?.isStranded == false {
       pause = settings.dismissalWait
     }
@@ -127,9 +132,20 @@ struct DoorRequests {
   private mutating func advance(
     _ door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
   ) {
-    guard backend.shards.isActive, let request = sessions.doors[door]?.request, !request.isAnnounced else { return }
+    guard backend.shards.isActive, let request = sessions.doors[door]?.request else { return }
+    guard !request.isAnnounced || isOverdue(request, at: step.time) else { return }
     switch request.question {
     case .enter(let player):
+      // A client whose packets its door cannot read crosses by connecting again.
+      if let goal = sessions.destinations[player.key.account], let login = sessions.returningLogin(of: player),
+        let from = sessions.presence.row(account: player.key.account)?.reign
+      {
+        guard hasLetGo(of: player.key, from, sessions, backend),
+          let reign = backend.shards.readyReign(of: goal.map, at: step.time),
+          let source = source(for: player.key, at: door, &sessions, &backend, &step)
+        else { return }
+        return admit(login, from: source, at: goal, reign, for: door, &sessions, &backend, &step)
+      }
       guard let map = sessions.chosen[player.key] else { return sessions.answer(door, .refused, &step) }
       guard !sessions.awaitsSaves(of: player.key.account, backend) else { return }
       // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
@@ -149,7 +165,9 @@ struct DoorRequests {
         guard isDismissingAll(from, enteredAt: session.enteredAt, at: request.since, backend.shards) else { return }
         sessions.doors.update(door) { $0.isStranded = true }
       }
-      let (goal, shard) = backend.shards.destination(from: place, in: from.shard, isDead: isDead, login.savePoint)
+      let warp: DoorPlace? = sessions.destinations[player.key.account]
+      let (goal, shard) = backend.shards.destination(
+        from: warp ?? place, in: from.shard, isDead: isDead && warp == nil, login.savePoint)
       guard hasLetGo(of: player.key, from, sessions, backend), let shard,
         let reign = backend.shards.readyReign(of: shard, at: step.time)
       else { return }
@@ -158,17 +176,10 @@ struct DoorRequests {
         let isEmptying = backend.shards[from.shard].finalSaveAnsweredAt.map { step.time < $0 &+ settings.doorLook }
         if step.time &- request.since < settings.moveWait || isEmptying == true { return }
       }
-      // An announcement must follow all waiting saves.
-      backend.upstream.endRounds(holding: player.key.account, &step)
-      let isCached = mayUseCache(for: player.key, sessions, backend)
-      guard isCached || backend.upstream.isReady && !backend.upstream.hasBacklog else { return }
+      guard let source = source(for: player.key, at: door, &sessions, &backend, &step) else { return }
       switch sessions.changes.passage(of: door, to: reign.host, &sessions.doors, &step) {
       case .undecided: break
-      case .sameDoor where isCached:
-        sessions.vouch(for: player.key, at: goal, &step)
-        sessions.doors.update(door) { $0.isOnHisWay = true }
-        route(player.key, to: reign, map: goal.map, door, &sessions, &step)
-      case .sameDoor: announce(login, at: goal, reign, for: door, &sessions, &backend, &step)
+      case .sameDoor: admit(login, from: source, at: goal, reign, for: door, &sessions, &backend, &step)
       case .otherDoor(let next):
         evictions.end(at: door, &sessions.doors, time: step.time)
         if let old = sessions.changes.abandon(player.key.account) { sessions.close(old, &backend, &step) }
@@ -202,9 +213,45 @@ struct DoorRequests {
       && !sessions.unjudged.holdsEntry(of: player.account, comingFrom: from.shard)
   }
 
-  private func mayUseCache(for player: PlayerKey, _ sessions: Sessions, _ backend: Backend) -> Bool {
-    guard backend.upstream.isReady else { return backend.cache.isComplete(player) }
-    return sessions.presence.row(account: player.account)?.state == .atDoor && backend.cache.isCurrent(player)
+  private func isOverdue(_ request: DoorTable.Request, at time: UInt64) -> Bool {
+    request.awaitsCharServerSince.map { time &- $0 >= settings.databasePatience } ?? false
+  }
+
+  /// Nil while the player must wait.
+  private func source(
+    for player: PlayerKey, at door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
+  ) -> Source? {
+    // An announcement must follow all waiting saves.
+    backend.upstream.endRounds(holding: player.account, &step)
+    guard backend.upstream.isReady else { return backend.cache.isComplete(player) ? .cache : nil }
+    let row: PresenceRow? = sessions.presence.row(account: player.account)
+    if row?.state == .atDoor, backend.cache.isCurrent(player) { return .cache }
+    if sessions.doors[door]?.request?.awaitsCharServerSince == nil {
+      sessions.doors.update(door) { [time = step.time] in $0.request?.awaitsCharServerSince = time }
+    }
+    // The answer to an abandoned announcement would pass for that of a new one.
+    guard backend.upstream.hasBacklog || backend.upstream.requests.isAnnouncing(player.account) else {
+      return .charServer
+    }
+    guard let request = sessions.doors[door]?.request, isOverdue(request, at: step.time), row?.isBetweenServers == true,
+      backend.cache.isComplete(player), !backend.upstream.requests.isLoading(player.account)
+    else { return nil }
+    return .cacheAheadOfCharServer
+  }
+
+  private mutating func admit(
+    _ login: KnownLogin, from source: Source, at goal: DoorPlace, _ reign: Reign, for door: DoorID,
+    _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
+  ) {
+    let player: PlayerKey = login.player.key
+    guard source != .charServer else { return announce(login, at: goal, reign, for: door, &sessions, &backend, &step) }
+    if source == .cacheAheadOfCharServer {
+      step.reach(.entryAheadOfCharServer)
+      backend.cache.substitute(for: player)
+    }
+    sessions.vouch(for: player, at: goal, &step)
+    sessions.doors.update(door) { $0.isOnHisWay = true }
+    route(player, to: reign, map: goal.map, door, &sessions, &step)
   }
 
   /// Sends a 2b05 in the name of the map-server that the player has left.
@@ -229,8 +276,10 @@ struct DoorRequests {
   mutating func announcementAnswered(
     _ answer: ChangeServerFrame, of door: DoorID, _ sessions: inout Sessions, _ backend: Backend, _ step: inout Step
   ) {
-    // Without a question the client is gone, and the player has been set offline behind the 2b05.
-    guard sessions.doors[door]?.request?.isAnnounced == true else { return }
+    // Without a question the player has entered from the cache, or has been set offline behind the 2b05.
+    guard sessions.doors[door]?.request?.isAnnounced == true else {
+      return sessions.doors.touched.append(answer.player.account)
+    }
     let isGranted = answer.loginID1 != 0
     if isGranted { sessions.doors.update(door) { $0.isOnHisWay = true } }
     guard isGranted, let shard = sessions.doors[door]?.request?.shard,

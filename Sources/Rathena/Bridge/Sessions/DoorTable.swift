@@ -10,6 +10,8 @@ struct DoorTable {
     let since: UInt64
     /// His 2b05 is sent; its answer ends the question.
     var isAnnounced = false
+    /// Since when only the char-server has kept the player waiting.
+    var awaitsCharServerSince: UInt64?
     /// The shard that the announcement leads to. Every shard has the maps of instances.
     var shard: ShardID?
     /// What that one had saved for the last time when this was looked at.

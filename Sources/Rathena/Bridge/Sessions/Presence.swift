@@ -5,7 +5,7 @@ import Wire
 package struct PresenceRow: Hashable, Sendable {
   package enum State: UInt8, Hashable, Sendable {
     case playing
-    /// The char-server has let him go to this reign's map-server; he has not arrived.
+    /// He is leaving this reign's map-server, or a door is bringing him there.
     case crossing
     /// His final save is on its way to the char-server; 2b21 ends the row.
     case leaving

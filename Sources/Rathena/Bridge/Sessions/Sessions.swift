@@ -18,6 +18,8 @@ struct Sessions {
   var changes: DoorChanges = DoorChanges()
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
+  /// By account, from a crossing until the arrival. The door does not know it if the map-server fails in between.
+  private(set) var destinations: [UInt32: DoorPlace] = [:]
   /// Where accounts will enter by the bridge's own word.
   private(set) var vouched: [UInt32: DoorPlace] = [:]
   /// Accounts that the char-server has banned or changed during their stay.
@@ -323,7 +325,10 @@ struct Sessions {
 
   // MARK: Entering
 
-  mutating func choose(_ map: LinkMapName, for player: PlayerKey) { chosen.set(map, for: player) }
+  mutating func choose(_ map: LinkMapName, for player: PlayerKey) {
+    chosen.set(map, for: player)
+    if destinations[player.account]?.map != map { destinations[player.account] = nil }
+  }
 
   /// Whether a map-server may load a character as an `@autotrade` shop. The char-server checks nothing for a shop, and would
   /// hand out a player who is elsewhere.
@@ -398,6 +403,7 @@ struct Sessions {
   }
 
   private mutating func arrive(_ player: DoorPlayer, at time: UInt64) {
+    destinations[player.key.account] = nil
     if let door = doors.holder(of: player) {
       doors.update(door) { ($0.isOnHisWay, $0.isStranded, $0.enteredAt) = (false, false, time) }
     }
@@ -430,7 +436,7 @@ struct Sessions {
       return unreported[player.character] = (player, reign)
     }
     backend.shards.update(reign.shard) { $0.finalSaveAnsweredAt = step.time }
-    // An answer from before a pause can overtake the resent save, which would be doubtful without the row.
+    // An answer from before a change of bridges can overtake the resent save, which would be doubtful without the row.
     guard !custody.awaitsSaves(of: expected, shards: backend.shards) else {
       step.reach(.logoutAnsweredBeforeResend)
       return logOut(expected, isKnown: true, &backend, &step)
@@ -483,38 +489,16 @@ struct Sessions {
 
   // MARK: Crossing
 
-  /// The player's map-server has permission to send the player to the map-server of `map`.
-  mutating func beginCrossing(_ row: PresenceRow, to map: LinkMapName, _ backend: inout Backend, _ step: inout Step) {
-    // A client whose packets its door cannot read connects to a door again.
-    chosen.set(map, for: row.player)
-    var row = row.with(.crossing)
-    // Without the char-server the saves are still with the old host, and the next bridge takes them only from there.
-    if backend.upstream.isReady, let next = backend.shards.owner(of: map) { row.reign = next }
-    set(row, &step)
-    endIfUnserved(row, &backend, &step)
+  /// The row keeps its reign, because the saves are still with that host, and the next bridge takes them only from there.
+  mutating func beginCrossing(_ row: PresenceRow, to place: DoorPlace, _ backend: inout Backend, _ step: inout Step) {
+    if logins[row.player.account] != nil { destinations[row.player.account] = place }
+    set(row.with(.crossing), &step)
+    endIfUnserved(row.with(.crossing), &backend, &step)
   }
 
   /// The crossing is refused, so the map-server will send the player away. The door brings the player back.
   mutating func crossingRefused(_ account: UInt32) {
     if let door = door(of: account) { doors.update(door) { $0.isStranded = true } }
-  }
-
-  /// A repeated 2b05, whose answer was lost with a link: a player who has arrived nowhere is still at that map-server.
-  ///
-  /// - Parameter enteredLast: stands in for the holder, which a new bridge does not know.
-  mutating func takeBack(
-    _ account: UInt32, to reign: Reign, enteredLast: ShardID?, _ backend: Backend, _ step: inout Step
-  ) {
-    guard let row = presence.row(account: account), row.reign != reign, row.isBetweenServers,
-      !backend.upstream.requests.isEntering(account)
-    else { return }
-    let holder: Reign? = custody.holder(of: row.player.character).map(backend.shards.reignToday)
-    guard holder == reign || holder == nil && enteredLast == reign.shard && row.reign.shard != reign.shard else {
-      return
-    }
-    if let door = door(of: account).flatMap({ doors[$0] }), door.request != nil || door.isOnHisWay { return }
-    step.reach(.crossingTakenBack)
-    set(PresenceRow(player: row.player, reign: reign), &step)
   }
 
   private func awaitReturn(of account: UInt32, _ step: inout Step) {
@@ -607,7 +591,7 @@ struct Sessions {
     guard presence.row(account: account) == nil, door(of: account) == nil, let login = logins.remove(account: account)
     else { return }
     backend.cache.forget(login.player.key)
-    vouched[account] = nil
+    (vouched[account], destinations[account]) = (nil, nil)
     dismissed.remove(account)
     step.effects.logins.append(.removed(account: account))
     diary.note(account, .left, at: step.now.wall)

@@ -12,6 +12,8 @@ enum CacheStanding {
   case current
   /// The cache is answering an entry.
   case entering
+  /// The cache is answering an entry for which the char-server is too slow. The character is doubtful afterwards.
+  case substituting
 
   /// True for the frames of ordinary play. The answer to any other frame about a player could arrive during a re-entry.
   static func isUnaffected(by frame: Frame) -> Bool {

@@ -1,8 +1,8 @@
 import RathenaProtocol
 import Wire
 
-/// The latest data of the characters in the game. After a crash, and while the char-server is away, the bridge answers an
-/// entering player's map-server from here.
+/// The latest data of the characters in the game. After a crash, and while the char-server is slow or away, the bridge
+/// answers an entering player's map-server from here.
 struct CharacterCache {
   private var kept: KeptCharacters = KeptCharacters()
   private var memberships: UnsavedMemberships = UnsavedMemberships()
@@ -19,11 +19,16 @@ struct CharacterCache {
     guard EntryQuestion.all.contains(frame.command), frame.command != Command.askInbox,
       let ids = try? frame.subject(), let player = presence.row(of: ids)?.player
     else { return nil }
-    return kept[standing: player] == .entering ? player : nil
+    let standing = kept[standing: player]
+    return standing == .entering || standing == .substituting ? player : nil
   }
+
+  /// The player's next entry is not to wait for the char-server.
+  mutating func substitute(for player: PlayerKey) { kept[standing: player] = .substituting }
 
   /// False unless the character is current.
   mutating func beginEntry(of player: PlayerKey) -> Bool {
+    guard kept[standing: player] != .substituting else { return false }
     let isCurrent = isCurrent(player)
     kept[standing: player] = isCurrent ? .entering : .doubtful
     return isCurrent
@@ -40,7 +45,7 @@ struct CharacterCache {
   mutating func watch(_ frame: Frame, _ presence: Presence) {
     guard !CacheStanding.isUnaffected(by: frame), let ids = try? frame.subject() else { return }
     if frame.command == Command.returnBoundItems, let character = ids.character { kept.forgetInventory(of: character) }
-    guard let player = presence.row(of: ids)?.player else { return }
+    guard let player = presence.row(of: ids)?.player, kept[standing: player] != .substituting else { return }
     if !EntryQuestion.all.contains(frame.command) || !kept[standing: player].isInEntry { doubt(player) }
   }
 
@@ -144,6 +149,11 @@ struct CharacterCache {
     throws(WireError) -> [[UInt8]]?
   {
     let answers = try answers(to: frame)
+    guard kept[standing: player] != .substituting else {
+      // As during an outage, what the cache lacks loads later.
+      if frame.command == Command.askStatusChanges { doubt(player) }
+      return answers
+    }
     switch frame.command {
     // The char-server says nothing if it has none. It has deleted the cooldowns that it loaded.
     case Command.askCooldowns, Command.askBonusScripts: return answers ?? []

@@ -84,6 +84,8 @@ struct ExpectedAnswers {
     }
   }
 
+  func hasAnnouncement(account: UInt32) -> Bool { waiting.contains { $0.door != nil && $0.player.account == account } }
+
   /// The map-server of `stream` has given up letting this player in.
   mutating func withdrawAuth(_ player: PlayerKey, stream: StreamID?) {
     let found = waiting.lastIndex {

@@ -120,6 +120,10 @@ struct SQLWatch {
     return skipped + [Report(target: question.target, ticket: question.ticket, outcome: outcome)]
   }
 
+  mutating func postponeDeadlines(by span: UInt64) {
+    for index in open[.login]?.indices ?? 0..<0 { open[.login]?[index].deadline? &+= span }
+  }
+
   /// The questions that the login-server has left unanswered.
   mutating func expire(at time: UInt64) -> [Report] { giveUp(on: .login) { $0.deadline ?? .max <= time } }
 

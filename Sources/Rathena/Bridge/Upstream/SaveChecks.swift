@@ -72,6 +72,8 @@ struct SaveChecks {
     watch.expire(at: now.monotonic).compactMap { unwritten.note($0, now: now, identify: identify) }
   }
 
+  mutating func postponeDeadlines(by span: UInt64) { watch.postponeDeadlines(by: span) }
+
   mutating func discard(_ target: SaveTarget) {
     unwritten.remove(target)
     preludes.forget(target)

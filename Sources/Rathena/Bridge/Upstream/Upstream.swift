@@ -129,8 +129,6 @@ struct Upstream {
     return true
   }
 
-  /// What TCP still holds of a bridge that is cut off would reach the char-server after newer saves of the next bridge.
-  /// So the connection is reset unless the char-server answers.
   mutating func stopServing(_ step: inout Step) {
     (merger, scratch, progress.pace) = (SaveMerger(), ScratchVariable(), BacklogPace())
     waiting.removeAll()
@@ -140,7 +138,14 @@ struct Upstream {
     if isDraining { step.effects.closesUpstream = true }
     requests.unrepeatable.giveUp(&step)
     checks.stopServing()
-    guard isReady, !settings.breaks(.leftoversArrive) else { return }
+    fence(&step)
+  }
+
+  /// What TCP still holds of a bridge that is cut off would reach the char-server after newer saves of the next bridge.
+  /// So the connection is reset unless the char-server answers. With failover of home, the next bridge has another
+  /// char-server, and the term fences this one.
+  mutating func fence(_ step: inout Step) {
+    guard isReady, !settings.isDatabaseReplicated, !settings.breaks(.leftoversArrive) else { return }
     requests.ping(&step)
     link.awaitLastAnswer(&step)
   }

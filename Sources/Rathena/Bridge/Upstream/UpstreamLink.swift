@@ -22,6 +22,7 @@ struct UpstreamLink {
   /// Tells timers of an earlier connection apart.
   private(set) var life: UInt32 = 0
   private var heardAt: UInt64 = 0
+  private var excusedUntil: UInt64 = 0
   private var announced: [LinkMapName]?
   /// `ShardTable.version` of the announced maps.
   private var announcedVersion: UInt64 = 0
@@ -63,7 +64,11 @@ struct UpstreamLink {
 
   mutating func heard(at time: UInt64) { heardAt = time }
 
-  func isSilent(at time: UInt64) -> Bool { time &- heardAt >= settings.silence }
+  mutating func excuseSilence(for span: UInt64, at time: UInt64) {
+    excusedUntil = min(max(heardAt, excusedUntil) &+ span, time)
+  }
+
+  func isSilent(at time: UInt64) -> Bool { time &- max(heardAt, excusedUntil) >= settings.silence }
 
   mutating func awaitLastAnswer(_ step: inout Step) {
     endedServing = step.time
@@ -71,6 +76,10 @@ struct UpstreamLink {
   }
 
   var hasLastAnswer: Bool { heardAt > endedServing }
+
+  func isLastAnswerOverdue(at time: UInt64) -> Bool {
+    !hasLastAnswer && time >= endedServing &+ UpstreamLink.answerTime
+  }
 
   mutating func loginAccepted() { phase = .listing }
 

@@ -30,6 +30,15 @@ struct UpstreamRequests {
     expected.hasAuth(account: account, stream: stream)
   }
 
+  func isAnnouncing(_ account: UInt32) -> Bool { expected.hasAnnouncement(account: account) }
+
+  /// Whether an answer is under way that would replace the account's items, variables or status changes.
+  func isLoading(_ account: UInt32) -> Bool {
+    [Command.askRegistry, Command.askStorage, Command.askStatusChanges].contains {
+      entryQuestions.isOpen($0, of: account)
+    }
+  }
+
   /// Returns the request's number, or nil without room.
   @discardableResult
   mutating func ping(as entry: ExpectedAnswers.Entry = ExpectedAnswers.Entry(.keepalive), _ step: inout Step) -> UInt64?

@@ -79,7 +79,8 @@ struct TunnelSession {
       return TunnelReply.transfer(address).send(to: client, payload: payload, &effects)
     }
     let former = issued?.checkpoint
-    if let ticket = issueTicket(for: door, stream: stream, keys: keys, now: now) {
+    // Another door could repeat only the map-server's bytes after a ticket.
+    if let ticket = issueTicket(for: door, stream: stream, isDue: output.answersForServer, keys: keys, now: now) {
       TunnelReply.ticket(acknowledged: acknowledged.offset, ticket).send(to: client, payload: payload, &effects)
     } else if !payload.isEmpty {
       TunnelReply.data.send(to: client, payload: payload, &effects)
@@ -95,12 +96,12 @@ struct TunnelSession {
     return seen == message.count ? nil : MessageRange(offset: message.offset + seen, count: message.count - seen)
   }
 
-  private mutating func issueTicket(for door: borrowing MapDoor, stream: UInt64?, keys: TicketKeys, now: Now)
-    -> [UInt8]?
-  {
+  private mutating func issueTicket(
+    for door: borrowing MapDoor, stream: UInt64?, isDue: Bool, keys: TicketKeys, now: Now
+  ) -> [UInt8]? {
     guard let checkpoint = door.checkpoint else { return nil }
     let stream = checkpoint.isServed ? stream : nil
-    if let issued, issued.checkpoint == checkpoint, issued.stream == stream,
+    if !isDue, let issued, issued.checkpoint == checkpoint, issued.stream == stream,
       now.monotonic &- issued.at < TunnelSession.ticketPeriod
     {
       return nil

@@ -41,12 +41,15 @@ struct PlayerOutput {
     }
   }
 
-  /// Whether players at this door must act less often. A door cannot slow the players of a more trusted one.
-  func slows(_ door: HostID, _ mesh: any MeshView) -> Bool {
-    outlets.contains { outlet in
-      guard let since = outlet.fullSince, mesh.now.monotonic &- since >= PlayerOutput.lastingWait else { return false }
-      return mesh.isAlive(outlet.feed.door) && mesh.host(outlet.feed.door).trustClass <= mesh.host(door).trustClass
-    }
+  /// For how long players at this door have had to act less often, or nil. A door cannot slow the players of a more
+  /// trusted one.
+  func slowdown(of door: HostID, _ mesh: any MeshView) -> UInt64? {
+    outlets.lazy.compactMap { outlet -> UInt64? in
+      guard let since = outlet.fullSince, mesh.now.monotonic &- since >= PlayerOutput.lastingWait,
+        mesh.isAlive(outlet.feed.door), mesh.host(outlet.feed.door).trustClass <= mesh.host(door).trustClass
+      else { return nil }
+      return mesh.now.monotonic &- since &- PlayerOutput.lastingWait
+    }.max()
   }
 
   mutating func append(_ output: UnsafeRawBufferPointer, to stream: PlayerStream, at now: UInt64) {

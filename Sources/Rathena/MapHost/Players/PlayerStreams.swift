@@ -12,6 +12,7 @@ struct PlayerStreams {
   private var output: PlayerOutput = PlayerOutput()
   private(set) var closedSockets: ClosedSockets = ClosedSockets()
   private var held: HeldInput = HeldInput()
+  private var meters: InputMeters = InputMeters()
   /// Shards that may have players to admit. One stays here until its map-server has loaded the players before them.
   private var admitting: Set<ShardID> = []
   private var isTicking: Bool = false
@@ -21,7 +22,9 @@ struct PlayerStreams {
   func shard(of stream: PlayerStream) -> ShardID? { players.shard(of: stream) }
   func waits(at now: UInt64) -> [HostID: UInt64] { output.waits(at: now) }
 
-  mutating func use(_ table: FrameTable?) { output.table = table }
+  mutating func use(_ table: FrameTable?, fromClients: FrameTable?) {
+    (output.table, held.table) = (table, fromClients)
+  }
 
   /// Call after each input.
   mutating func advance(_ links: MapServerLinks, _ mesh: any MeshView, _ effects: inout RathenaEffects)
@@ -51,7 +54,7 @@ struct PlayerStreams {
   mutating func endBatch(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isTicking = false
     output.endBatch()
-    for connection in held.due(at: mesh.now.monotonic, isSlowed: { output.slows($0, mesh) }) {
+    for connection in held.due(at: mesh.now.monotonic, isSlowed: { output.slowdown(of: $0, mesh) != nil }) {
       release(connection, &effects)
     }
   }
@@ -73,24 +76,34 @@ struct PlayerStreams {
   // MARK: Doors
 
   /// False when the stream exists or there is no room. A map-server counts its users in 16 bits.
-  mutating func open(_ stream: PlayerStream, to shard: ShardID) -> Bool {
-    guard !players.contains(stream), players.count + closedSockets.count < LinkLimits.players else { return false }
+  mutating func open(_ stream: PlayerStream, to shard: ShardID, now: Now) -> Bool {
+    guard !players.contains(stream), players.count + closedSockets.count < LinkLimits.players,
+      players.hasRoom(for: stream.door), meters.noteOpening(at: stream.door, now: now.monotonic)
+    else { return false }
     players.add(stream, to: shard)
     admitting.insert(shard)
     return true
   }
 
+  /// False when the stream has sent too much, and has ended.
   mutating func deliver(
     _ bytes: UnsafeRawBufferPointer, of stream: PlayerStream, _ mesh: any MeshView, _ effects: inout RathenaEffects
-  ) {
+  ) -> Bool {
     kept.noteDelivery(on: stream)
-    guard let connection = players.connection(of: stream) else { return }
-    if output.slows(stream.door, mesh), held.hold(bytes, for: connection, from: stream.door, at: mesh.now.monotonic) {
-      return
+    guard let connection = players.connection(of: stream) else { return true }
+    let now = mesh.now.monotonic
+    guard let recent = meters.note(bytes.count, of: stream, hasEntered: players.hasEntered(stream), now: now) else {
+      close(stream, &effects)
+      end(stream, isForced: false, mesh, &effects)
+      return false
     }
+    let sender = HeldInput.Sender(door: stream.door, recentBytes: recent)
+    let isHeld = HeldInput.holds(sender, peak: meters.peak(at: now), fullFor: output.slowdown(of: stream.door, mesh))
+    if isHeld, held.hold(bytes, for: connection, from: sender, at: now) { return true }
     release(connection, &effects)
     playLinks.write(bytes, to: connection, &effects)
     output.noteInput(on: stream)
+    return true
   }
 
   mutating func keep(_ stream: PlayerStream, token: UInt64, now: Now) {
@@ -108,6 +121,7 @@ struct PlayerStreams {
       let handover = kept.handOver(old, to: new, token: token, offset: offset)
     else { return effects.send(.ended(new.number), to: new.door) }
     output.remove(old)
+    meters.remove(old)
     effects.send(.passedOn(old.number), to: old.door)
     effects.send(.takenOver(new.number, delivered: handover.delivered), to: new.door)
     handover.output.withUnsafeBytes { output.append($0, to: new, at: mesh.now.monotonic) }
@@ -120,6 +134,7 @@ struct PlayerStreams {
     kept.remove(stream)
     output.remove(stream)
     closedSockets.remove(stream)
+    meters.remove(stream)
     guard let (connection, shard) = players.remove(stream) else { return }
     if let connection {
       release(connection, &effects)
@@ -164,7 +179,7 @@ struct PlayerStreams {
     func receive(_ connection: PlainConnectionID, _ bytes: UnsafeRawBufferPointer) {
       guard let stream = players.stream(on: connection) else { return }
       if kept.record(bytes, of: stream, now: now) { output.append(bytes, to: stream, at: now.monotonic) }
-      if let shard = players.answered(stream) { admitting.insert(shard) }
+      if let shard = players.answered(stream, with: bytes.count) { admitting.insert(shard) }
     }
     switch input {
     case .opened: if let stream { effects.send(.opened(stream.number), to: stream.door) }
@@ -194,6 +209,7 @@ struct PlayerStreams {
   )? {
     guard let stream = players.stream(on: connection), let shard = players.remove(stream)?.shard else { return nil }
     _ = held.take(connection)
+    meters.remove(stream)
     // The door may be dead, and the last output may be a kick.
     _ = park(stream, now, &effects)
     admitting.insert(shard)

@@ -32,12 +32,6 @@ package struct MapJournal {
     package var erased: [[UInt8]] = []
   }
 
-  private struct Record {
-    let value: [UInt8]
-    /// The number of the entry that holds the value.
-    var entry: UInt64
-  }
-
   private struct Written {
     let number: UInt64
     let key: [UInt8]
@@ -48,7 +42,7 @@ package struct MapJournal {
   /// Map-servers in a row that have crashed soon after a restore. Each commit stores the count.
   package var crashes: UInt8 = 0
   package private(set) var bytes: Int = 0
-  private var records: [MapRecordKey: Record] = [:]
+  private var records: [MapRecordKey: MapRecords.Record] = [:]
   private var entries: Deque<Written> = []
   private var journalBytes: Int = 0
   private var nextNumber: UInt64 = 1
@@ -59,46 +53,80 @@ package struct MapJournal {
   /// Whether a map-server has committed anything, even if no record is left.
   package var hasState: Bool { !entries.isEmpty }
 
+  package var snapshot: MapRecords { MapRecords(records) }
+
   /// In key order.
-  package func all(where isIncluded: (MapRecordKey) -> Bool = { _ in true }) -> [MapRecordChange] {
-    records.compactMap { isIncluded($0.key) ? MapRecordChange($0.key, $0.value.value) : nil }.sorted { $0.key < $1.key }
-  }
+  package func all() -> [MapRecordChange] { snapshot.sorted }
 
   // MARK: Reading
 
-  /// Replays what earlier owners have written.
-  ///
-  /// - Parameter stored: the shard's entries under `JournalEntry.prefix`, in key order.
-  package mutating func recover(from stored: [(key: [UInt8], value: [UInt8])]) -> Recovery {
-    assert(!hasState, "a journal is recovered once")
-    var recovery = Recovery()
-    var chain: [JournalEntry] = []
-    for (key, value) in stored {
+  /// Replays what earlier owners have written, a slice at a time.
+  package struct Replay {
+    private var unread: Deque<(key: [UInt8], value: [UInt8])>
+    private let keys: [[UInt8]]
+    private var chain: Deque<JournalEntry> = []
+    private var journal: MapJournal = MapJournal()
+    private var recovery: Recovery = Recovery()
+
+    /// - Parameter stored: the shard's entries under `JournalEntry.prefix`, in key order.
+    package init(_ stored: [(key: [UInt8], value: [UInt8])]) { (unread, keys) = (Deque(stored), stored.map(\.key)) }
+
+    /// Nil until `advance` has done all slices.
+    package var result: (journal: MapJournal, recovery: Recovery)? {
+      guard unread.isEmpty, chain.isEmpty else { return nil }
+      var recovery = recovery
+      let kept = Set(journal.entries.map(\.key))
+      recovery.erased = keys.filter { !kept.contains($0) }
+      return (journal, recovery)
+    }
+
+    package mutating func advance(records: Int = MapRecords.slice) {
+      var budget = records
+      while budget > 0, let (key, value) = unread.popFirst() {
+        budget -= 1 + read(key, value)
+        if unread.isEmpty { endChain() }
+      }
+      while budget > 0, unread.isEmpty, let entry = chain.popFirst() {
+        for change in entry.changes where !journal.apply(change) { recovery.isDamaged = true }
+        journal.note(entry)
+        budget -= 1 + entry.changes.count
+      }
+    }
+
+    /// Returns the number of changes.
+    private mutating func read(_ key: [UInt8], _ value: [UInt8]) -> Int {
       let entry = key.withUnsafeBytes { key in value.withUnsafeBytes { try? JournalEntry(key: key, value: $0) } }
       guard let entry else {
         recovery.isDamaged = true
-        continue
+        return 0
       }
       // A later owner continues from the last commit that it has seen, which voids whatever the earlier owner wrote next.
       while chain.last?.number ?? 0 >= max(entry.number, 1) { chain.removeLast() }
       chain.append(entry)
+      return entry.changes.count
     }
-    while let last = chain.last, case .part(let savesAfter) = last.marker {
-      recovery.torn = (last.epoch, savesAfter)
-      chain.removeLast()
-    }
-    if let last = chain.last, case .commit(let oldest, let crashes) = last.marker {
-      self.crashes = crashes
-      nextNumber = last.number + 1
+
+    private mutating func endChain() {
+      while let last = chain.last, case .part(let savesAfter) = last.marker {
+        recovery.torn = (last.epoch, savesAfter)
+        chain.removeLast()
+      }
+      guard let last = chain.last, case .commit(let oldest, let crashes) = last.marker else { return }
+      (journal.crashes, journal.nextNumber) = (crashes, last.number + 1)
       chain.removeAll { $0.number < min(oldest, last.number) }
-      if nextNumber &- oldest != UInt64(chain.count) { recovery.isDamaged = true }
+      if journal.nextNumber &- oldest != UInt64(chain.count) { recovery.isDamaged = true }
+      // A growing table would be rebuilt within one slice.
+      journal.records.reserveCapacity(min(chain.reduce(0) { $0 + $1.changes.count }, MapJournal.recordLimit))
     }
-    for entry in chain {
-      for change in entry.changes where !apply(change) { recovery.isDamaged = true }
-      note(entry)
-    }
-    let kept = Set(entries.map(\.key))
-    recovery.erased = stored.map(\.key).filter { !kept.contains($0) }
+  }
+
+  /// Replays all at once.
+  package mutating func recover(from stored: [(key: [UInt8], value: [UInt8])]) -> Recovery {
+    assert(!hasState, "a journal is recovered once")
+    var replay = Replay(stored)
+    replay.advance(records: .max)
+    guard let (journal, recovery) = replay.result else { preconditionFailure("one slice has had room for all") }
+    self = journal
     return recovery
   }
 
@@ -118,12 +146,17 @@ package struct MapJournal {
     return (applied, dropped)
   }
 
+  /// Only in memory.
+  mutating func removeAll(where isRemoved: (MapRecordKey) -> Bool) {
+    for key in records.keys.filter(isRemoved) { _ = apply(MapRecordChange(key, nil)) }
+  }
+
   /// False when the record has no room. Its earlier value is then removed too.
   private mutating func apply(_ change: MapRecordChange) -> Bool {
     if let old = records.removeValue(forKey: change.key) { bytes -= MapRecordChange(change.key, old.value).size }
     guard let value = change.value else { return true }
     guard records.count < MapJournal.recordLimit, bytes + change.size <= MapJournal.bytesLimit else { return false }
-    records[change.key] = Record(value: value, entry: .max)
+    records[change.key] = MapRecords.Record(value: value, entry: .max)
     bytes += change.size
     return true
   }
@@ -136,7 +169,7 @@ package struct MapJournal {
   ///   - savesAfter: the last sequence before the batch's saves, if it has any.
   package mutating func write(_ changes: [MapRecordChange]?, epoch: Epoch, savesAfter: UInt64?) -> Transaction {
     var erased: [[UInt8]] = []
-    var pending = changes ?? all()
+    var pending = changes ?? snapshot.inAnyOrder
     if let changes {
       pending += clean(effort: changes.reduce(0) { $0 + $1.size }, erased: &erased)
     } else {

@@ -4,6 +4,15 @@ import Wire
 
 /// What the owner of a shard writes into the shard's log for its map-server: saves and map records, in one order.
 struct MapState {
+  /// How far the records have got on their way to one map-server.
+  struct Restore {
+    fileprivate let process: ProcessNumber
+    /// Nil once all records are checked.
+    fileprivate let screen: StateScreen?
+    fileprivate var cursor: MapRecords.Cursor
+    fileprivate var corrections: [MapRecordChange] = []
+  }
+
   /// A crash within this time of a restore is blamed on the state.
   private static let probation: UInt64 = Nanoseconds.seconds(60)
   private static let crashLimit: UInt8 = 2
@@ -37,11 +46,11 @@ struct MapState {
   /// Messages that wait for this barrier or an earlier one may leave.
   var acknowledged: UInt64 { unacknowledged.first.map { $0.barrier - 1 } ?? .max }
   /// Nil unless a map-server has committed something.
-  var records: [MapRecordChange]? { journal.hasState ? journal.all() : nil }
+  var records: MapRecords? { journal.hasState ? journal.snapshot : nil }
 
   func sight(now: Now) -> MapStateSight {
     MapStateSight(
-      records: journal.all(), isLogged: isLogged,
+      records: journal.snapshot, isLogged: isLogged,
       lag: unacknowledged.first.map { now.monotonic &- $0.since } ?? lastLag, lastRestore: lastRestore, reports: reports
     )
   }
@@ -49,9 +58,11 @@ struct MapState {
   // MARK: A new reign
 
   /// Reads what earlier owners have left, and returns their saves for the outbox, in key order.
-  mutating func recover(_ mesh: any MeshView, _ effects: inout RathenaEffects) -> [(key: [UInt8], value: [UInt8])] {
+  mutating func recover(
+    _ replayed: MapJournal, _ recovery: MapJournal.Recovery, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> [(key: [UInt8], value: [UInt8])] {
     func stored(_ prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] { mesh.entries(of: reign.shard, prefix: prefix) }
-    let recovery = journal.recover(from: stored(JournalEntry.prefix))
+    journal = replayed
     let expanded = saves.recover(
       differences: stored(LoggedSaves.differencePrefix), bases: stored(LoggedSaves.basePrefix))
     for _ in 0..<expanded.unreadable { effects.commands.append(.countLostEntry) }
@@ -97,29 +108,41 @@ struct MapState {
 
   // MARK: Map-servers
 
-  /// The messages that precede the admission of a map-server with the extension.
-  mutating func restore(
+  /// Nil when the map-server has only reconnected, and so has the newest state itself.
+  mutating func beginRestore(
     into process: ProcessNumber, isDistrusted: Bool, screen: StateScreen?, now: Now, _ effects: inout RathenaEffects
-  ) -> [ExtensionMessage] {
-    // A map-server that has only reconnected has the newest state itself.
-    guard restoredInto?.process != process else { return [.restore(hasState: true, isReduced: false)] }
-    restoredInto = (process, now.monotonic)
-    reports = []
+  ) -> Restore? {
+    guard restoredInto?.process != process else { return nil }
+    (restoredInto, reports) = (nil, [])
     reduction =
       journal.crashes >= MapState.crashLimit ? .crashes : isDamaged ? .damaged : isDistrusted ? .distrusted : nil
     if !journal.hasState { reduction = nil }
-    isDamaged = false
     if let reduction {
       let before = journal.count
-      _ = journal.apply(journal.all { $0.type?.isEssential == true }, replacesAll: true)
+      journal.removeAll { $0.type?.isEssential != true }
       events.append(.reduced(reduction, dropped: before - journal.count))
       commit(nil, now: now, &effects)
     }
-    if let corrections = screen?.corrections(of: journal.all()), !corrections.isEmpty {
-      let changes = journal.apply(corrections, replacesAll: false).changes
-      commit(changes, now: now, &effects)
+    return Restore(process: process, screen: screen, cursor: MapRecords.Cursor(journal.snapshot))
+  }
+
+  /// Whether the last restore has brought all records of an earlier map-server.
+  var isRestoredWhole: Bool { journal.hasState && reduction == nil }
+
+  /// The next slice of the messages that precede the admission of a map-server with the extension.
+  mutating func advance(_ restore: inout Restore, now: Now, _ effects: inout RathenaEffects) -> [ExtensionMessage] {
+    if let screen = restore.screen {
+      restore.corrections += screen.corrections(of: restore.cursor.next())
+      guard restore.cursor.isAtEnd else { return [] }
+      if !restore.corrections.isEmpty {
+        commit(journal.apply(restore.corrections, replacesAll: false).changes, now: now, &effects)
+      }
+      restore = Restore(process: restore.process, screen: nil, cursor: MapRecords.Cursor(journal.snapshot))
     }
-    return journal.all().map { .change($0) } + [.restore(hasState: journal.hasState, isReduced: reduction != nil)]
+    let records: [ExtensionMessage] = restore.cursor.next().map { .change($0) }
+    guard restore.cursor.isAtEnd else { return records }
+    (restoredInto, isDamaged) = ((restore.process, now.monotonic), false)
+    return records + [.restore(hasState: journal.hasState, isReduced: reduction != nil)]
   }
 
   func isRestored(into process: ProcessNumber) -> Bool { restoredInto?.process == process }

@@ -1,4 +1,3 @@
-package import RathenaProtocol
 package import Wire
 
 /// Why only bosses and variables were restored.
@@ -40,8 +39,7 @@ package enum MapStateEvent: Hashable, Sendable {
 
 /// The map state of a shard that this host owns, for status reports.
 package struct MapStateSight: Sendable {
-  /// In key order.
-  package let records: [MapRecordChange]
+  package let records: MapRecords
   package let isLogged: Bool
   /// Nanoseconds that the oldest unreplicated batch has waited, or else that the latest batch took to replicate.
   package let lag: UInt64

@@ -26,12 +26,13 @@ package struct GameSettings: Sendable {
 
   package init() {}
 
-  var players: Int { scenario?.players ?? (isTranscribed ? Transcript.players : kind == .crowd ? 300 : 10) }
+  var players: Int { scenario?.players ?? (isTranscribed ? Transcript.players : kind.players) }
 
   /// Map-servers have the extension, and players move value around instead of gaining it.
-  var isEconomy: Bool { kind == .economy || kind == .moves || kind == .mail }
+  var isEconomy: Bool { kind == .economy || kind == .moves || hasMail }
+  var hasMail: Bool { kind == .mail || kind == .stalls }
 
-  func checksDatabase(on machine: Int) -> Bool { kind == .mail && machine == 0 }
+  func checksDatabase(on machine: Int) -> Bool { hasMail && machine == 0 }
 
   func roles(of machine: Int) -> Roles {
     if scenario != nil { return machine < bridges ? [.door, .bridge] : scenario?.hasDoorsEverywhere == true ? [.host, .door] : .host }
@@ -78,6 +79,8 @@ final class Game {
   var verdicts: VerdictLedger = VerdictLedger()
   var saves: SaveLedger = SaveLedger()
   var economy: Economy = Economy()
+  /// Set while no further recovery is allowed.
+  var recoveries: Recoveries?
 
   init(_ settings: GameSettings) {
     self.settings = settings

@@ -304,7 +304,9 @@ extension Simulation {
     direct(part, game) { (server: inout StockCharServer, _) in server.rejected = Set(characters) }
   }
 
-  var servingBridge: Int? { running.first { machines[$0].process?.node.rathena.isActive == true } }
+  var servingBridge: Int? {
+    running.first { machines[$0].process.map { $0.node.rathena.isActive && $0.node.rathena.bridgePausedSince == nil } == true }
+  }
 
   /// Of the host that acts for the shard.
   func mapServer(playing shard: Int) -> GamePart? {

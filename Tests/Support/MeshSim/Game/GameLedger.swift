@@ -106,6 +106,7 @@ enum GameRule: Int {
   case acknowledgedSavesCount = 53
   case answersGiven = 54
   case transcriptHolds = 55
+  case slowIsNotFailed = 56
   case verdictTrue = 60
   case playersCounted = 61
 
@@ -127,6 +128,7 @@ enum GameRule: Int {
     case .acknowledgedSavesCount: "an acknowledged save is written or superseded"
     case .answersGiven: "a kept answer reaches its player"
     case .transcriptHolds: "a transcript gets what it expects"
+    case .slowIsNotFailed: "a stall causes no recovery"
     case .batchesWhole: "a trade, drop or kill counts whole or not at all"
     }
   }
@@ -229,6 +231,7 @@ extension Simulation {
   func noted(_ event: RathenaEvent, by machine: Int, _ game: Game) {
     // The firewall reports each save, which would crowd everything else out of the diary.
     if case .bridge(.firewall) = event { return }
+    checkRecovery(event, by: machine, game)
     if case .bridge(.requestSucceeded(let request)) = event { return game.economy.withdraw(request) }
     if case .bridge(.refusedSave(let save)) = event {
       game.saves.note(save)
@@ -339,9 +342,10 @@ extension Simulation {
 
   func astray(_ game: Game) -> String? {
     let rightful = whole?.shards.indices.compactMap { mapServer(playing: $0)?.number } ?? []
+    let servers = game.parts.values.compactMap { part in (part.part as? StockMapServer).map { (part.number, $0.playing) } }
     for index in game.players.indices {
       let account = Game.firstAccount + UInt32(index)
-      let places = game.parts.values.filter { ($0.part as? StockMapServer)?.playing[account] != nil }.map(\.number)
+      let places = servers.filter { $0.1[account] != nil }.map(\.0)
       if places.count != 1 || !rightful.contains(places[0]) {
         game.ledger.suspect = index
         return "player \(index) is at processes \(places.sorted()), those that play are \(rightful)"

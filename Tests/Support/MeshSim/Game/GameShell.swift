@@ -39,6 +39,7 @@ extension Simulation {
     case .check:
       checkGame(game)
       checkVerdicts(game)
+      checkRecoveries(game)
       for machine in running { queueInput(.second, on: machine) }
       queue.insert(.whole(.game(.check)), at: time + Nanoseconds.seconds(1))
     }
@@ -134,6 +135,7 @@ extension Simulation {
       for (_, server) in links where server.shard == shard {
         keep(.news(.serving, of: server), machine, process, game)
       }
+    case .mapHost(.mayInherit): wishMapServers(machine, process, game)
     case .bridge(.databaseCheck): askDatabase(on: machine, process)
     default: noted(event, by: machine, game)
     }
@@ -205,6 +207,7 @@ extension Simulation {
     case .empty(let shard): handle(.rathena(.empty(shard)), on: machine, process)
     case .databaseAnswers(let withMail): takeDatabaseAnswer(withMail: withMail, on: machine, process, game)
     case .second:
+      wishMapServers(machine, process, game)
       if game.settings.checksDatabase(on: machine) { handle(.rathena(.checkDatabase), on: machine, process) }
       var site = DoorSite()
       if whole?.draining.contains(machine) == true { site.drained = [directory.identities[machine].host] }
@@ -236,7 +239,7 @@ extension Simulation {
         var wish = MapServerWish(
           shard: shard.id, name: shard.name.text, maps: shard.maps.map { world.maps[$0].name.text },
           edition: game.edition, isOwner: seat.isOwner, isHeld: seat.isHeld)
-        wish.players = seat.players
+        (wish.players, wish.isAwaited) = (seat.players, seat.isAwaited)
         return wish
       }
     }
@@ -273,6 +276,10 @@ extension Simulation {
   private func lookAgain(_ input: GameInput, _ machine: Int, _ process: Process<Channel>) {
     let look = GameEvent.input(input, machine: Int32(machine), life: process.life)
     queue.insert(.whole(.game(look)), at: time + FinalSaves.look)
+  }
+
+  func excuseMapServers(for stall: UInt64, _ machine: Int, _ process: Process<Channel>, _ game: Game) {
+    keep(.stall(stall), machine, process, game)
   }
 
   private func keep(_ input: MapServerKeeperInput, _ machine: Int, _ process: Process<Channel>, _ game: Game) {

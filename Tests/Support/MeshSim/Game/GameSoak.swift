@@ -64,6 +64,10 @@ package enum GameSoak {
     case moves
     /// The same play with mail and guild-bound items, a late char-server, stalled hosts and small queues.
     case mail
+    /// 1,000 players with mail, slow disks and stalled hosts. Nothing may be restarted, resent or taken over.
+    case stalls
+
+    var players: Int { self == .stalls ? StallPlan.players : self == .crowd ? 300 : 10 }
   }
 
   private static let settling = Nanoseconds.seconds(25)
@@ -89,6 +93,7 @@ package enum GameSoak {
     game.kind = kind
     game.planted = planted
     if kind == .mail { MailPlan.choose(&game, voters: whole.voters, &chance) }
+    if kind == .stalls { game.hasVolunteers = false }
     whole.game = game
     settings.whole = whole
     return play(settings, whole, seed: seed, faults, &chance)
@@ -99,20 +104,24 @@ package enum GameSoak {
   ) -> GameSoakResult {
     let (world, game) = SecureSimulation.playing(settings, &chance)
     // Brief runs, so that many seeds are cheap.
-    let isBrief = game.settings.kind == .economy || game.settings.kind == .mail
+    let isBrief = game.settings.kind == .economy || game.settings.hasMail
     let faulty = isBrief ? Nanoseconds.seconds(6) : faulty
     world.run(until: isBrief ? game.ledger.isCalmFrom : settling)
+    if game.settings.kind == .stalls { world.forbidRecoveries(game) }
     var takeovers: Int { world.machines.reduce(0) { $0 + Int($1.process?.node.shards.counters.takes ?? 0) } }
     let takeoversAtStart: Int = takeovers
     var faults: [String] = []
     if world.violation == nil {
-      let isMail = wanted == nil && game.settings.kind == .mail
+      let isMail = wanted == nil && game.settings.hasMail
       let count = wanted != nil || isMail ? 0 : 1 + chance.below(isBrief ? 3 : 6)
       let all = wanted ?? (0..<count).map { _ in fault(settings, whole, &chance) }
       var plan = all.map { (at: world.time + chance.below(faulty), fault: $0) }
       if isMail {
-        plan = MailPlan.faults(hosts: settings.hosts, shards: whole.shards, game.settings, &chance)
-          .map { (world.time + $0.after, $0.fault) }
+        let timed =
+          game.settings.kind == .stalls
+          ? StallPlan.faults(hosts: settings.hosts, &chance)
+          : MailPlan.faults(hosts: settings.hosts, shards: whole.shards, game.settings, &chance)
+        plan = timed.map { (world.time + $0.after, $0.fault) }
       }
       if game.settings.kind == .breaks {
         // Within a millisecond as often as within seconds.
@@ -224,9 +233,11 @@ extension Simulation {
     game.lateAnswers = []
     let end = max(time, game.ledger.isCalmFrom) + GameSoak.calm
     run(until: max(time, game.ledger.isCalmFrom))
-    run(until: end) { astray(game) == nil && (game.settings.kind != .mail || isEverybodyServed(game)) }
-    expectEverybodyIn(game)
-    if game.settings.kind == .mail { expectAnswersGiven(game) }
+    run(until: end) { (game.settings.kind == .stalls || astray(game) == nil) && (!game.settings.hasMail || isEverybodyServed(game)) }
+    // Of many players, one is always crossing.
+    if game.settings.kind != .stalls { expectEverybodyIn(game) }
+    if game.settings.hasMail { expectAnswersGiven(game) }
+    if game.settings.kind == .stalls { expectEverybodyIn(game) }
     guard violation == nil else { return }
     endPlay(game)
     run(until: time + GameSoak.leaving) { isAtRest(game) }
@@ -277,7 +288,7 @@ extension Simulation {
       settings.words = (0..<40).map { _ in words(maps, game.settings, &chance) }
       if game.settings.isTranscribed { settings.words = [] }
       if game.settings.isSedentary { settings.words = ["@zeny 1"] }
-      if isTown { settings.interval = Nanoseconds.seconds(2) }
+      if game.settings.players > 10 { settings.interval = Nanoseconds.seconds(2) }
       settings.repeatsWords = true
       settings.seed = chance.next()
       let player = game.add(Players(settings: settings), .player(index))
@@ -290,7 +301,7 @@ extension Simulation {
   }
 
   private func words(_ maps: [LinkMapName], _ settings: GameSettings, _ chance: inout Chance) -> String {
-    if settings.kind == .mail { return MailPlan.words(maps, players: settings.players, &chance) }
+    if settings.hasMail { return MailPlan.words(maps, players: settings.players, &chance) }
     if settings.isEconomy { return Economy.words(maps, &chance) }
     return switch chance.below(10) {
     case 0, 1: Economy.warp(maps, &chance)

@@ -75,8 +75,8 @@ enum MailPlan {
         after: stall + span(upTo: 16, &chance),
         fault: .stallHost($0, for: Nanoseconds.milliseconds(300 + chance.below(700))))
     }
-    // A sole bridge pauses only if it loses its shard, which it keeps while its links are open.
-    if bridges == 1 { others.append(TimedFault(after: 0, fault: .breakLinks(0))) }
+    // A bridge stops serving only if it loses its shard, which it keeps while its links are open.
+    if bridges == 1 || chance.below(2) == 0 { others.append(TimedFault(after: 0, fault: .breakLinks(0))) }
     return LateAnswer(
       command: chance.below(2) == 0 ? Command.saveAnswer : Command.changeServerAnswer,
       delay: stall + Nanoseconds.milliseconds(chance.below(600)),
@@ -94,7 +94,7 @@ enum MailPlan {
       ])
   }
 
-  /// The answer to a crossing is lost at the char-server, or on its way from the bridge.
+  /// The announcement of a crossing loses its answer at the char-server, or its verdict on the way from the bridge.
   private static func lostCrossing(_ chance: inout Chance) -> LateAnswer {
     let delay: UInt64 = Nanoseconds.milliseconds(50)
     let loss: TimedFault =

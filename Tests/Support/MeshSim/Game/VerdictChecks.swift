@@ -21,7 +21,7 @@ extension Simulation {
   private var verdictDelay: UInt64 { Nanoseconds.seconds(5) }
   private var recoveryDelay: UInt64 { Nanoseconds.seconds(30) }
   /// Players talk and walk in turn, those of a crowd every 2 s.
-  private var stepLimit: UInt64 { Nanoseconds.milliseconds(whole?.game?.settings.kind == .crowd ? 4_500 : 2_500) }
+  private var stepLimit: UInt64 { Nanoseconds.milliseconds(whole?.game?.settings.players ?? 0 > 10 ? 4_500 : 2_500) }
 
   func checkVerdicts(_ game: Game) {
     let before = game.verdicts

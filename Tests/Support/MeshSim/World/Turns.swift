@@ -164,6 +164,7 @@ extension Simulation {
         checks.stalled(machine, for: lateness)
         trace.note(.stall, host: machine, at: time, lateness)
         handle(.stall(lateness), on: machine, process)
+        if let game = whole?.game { excuseMapServers(for: lateness, machine, process, game) }
       }
     }
     if settings.sabotage.shell.contains(.timersBeforeSocket) {

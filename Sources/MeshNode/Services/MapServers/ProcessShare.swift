@@ -1,0 +1,61 @@
+import Glibc
+import NodeRuntime
+import Wire
+
+/// What a map-server's process gets of the machine: its priority, and the time for which it waits.
+package struct ProcessShare {
+  /// The scheduler then gives a quarter of a contested core. With much less, a busy host would never have a standby.
+  private static let loadingNiceness: Int32 = 5
+  private static let single: Int32 = Int32(PRIO_PROCESS.rawValue)
+  private static let ownNiceness: Int32 = getpriority(ProcessShare.single, 0)
+  private static let nanosecondsPerTick: UInt64 = 1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK))))
+
+  /// A process may return to its priority only with `CAP_SYS_NICE`, or within `RLIMIT_NICE`.
+  package static let canRestorePriority: Bool = {
+    var limit = rlimit()
+    if getrlimit(Int32(__RLIMIT_NICE.rawValue), &limit) == 0, limit.rlim_cur >= 20 - ownNiceness { return true }
+    defer { setpriority(ProcessShare.single, 0, ownNiceness) }
+    return setpriority(ProcessShare.single, 0, ownNiceness - 1) == 0
+  }()
+
+  private let process: Int32
+  private var isYielding: Bool = false
+  private var lastSample: (at: UInt64, used: UInt64)?
+
+  package init(process: Int32) { self.process = process }
+
+  /// Nanoseconds on a processor since the start.
+  package var processorTime: UInt64? { stat.flatMap(ProcessShare.processorTime) }
+
+  private var stat: String? { ProcFile.text("/proc/\(process)/stat") }
+
+  private static func processorTime(in stat: String) -> UInt64? {
+    ProcText.processTime(stat).map { $0 &* nanosecondsPerTick }
+  }
+
+  /// Once a second. Returns the nanoseconds since the last call in which the process has had work, and could not do it.
+  package mutating func takeWait(at now: UInt64) -> UInt64 {
+    guard let stat, let used = ProcessShare.processorTime(in: stat) else { return 0 }
+    defer { lastSample = (now, used) }
+    guard let last = lastSample, ProcText.isAwake(stat) else { return 0 }
+    // A longer gap is the node's own stall, which counts separately.
+    let elapsed: UInt64 = min(now &- last.at, Nanoseconds.seconds(1))
+    return elapsed - min(elapsed, used &- last.used)
+  }
+
+  package mutating func yield(_ yields: Bool) {
+    guard yields != isYielding, ProcessShare.canRestorePriority, let threads = opendir("/proc/\(process)/task") else {
+      return
+    }
+    defer { closedir(threads) }
+    isYielding = yields
+    // Each thread has its own priority.
+    while let entry = readdir(threads) {
+      let name: String = withUnsafeBytes(of: entry.pointee.d_name) {
+        String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
+      }
+      guard let thread = id_t(name) else { continue }
+      setpriority(ProcessShare.single, thread, ProcessShare.ownNiceness + (yields ? ProcessShare.loadingNiceness : 0))
+    }
+  }
+}
