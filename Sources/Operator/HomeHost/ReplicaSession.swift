@@ -141,11 +141,21 @@ package struct ReplicaSession {
     try connection.execute("SET GLOBAL gtid_domain_id = \(term), SESSION gtid_domain_id = \(term)")
   }
 
-  /// The redo log is flushed only if the setting asks for that at this moment.
+  /// MariaDB only writes its redo log. It would also sync it with the setting 1, but then every commit of every session
+  /// would wait for the disk meanwhile.
   private func flush() throws(DatabaseFailure) {
-    try connection.execute("SET GLOBAL innodb_flush_log_at_trx_commit = 1")
-    try connection.execute("FLUSH LOCAL ENGINE LOGS")
     try connection.execute("SET GLOBAL innodb_flush_log_at_trx_commit = 2")
+    try connection.execute("FLUSH LOCAL ENGINE LOGS")
+    // Before 10.5, there is a second file.
+    for number in 0...1 {
+      let path: String = "\(server.folder.path)/database/ib_logfile\(number)"
+      let descriptor: Int32 = open(path, O_RDONLY | O_CLOEXEC)
+      if descriptor < 0, number > 0, errno == ENOENT { continue }
+      defer { if descriptor >= 0 { close(descriptor) } }
+      guard descriptor >= 0, fdatasync(descriptor) == 0 else {
+        throw DatabaseFailure("cannot sync \(path): \(String(cString: strerror(errno)))")
+      }
+    }
   }
 
   private func restartLog(at position: LogPosition) throws(DatabaseFailure) {
