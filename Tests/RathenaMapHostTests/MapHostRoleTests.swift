@@ -54,6 +54,19 @@ import Wire
     #expect(!isAwaited(after: 0))
   }
 
+  @Test func aBriefAbsenceOfTheFirstHeirLoadsNoSecondStandby() {
+    var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
+    let owner = Made.reign(1, host: 2)
+    func standbys(after seconds: UInt64, heirs: [UInt64]) -> Int {
+      let order = [owner.host] + heirs.map { HostID(rawValue: $0) }
+      mesh.now.monotonic += Nanoseconds.seconds(seconds)
+      mesh.placements = [ShardPlacement(shard: owner.shard, owner: owner, members: order, succession: order)]
+      return host.seats(standbys: 1, in: mesh).count
+    }
+    #expect(
+      [standbys(after: 0, heirs: [3, 1]), standbys(after: 14, heirs: [1]), standbys(after: 1, heirs: [1])] == [0, 0, 1])
+  }
+
   @Test func aShardThatCameAndWentIsNotLoadedAgain() {
     var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
     var effects = RathenaEffects()

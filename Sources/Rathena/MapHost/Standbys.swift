@@ -25,7 +25,11 @@ struct Standbys {
   private static let headStart: UInt64 = Nanoseconds.seconds(6)
   /// Each further heir begins to load this much later, because the first one may be unable to.
   private static let nextHeirDelay: UInt64 = Nanoseconds.seconds(5)
+  /// How long a stalled first heir keeps its place. Its copy is dropped within a second, but its standby stays loaded.
+  private static let absence: UInt64 = Nanoseconds.seconds(15)
 
+  /// By shard, the other host that was last seen first in line.
+  private var firstHeirs: [ShardID: (host: HostID, seenAt: UInt64)] = [:]
   /// Shards that this host is about to get, with the end of the wait.
   private var prepared: [ShardID: UInt64] = [:]
   /// Shards whose owner may have failed.
@@ -69,6 +73,17 @@ struct Standbys {
     }
   }
 
+  private mutating func isFirstHeirStalled(of entry: ShardPlacement, heirs: [HostID], _ mesh: any MeshView) -> Bool {
+    let now = mesh.now.monotonic
+    if let (host, seenAt) = firstHeirs[entry.shard], now < seenAt &+ Standbys.absence, host != entry.owner?.host,
+      !heirs.contains(host), mesh.isLinked(to: host)
+    {
+      return true
+    }
+    firstHeirs[entry.shard] = heirs.first.flatMap { $0 == mesh.ownHost ? nil : ($0, now) }
+    return false
+  }
+
   mutating func seats(
     beside owned: [ShardID: MapServerSeat], count: Int, mayLoad: Bool, hasStandby: (ShardID, HostID) -> Bool,
     _ mesh: any MeshView
@@ -86,8 +101,9 @@ struct Standbys {
         if let end = loaded[entry.shard], end > now { candidates.append((0, entry.shard, end)) }
         continue
       }
-      guard mayLoad || loaded[entry.shard] != nil else { continue }
       let heirs = entry.heirs(of: owner)
+      let isStandingIn = isFirstHeirStalled(of: entry, heirs: heirs, mesh)
+      guard mayLoad && !isStandingIn || loaded[entry.shard] != nil else { continue }
       guard let end = heirs.first == mesh.ownHost ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
       // A map-server past its grace stays only while there is room, and no host ahead of this one has a standby.
       if end <= now, heirs.prefix(while: { $0 != mesh.ownHost }).contains(where: { hasStandby(entry.shard, $0) }) {
