@@ -13,7 +13,7 @@ struct MachineGroup: Sendable {
   private let name: String
 
   init(_ machine: Machine) throws {
-    name = "/mesh-" + machine.namespace.name
+    name = "/mesh-\(getpid())-\(machine.name)"
     for parent in MachineGroup.parents {
       try Files.makeFolder(parent + name)
       // A process may have ended meanwhile.

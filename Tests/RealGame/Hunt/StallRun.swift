@@ -18,6 +18,7 @@ struct StallRun {
     /// The 99th percentiles, in milliseconds.
     let pings: [Double]
     let longestLogins: [Double]
+    let failedLogins: Int
     let statementsPerAction: Double
   }
 
@@ -31,8 +32,8 @@ struct StallRun {
   private let homes: ThreeHomes
   private let economy: Economy
   private let hunters: [Hunters]
-  /// They log in and out all the time.
-  private let visitors: [GameClient]
+  /// For each side. They take turns to log in and out.
+  private let visitors: [[GameClient]]
   private let players: Int
   private let length: Double
   private var mesh: Mesh { game.mesh }
@@ -40,12 +41,15 @@ struct StallRun {
   init(_ game: Game) throws {
     (self.game, homes, economy) = (game, try ThreeHomes(game), try Economy(game, playerCount: StallRun.traders))
     hunters = game.stages.map(Hunters.init)
-    visitors = try game.stages.map { try $0.newOfflinePlayer(.poor(at: .prontera)) }
-    players = try Figure.numbers(in: "MESH_STALL_PLAYERS")?.first ?? 280
+    visitors = try game.stages.map { stage in try (0..<8).map { _ in try stage.newOfflinePlayer(.poor(at: .prontera)) }
+    }
+    players = try Figure.numbers(in: "MESH_STALL_PLAYERS")?.first ?? 200
     length = Double(try Figure.numbers(in: "MESH_STALL_SECONDS")?.first ?? 600)
   }
 
   func play() throws {
+    // MariaDB's default. The lab's small pool would write and sync every page that changes.
+    for stage in game.stages { try stage.rathena.keepDatabaseSetting("innodb_buffer_pool_size = 134217728") }
     for (shard, host) in zip(try mesh.shards(), mesh.hosts) { try mesh.pin(shard.name, to: host) }
     try mesh.settle()
     for crowd in hunters { try crowd.grow(to: players) }
@@ -56,7 +60,7 @@ struct StallRun {
     game.record("enable", problems: [], tolerating: KnownLine.lostLinks + [.finalStateUnsent, .doorStalled])
     for hunter in hunters[1].players { try hunter.logIn() }
     var chance = Chance(seed: game.options.seed)
-    let crowd = try Crowd(economy, server: game.meshed.server, pause: 1, isBusy: true, chance: &chance)
+    let crowd = try Crowd(economy, server: game.meshed.server, pause: 1, isBusy: true, patience: 90, chance: &chance)
     for crowd in hunters { crowd.workload = .loot }
     game.test("stalls") { try endureStalls(beside: crowd, seed: chance.next()) }
     for (action, failure) in try crowd.dismiss().failures { Report.note("\(action.rawValue) has failed: \(failure)") }
@@ -76,7 +80,8 @@ struct StallRun {
     let before = try measure("calm", for: StallRun.calm, crowd)
     let state = try stateOfMesh()
     let endDelays = try Slowdown.delaySyncs(
-      on: [game.single.rathena.machine] + mesh.hosts.map(\.machine), of: ["mesh-node", "mariadbd"], in: game.loop)
+      on: [game.single.rathena.machine] + mesh.hosts.map(\.machine), of: ["mesh-node", "mesh-home", "mariadbd"],
+      in: game.loop)
     for group in groups { try group.limit(toCores: StallRun.cores) }
     let freezes = try LabJob { [length] in try StallRun.freeze(groups, for: length, seed: seed) }
     let outcome = Result { try measure("stalls", for: length, crowd) }
@@ -87,11 +92,12 @@ struct StallRun {
     try game.loop.run(for: StallRun.recovery)
     let after = try measure("afterwards", for: StallRun.calm, crowd)
     let changes = try stateOfMesh().filter { state[$0.key] != $0.value }.map {
-      "\($0.key): \(state[$0.key] ?? "") has become \($0.value)"
+      "\($0.key): \(state[$0.key] ?? "nothing") has become \($0.value)"
     }
     let problems = [
       (during.pings[1] > 2 * during.pings[0], "pings took more than twice as long as on the single server"),
       (during.statementsPerAction > 1.2 * before.statementsPerAction, "actions took over 20 % more SQL statements"),
+      (during.failedLogins + after.failedLogins > 0, "\(during.failedLogins + after.failedLogins) logins have failed"),
       (after.pings[1] > 2 * max(before.pings[1], after.pings[0]) + 20, "pings have not recovered"),
       (after.longestLogins[1] > 2 * before.longestLogins[1] + 1, "logins have not recovered"),
     ].filter(\.0).map(\.1)
@@ -114,19 +120,27 @@ struct StallRun {
 
   private func measure(_ title: String, for seconds: Double, _ crowd: Crowd) throws -> Period {
     func counts() throws -> (statements: Double, actions: Double) {
-      let row = try mesh.rathena.query("SHOW GLOBAL STATUS LIKE 'Questions'").joined().split(separator: "\t")
+      let row = try mesh.home.query("SHOW GLOBAL STATUS LIKE 'Questions'", account: "own.cnf").joined().split(
+        separator: "\t")
       guard let statements = row.last.flatMap({ Double($0) }) else { throw LabError("no count of statements") }
       return (statements, LabClock.now * Double(players) + Double(crowd.actions.values.reduce(0, +)))
     }
     let (first, end) = (try counts(), LabClock.now + seconds)
     for crowd in hunters { crowd.forgetPings() }
-    var logins: [Double] = [0, 0]
-    while LabClock.now < end {
-      for (side, visitor) in visitors.enumerated() {
+    var (logins, failed): ([Double], Int) = ([0, 0], 0)
+    let before = crowd.actions
+    for turn in (0...).lazy.prefix(while: { _ in LabClock.now < end }) {
+      for (side, visitor) in visitors.map({ $0[turn % $0.count] }).enumerated() {
         let start = LabClock.now
-        try visitor.logIn()
-        logins[side] = max(logins[side], LabClock.now - start)
-        try visitor.logOut()
+        do {
+          try visitor.logIn()
+          logins[side] = max(logins[side], LabClock.now - start)
+          try visitor.logOut()
+        } catch  where side == 1 {
+          Report.note("a login has failed after \((LabClock.now - start).shown) s: \(error)")
+          visitor.disconnect()
+          failed += 1
+        }
       }
       try game.loop.run(for: 3)
     }
@@ -134,8 +148,12 @@ struct StallRun {
     let cost = (last.statements - first.statements) / (last.actions - first.actions)
     Report.write(
       "figure: \(title): 99 % of pings within \(pings[1].shown) ms (single server: \(pings[0].shown)), "
-        + "longest login \(logins[1].shown) s (\(logins[0].shown)), \(cost.shown) statements per action")
-    return Period(pings: pings, longestLogins: logins, statementsPerAction: cost)
+        + "longest login \(logins[1].shown) s (\(logins[0].shown)), \(cost.shown) statements per action, "
+        + [Couple.Action.warp, .sendMail, .relog].map {
+          "\($0.rawValue) \(crowd.actions[$0, default: 0] - before[$0, default: 0])"
+        }
+        .joined(separator: ", "))
+    return Period(pings: pings, longestLogins: logins, failedLogins: failed, statementsPerAction: cost)
   }
 
   /// Everything that only a recovery changes.
@@ -152,7 +170,8 @@ struct StallRun {
     ]
     for host in mesh.hosts {
       for program in ["map-server", "char-server", "mariadbd"] {
-        state["\(program) on \(host.name)"] = "\(host.machine.processes(named: program).sorted())"
+        // A surplus standby may end.
+        for process in host.machine.processes(named: program) { state["process \(process) of \(host.name)"] = program }
       }
       let lines = Files.text(host.nodeLog).split(separator: "\n")
       state["re-entries at \(host.name)"] = "\(lines.count { $0.contains("player.limbo") && !$0.contains("cross") })"

@@ -21,8 +21,6 @@ final class Couple {
   /// What a busy couple chooses from between its journeys.
   private static let busyActions: [Action] =
     Action.allCases.filter { $0 != .warp && $0 != .relog } + [.trade, .trade, .sendMail, .sendMail, .collectMail]
-  /// Seconds until an action is given up. A fault ends trades and closes windows without a word.
-  private static let patience: Double = 6
   /// Seconds between two warps or logins. A door allows 8 changes of map-server a minute, and faults need some of them.
   private static let journeyPause: Double = 15
   /// rAthena allows one mail a second.
@@ -39,6 +37,8 @@ final class Couple {
   /// The mean of the seconds between two actions.
   private let pause: Double
   private let routine: Routine
+  /// Seconds until an action is given up. A fault ends trades and closes windows without a word.
+  private let patience: Double
   private var chance: Chance
   private var lastJourney: Double = -.infinity
   private var lastMail: Double = -.infinity
@@ -46,13 +46,13 @@ final class Couple {
 
   init(
     users: [String], server: GameServer, towns: [Stage.Place], everyone: [String], pause: Double, routine: Routine,
-    seed: UInt64
+    patience: Double, seed: UInt64
   ) {
-    self.routine = routine
+    (self.routine, self.patience) = (routine, patience)
     (self.towns, self.everyone, self.pause, chance) = (towns, everyone, pause, Chance(seed: seed))
     players = users.map { [loop] in loop.addClient(user: $0, server: server) }
     failuresBeforeLogin = server.failuresBeforeLogin
-    loop.patience = Couple.patience
+    loop.patience = patience
     if case .busy(let phase) = routine { lastJourney = LabClock.now - Couple.journeyPause * (1 - phase) }
   }
 
@@ -87,8 +87,8 @@ final class Couple {
   }
 
   private func logIn(_ player: GameClient) throws {
-    loop.patience = GameLoop.patience / 3
-    defer { loop.patience = Couple.patience }
+    loop.patience = max(patience, GameLoop.patience / 3)
+    defer { loop.patience = patience }
     do {
       try player.logIn()
     } catch {
@@ -227,7 +227,7 @@ final class Couple {
     let deposit = try goods(of: player)
     guard try player.ask(ofGuild ? "random_guildstorage" : "random_storage") == "0" else { return false }
     // A member on another shard may hold the guild's storage.
-    let end = LabClock.now + (ofGuild ? 2 : Couple.patience)
+    let end = LabClock.now + (ofGuild ? 2 : patience)
     while !player.hasReceived(0x00f2), LabClock.now < end { try loop.run(for: 0) }
     guard player.hasReceived(0x00f2) else {
       player.send(GamePacket(0x0193))

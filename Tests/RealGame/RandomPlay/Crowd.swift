@@ -25,7 +25,8 @@ final class Crowd {
 
   /// - Parameter isBusy: see `Couple.Routine.busy`.
   init(
-    _ economy: Economy, server: GameServer, pause: Double? = nil, isBusy: Bool = false, chance: inout Chance
+    _ economy: Economy, server: GameServer, pause: Double? = nil, isBusy: Bool = false, patience: Double = 6,
+    chance: inout Chance
   ) throws {
     let couples = economy.users.count / 2
     shared = Shared(couples: couples)
@@ -36,7 +37,8 @@ final class Crowd {
       jobs.append(
         try LabJob { [shared] in
           let couple = Couple(
-            users: users, server: server, towns: towns, everyone: names, pause: pause, routine: routine, seed: seed)
+            users: users, server: server, towns: towns, everyone: names, pause: pause, routine: routine,
+            patience: patience, seed: seed)
           while shared.isWanted.load(ordering: .relaxed) {
             guard let action = couple.act() else { continue }
             shared.actions.withLock { $0[action, default: 0] += 1 }

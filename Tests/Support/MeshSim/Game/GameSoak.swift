@@ -106,6 +106,7 @@ package enum GameSoak {
     // Brief runs, so that many seeds are cheap.
     let isBrief = game.settings.kind == .economy || game.settings.hasMail
     let faulty = isBrief ? Nanoseconds.seconds(6) : faulty
+    if game.settings.kind == .stalls { world.pinShards() }
     world.run(until: isBrief ? game.ledger.isCalmFrom : settling)
     if game.settings.kind == .stalls { world.forbidRecoveries(game) }
     var takeovers: Int { world.machines.reduce(0) { $0 + Int($1.process?.node.shards.counters.takes ?? 0) } }
@@ -283,6 +284,7 @@ extension Simulation {
     game.savePoints = game.characters.map(\.savePoint)
     if !game.settings.isTranscribed { game.noSaveMaps = Set(stride(from: 0, to: maps.count, by: 2).map { maps[$0] }) }
     startCharServer(game)
+    let opening: UInt64 = game.settings.kind == .stalls ? StallPlan.opening : Nanoseconds.seconds(10)
     for index in 0..<game.settings.players {
       var settings = Players.Settings(charServer: Simulation.charDoor, account: Game.firstAccount + UInt32(index))
       settings.words = (0..<40).map { _ in words(maps, game.settings, &chance) }
@@ -292,11 +294,11 @@ extension Simulation {
       settings.repeatsWords = true
       settings.seed = chance.next()
       let player = game.add(Players(settings: settings), .player(index))
-      player.beginsAt = Nanoseconds.seconds(10) + chance.below(Nanoseconds.seconds(2))
+      player.beginsAt = opening + chance.below(Nanoseconds.seconds(2))
       game.players.append(player)
       schedule(player)
     }
-    game.ledger.isCalmFrom = Nanoseconds.seconds(15)
+    game.ledger.isCalmFrom = opening + Nanoseconds.seconds(5)
     queue.insert(.whole(.game(.check)), at: Nanoseconds.seconds(1))
   }
 

@@ -9,6 +9,8 @@ import Wire
 /// The seeded part of the world `stalls`: nothing fails, but disks are slow and whole hosts stand still.
 enum StallPlan {
   static let players: Int = 1_000
+  /// The players come when the pinned shards and their standbys are in place.
+  static let opening: UInt64 = Nanoseconds.seconds(45)
   /// Each seed has one stall, so that many seeds are affordable.
   private static let faulty: UInt64 = Nanoseconds.seconds(10)
   private static let diskDelay: UInt64 = Nanoseconds.milliseconds(600)
@@ -30,18 +32,23 @@ struct Recoveries: Equatable {
   private var reEntries: Int = 0
 
   init<Channel>(_ world: Simulation<Channel>, _ game: Game) {
-    for node in world.machines.compactMap({ $0.process?.node }) {
-      epochs += ((world.whole?.shards ?? []) + [.bridge]).reduce(0) {
-        $0 + (node.shards.newestRecord(of: $1)?.epoch.rawValue ?? 0)
-      }
-      resentSaves += node.rathena.sight.savesCounted.resent
+    let nodes = world.machines.compactMap { $0.process?.node }
+    for shard in (world.whole?.shards ?? []) + [.bridge] {
+      epochs += nodes.compactMap { $0.shards.newestRecord(of: shard)?.epoch.rawValue }.max() ?? 0
     }
+    for node in nodes { resentSaves += node.rathena.sight.savesCounted.resent }
     startedMapServers = game.lastProcess.values.reduce(0) { $0 + $1.rawValue }
     reEntries = game.ledger.limbos.filter { $0.key != .crossing }.values.reduce(0, +)
   }
 }
 
 extension Simulation {
+  /// The steward would otherwise even out the players' load, with or without a stall.
+  func pinShards() {
+    run(until: Nanoseconds.seconds(3))
+    for shard in whole?.shards.indices ?? 0..<0 { apply(.pin(shard: shard, on: shard % machines.count)) }
+  }
+
   /// From now on, the game must get through everything by waiting.
   func forbidRecoveries(_ game: Game) { game.recoveries = Recoveries(self, game) }
 
