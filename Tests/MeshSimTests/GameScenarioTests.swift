@@ -57,7 +57,7 @@ import Wire
     scenario.doorKnowsClient = false
     let outcome = expectClean(scenario)
     #expect(outcome.reentries.isEmpty && outcome.disconnects > 0, "seed \(seed)")
-    #expect(outcome.mapChanges > scenario.players * scenario.rounds.count, "seed \(seed)")
+    #expect(outcome.redirects > scenario.players && outcome.mapChanges > outcome.redirects, "seed \(seed)")
     #expect(outcome.bridge.keptAway > 0 && outcome.bridge.setOffline > 0, "seed \(seed)")
   }
 

@@ -171,7 +171,10 @@ struct StallRun {
     for host in mesh.hosts {
       for program in ["map-server", "char-server", "mariadbd"] {
         // A surplus standby may end.
-        for process in host.machine.processes(named: program) { state["process \(process) of \(host.name)"] = program }
+        for process in host.machine.processes(named: program) {
+          let words = Files.text("/proc/\(process)/cmdline").split(separator: "\0").suffix(2).joined(separator: " ")
+          state["process \(process) of \(host.name)"] = "\(program) \(words)"
+        }
       }
       let lines = Files.text(host.nodeLog).split(separator: "\n")
       state["re-entries at \(host.name)"] = "\(lines.count { $0.contains("player.limbo") && !$0.contains("cross") })"
