@@ -141,7 +141,7 @@ import Wire
     }
   }
 
-  @Test func aPausedBridgeWaitsForItsEarlierWrites() {
+  @Test func aPausedBridgeGoesOnWhileItsWritesAreSlow() {
     for seed in 1...tier(quick: 2, full: 6) as ClosedRange<UInt64> {
       let result = GameSoak.run(seed: seed, faults: [.holdBridgeDuringWrite])
       #expect(result.violation == nil, "seed \(seed): \(result.violation.map { "\($0)" } ?? "")")

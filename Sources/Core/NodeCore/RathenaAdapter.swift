@@ -74,7 +74,7 @@ extension Node {
       return GameHealth(troubles: [.noBridge])
     }
     guard var evidence = rathena.healthEvidence else {
-      let hasLeft = rathena.bridge.flatMap(membership.status) == .left
+      let hasLeft = health.reporter.flatMap(membership.status) == .left
       return (hasLeft ? nil : health.recentReport(now: now))
         ?? (expectsHealthReports ? GameHealth(troubles: [.noBridge]) : nil)
     }
@@ -132,7 +132,9 @@ extension Node {
   }
 
   mutating func note(_ report: GameHealth, from host: HostID, now: Now) {
-    if host == rathena.bridge, hosts?.certified(host)?.roles.contains(.bridge) == true { health.note(report, now: now) }
+    if host == rathena.bridge, hosts?.certified(host)?.roles.contains(.bridge) == true {
+      health.note(report, from: host, now: now)
+    }
   }
 
   // MARK: Drains of other doors

@@ -11,12 +11,13 @@ struct HealthExchange {
   /// For `HostPulse.warning`.
   var ownWarning: UInt16 = 0
   private var pulses: [HostID: (pulse: HostPulse, at: UInt64)] = [:]
-  private var report: (health: GameHealth, at: UInt64)?
+  private var report: (health: GameHealth, sender: HostID, at: UInt64)?
 
   var hasHeardBridge: Bool { report != nil }
+  var reporter: HostID? { report?.sender }
 
   mutating func note(_ pulse: HostPulse, from host: HostID, now: Now) { pulses[host] = (pulse, now.monotonic) }
-  mutating func note(_ health: GameHealth, now: Now) { report = (health, now.monotonic) }
+  mutating func note(_ health: GameHealth, from host: HostID, now: Now) { report = (health, host, now.monotonic) }
   mutating func forgetOldPulses(now: Now) { pulses = pulses.filter { isRecent($0.value.at, now) } }
 
   func recentPulses(now: Now) -> [HostID: HostPulse] {

@@ -54,7 +54,8 @@ package enum GameFault: Hashable, Sendable {
   case expectCancelledMove(host: Int, epoch: Epoch)
   /// `@bridge` is held briefly while one of its entries waits for the disks.
   case holdBridgeDuringWrite
-  case expectBridge(serves: Bool)
+  /// A bridge serves, and none has stopped since the count was taken.
+  case expectBridge(stops: Int)
   /// All disks take up to this long for a write, and then all hosts lose their power together.
   case blackout(after: UInt64)
   /// The database rejects the saves of every third player, from this one on.
@@ -102,7 +103,7 @@ extension GameFault: CustomStringConvertible {
     case .moveBridge(let isCancelled): "move @bridge" + (isCancelled ? " to a slow host" : "")
     case .expectCancelledMove(let host, _): "expect that @bridge has stayed on host \(host)"
     case .holdBridgeDuringWrite: "hold @bridge during a slow write"
-    case .expectBridge(let serves): "expect that \(serves ? "a" : "no") bridge serves"
+    case .expectBridge: "expect that the bridge still serves"
     case .pauseBridgeShard(let span): "pause @bridge for \(seconds(span)) s"
     case .rejectSaves(let player, let span): "reject the saves of player \(player) and others for \(seconds(span)) s"
     case .blackout(let span): "slow disks for \(seconds(span)) s, and then no power"
@@ -248,11 +249,12 @@ extension Simulation {
       let write = WriteRequest(entryClass: .critical, change: .delete, key: [0], value: [])
       command(.shards(.write(.bridge, write, request: 0)), on: host)
       apply(.freezeNode(replica, for: span / 2), game)
-      queue.insert(.whole(.game(.fault(.expectBridge(serves: false)))), at: time + span - span / 10)
-      queue.insert(.whole(.game(.fault(.expectBridge(serves: true)))), at: time + 3 * span)
-    case .expectBridge(let serves):
-      guard serves != (servingBridge != nil) else { return }
-      fail(.standbysReady, serves ? "no bridge serves after the hold" : "a bridge serves ahead of its earlier writes")
+      let stops: Int = game.ledger.bridgeStops
+      queue.insert(.whole(.game(.fault(.expectBridge(stops: stops)))), at: time + span - span / 10)
+    case .expectBridge(let stops):
+      if servingBridge == nil || game.ledger.bridgeStops != stops {
+        fail(.slowIsNotFailed, "the bridge has not simply gone on after its pause")
+      }
     case .pauseBridgeShard(let span):
       guard let host = servingBridge, let whole,
         let members = machines[host].process?.node.shards.newestRecord(of: .bridge)?.members,

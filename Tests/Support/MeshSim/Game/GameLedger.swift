@@ -71,6 +71,7 @@ struct GameLedger {
   var longestLoss: UInt64 = 0
   var longestGap: UInt64 = 0
   var saves = 0
+  var bridgeStops: Int = 0
   var reentries: [LimboCause: Int] = [:]
   /// Also those that ended at another door.
   var limbos: [LimboCause: Int] = [:]
@@ -250,6 +251,7 @@ extension Simulation {
       checkRefusal(refusal, of: "frame \(String(command, radix: 16))", machine)
     case .bridge(.multiplexer(.leftSaveRefused(_, let refusal, _))):
       if !game.economy.isLastRecordUnprovenMail { checkRefusal(refusal, of: "a recovered save", machine) }
+    case .bridge(.active(false)): game.ledger.bridgeStops += 1
     case .mapHost(.mapState(_, .reduced(let reason, _))): game.economy.excuse = "\(reason)"
     case .door(.mapDoor(_, .limbo(let cause, _))): game.ledger.limbos[cause, default: 0] += 1
     case .door(.mapDoor(_, .reentered(let cause, _))): game.ledger.reentries[cause, default: 0] += 1
