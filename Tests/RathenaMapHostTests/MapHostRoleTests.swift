@@ -54,17 +54,35 @@ import Wire
     #expect(!isAwaited(after: 0))
   }
 
-  @Test func aBriefAbsenceOfTheFirstHeirLoadsNoSecondStandby() {
+  /// Host 1 follows a shard of host 2. Each step is the seconds until it, the heirs, and whether host 3 shows a standby.
+  private func standbys(_ steps: [(UInt64, [UInt64], Bool)]) -> [Int] {
     var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
     let owner = Made.reign(1, host: 2)
-    func standbys(after seconds: UInt64, heirs: [UInt64]) -> Int {
+    return steps.map { seconds, heirs, isLoaded in
       let order = [owner.host] + heirs.map { HostID(rawValue: $0) }
       mesh.now.monotonic += Nanoseconds.seconds(seconds)
       mesh.placements = [ShardPlacement(shard: owner.shard, owner: owner, members: order, succession: order)]
-      return host.seats(standbys: 1, in: mesh).count
+      return host.seats(standbys: 1, in: mesh) { _, _ in isLoaded }.count
     }
-    #expect(
-      [standbys(after: 0, heirs: [3, 1]), standbys(after: 14, heirs: [1]), standbys(after: 1, heirs: [1])] == [0, 0, 1])
+  }
+
+  @Test func aBriefAbsenceOfTheFirstHeirLoadsNoSecondStandby() {
+    #expect(standbys([(0, [3, 1], true), (14, [1], false), (1, [1], false)]) == [0, 0, 1])
+  }
+
+  @Test func aStandbyMovesOnlyAfterFiveCalmMinutes() {
+    let steps: [(UInt64, [UInt64], Bool)] = [
+      (0, [3, 1], true), (1, [1, 3], true), (200, [3], true), (1, [1, 3], true), (299, [1, 3], true),
+      (1, [1, 3], true),
+    ]
+    #expect(standbys(steps) == [0, 0, 0, 0, 0, 1])
+  }
+
+  @Test func theOnlyStandbyOutlastsAStallOfItsHost() {
+    let steps: [(UInt64, [UInt64], Bool)] = [
+      (0, [1, 3], false), (1, [3, 1], false), (100, [3], false), (14, [3], false), (1, [3], false),
+    ]
+    #expect(standbys(steps) == [1, 1, 1, 1, 0])
   }
 
   @Test func aShardThatCameAndWentIsNotLoadedAgain() {
@@ -84,7 +102,7 @@ import Wire
     let (shard, owner, other) = (ShardID(rawValue: 1), Made.reign(1, host: 2), HostID(rawValue: 3))
     for order in [[owner.host, mesh.ownHost, other], [owner.host, other, mesh.ownHost]] {
       mesh.placements = [ShardPlacement(shard: shard, owner: owner, members: order, succession: order)]
-      #expect(host.seats(standbys: 1, in: mesh) { _, _ in true }.count == 1)
+      #expect(host.seats(standbys: 1, in: mesh) { _, _ in order[1] == other }.count == 1)
     }
     mesh.now.monotonic += Nanoseconds.seconds(61)
     #expect(host.seats(standbys: 1, in: mesh) { _, _ in false }.count == 1)

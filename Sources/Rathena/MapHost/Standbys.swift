@@ -25,11 +25,8 @@ struct Standbys {
   private static let headStart: UInt64 = Nanoseconds.seconds(6)
   /// Each further heir begins to load this much later, because the first one may be unable to.
   private static let nextHeirDelay: UInt64 = Nanoseconds.seconds(5)
-  /// How long a stalled first heir keeps its place. Its copy is dropped within a second, but its standby stays loaded.
-  private static let absence: UInt64 = Nanoseconds.seconds(15)
 
-  /// By shard, the other host that was last seen first in line.
-  private var firstHeirs: [ShardID: (host: HostID, seenAt: UInt64)] = [:]
+  private var successions: [ShardID: SuccessionWatch] = [:]
   /// Shards that this host is about to get, with the end of the wait.
   private var prepared: [ShardID: UInt64] = [:]
   /// Shards whose owner may have failed.
@@ -73,17 +70,6 @@ struct Standbys {
     }
   }
 
-  private mutating func isFirstHeirStalled(of entry: ShardPlacement, heirs: [HostID], _ mesh: any MeshView) -> Bool {
-    let now = mesh.now.monotonic
-    if let (host, seenAt) = firstHeirs[entry.shard], now < seenAt &+ Standbys.absence, host != entry.owner?.host,
-      !heirs.contains(host), mesh.isLinked(to: host)
-    {
-      return true
-    }
-    firstHeirs[entry.shard] = heirs.first.flatMap { $0 == mesh.ownHost ? nil : ($0, now) }
-    return false
-  }
-
   mutating func seats(
     beside owned: [ShardID: MapServerSeat], count: Int, mayLoad: Bool, hasStandby: (ShardID, HostID) -> Bool,
     _ mesh: any MeshView
@@ -96,14 +82,18 @@ struct Standbys {
     for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
     var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
     for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
+      var watch = successions[entry.shard] ?? SuccessionWatch()
+      watch.note(entry, hasStandby: { hasStandby(entry.shard, $0) }, mesh)
+      successions[entry.shard] = watch
       guard let owner = entry.owner?.host, owner != mesh.ownHost, entry.members.contains(mesh.ownHost) else {
         // This host may be named owner before it can act, or its copy may be out for a moment.
-        if let end = loaded[entry.shard], end > now { candidates.append((0, entry.shard, end)) }
+        if let end = loaded[entry.shard], end > now || watch.hasJustChanged(now: now) {
+          candidates.append((end > now ? 0 : 2, entry.shard, end))
+        }
         continue
       }
       let heirs = entry.heirs(of: owner)
-      let isStandingIn = isFirstHeirStalled(of: entry, heirs: heirs, mesh)
-      guard mayLoad && !isStandingIn || loaded[entry.shard] != nil else { continue }
+      guard mayLoad && watch.needsStandby(now: now) || loaded[entry.shard] != nil else { continue }
       guard let end = heirs.first == mesh.ownHost ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
       // A map-server past its grace stays only while there is room, and no host ahead of this one has a standby.
       if end <= now, heirs.prefix(while: { $0 != mesh.ownHost }).contains(where: { hasStandby(entry.shard, $0) }) {
