@@ -11,13 +11,15 @@ struct HealthExchange {
   /// For `HostPulse.warning`.
   var ownWarning: UInt16 = 0
   private var pulses: [HostID: (pulse: HostPulse, at: UInt64)] = [:]
-  private var report: (health: GameHealth, sender: HostID, at: UInt64)?
+  private var report: (health: GameHealth, at: UInt64)?
+  private(set) var reporter: HostID?
 
   var hasHeardBridge: Bool { report != nil }
-  var reporter: HostID? { report?.sender }
 
   mutating func note(_ pulse: HostPulse, from host: HostID, now: Now) { pulses[host] = (pulse, now.monotonic) }
-  mutating func note(_ health: GameHealth, from host: HostID, now: Now) { report = (health, host, now.monotonic) }
+  mutating func note(_ health: GameHealth, from host: HostID, now: Now) {
+    (report, reporter) = ((health, now.monotonic), host)
+  }
   mutating func forgetOldPulses(now: Now) { pulses = pulses.filter { isRecent($0.value.at, now) } }
 
   func recentPulses(now: Now) -> [HostID: HostPulse] {
