@@ -55,19 +55,23 @@ import Wire
   }
 
   /// Host 1 follows a shard of host 2. Each step is the seconds until it, the heirs, and whether host 3 shows a standby.
-  private func standbys(_ steps: [(UInt64, [UInt64], Bool)]) -> [Int] {
+  private func standbys(_ steps: [(UInt64, [UInt64], Bool)], listed: [UInt64] = [1, 3]) -> [Int] {
     var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
     let owner = Made.reign(1, host: 2)
     return steps.map { seconds, heirs, isLoaded in
       let order = [owner.host] + heirs.map { HostID(rawValue: $0) }
       mesh.now.monotonic += Nanoseconds.seconds(seconds)
-      mesh.placements = [ShardPlacement(shard: owner.shard, owner: owner, members: order, succession: order)]
+      let absentees = listed.filter { !heirs.contains($0) }.map { HostID(rawValue: $0) }
+      mesh.placements = [
+        ShardPlacement(shard: owner.shard, owner: owner, members: order, succession: order, absentees: absentees)
+      ]
       return host.seats(standbys: 1, in: mesh) { _, _ in isLoaded }.count
     }
   }
 
   @Test func aBriefAbsenceOfTheFirstHeirLoadsNoSecondStandby() {
     #expect(standbys([(0, [3, 1], true), (14, [1], false), (1, [1], false)]) == [0, 0, 1])
+    #expect(standbys([(0, [3, 1], true), (1, [1], true)], listed: [1]) == [0, 1])
   }
 
   @Test func aStandbyMovesOnlyAfterFiveCalmMinutes() {
@@ -79,10 +83,8 @@ import Wire
   }
 
   @Test func theOnlyStandbyOutlastsAStallOfItsHost() {
-    let steps: [(UInt64, [UInt64], Bool)] = [
-      (0, [1, 3], false), (1, [3, 1], false), (100, [3], false), (14, [3], false), (1, [3], false),
-    ]
-    #expect(standbys(steps) == [1, 1, 1, 1, 0])
+    let steps: [(UInt64, [UInt64], Bool)] = [(0, [1, 3], false), (1, [3, 1], false), (100, [3], false)]
+    #expect(standbys(steps) == [1, 1, 1] && standbys(steps, listed: [3]) == [1, 1, 0])
   }
 
   @Test func aShardThatCameAndWentIsNotLoadedAgain() {

@@ -586,6 +586,7 @@ extension ShardPlacement {
   fileprivate init(_ entry: DirectoryEntry) {
     self.init(
       shard: entry.shard, owner: entry.owner.map { Reign(shard: entry.shard, host: $0, epoch: entry.epoch) },
-      members: entry.members, succession: entry.replicas.filter(entry.members.contains))
+      members: entry.members, succession: entry.replicas.filter(entry.members.contains),
+      absentees: entry.replicas.filter { !entry.members.contains($0) })
   }
 }

@@ -87,7 +87,7 @@ struct Standbys {
       successions[entry.shard] = watch
       guard let owner = entry.owner?.host, owner != mesh.ownHost, entry.members.contains(mesh.ownHost) else {
         // This host may be named owner before it can act, or its copy may be out for a moment.
-        if let end = loaded[entry.shard], end > now || watch.hasJustChanged(now: now) {
+        if let end = loaded[entry.shard], end > now || entry.absentees.contains(mesh.ownHost) {
           candidates.append((end > now ? 0 : 2, entry.shard, end))
         }
         continue

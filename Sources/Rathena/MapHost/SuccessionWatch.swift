@@ -14,20 +14,15 @@ struct SuccessionWatch {
   private var holder: (host: HostID, seenAt: UInt64)?
 
   mutating func note(_ entry: ShardPlacement, hasStandby: (HostID) -> Bool, _ mesh: any MeshView) {
-    let (now, owner) = (mesh.now.monotonic, entry.owner?.host)
-    let current = owner.map(entry.heirs) ?? []
+    let now = mesh.now.monotonic
+    let current = (entry.owner?.host).map(entry.heirs) ?? []
     if current != heirs { (heirs, changedAt) = (current, now) }
     if let host = heirs.first(where: { $0 != mesh.ownHost && hasStandby($0) }) { holder = (host, now) }
-    if let (host, seenAt) = holder,
-      now >= seenAt &+ SuccessionWatch.absence || host == owner || !mesh.isLinked(to: host)
-    {
-      holder = nil
-    }
+    guard let (host, seenAt) = holder else { return }
+    let mayReturn = (heirs.contains(host) || entry.absentees.contains(host)) && mesh.isLinked(to: host)
+    if !mayReturn || now >= seenAt &+ SuccessionWatch.absence { holder = nil }
   }
 
   /// Whether the first heir should load a standby.
   func needsStandby(now: UInt64) -> Bool { holder == nil || now >= changedAt &+ SuccessionWatch.calm }
-
-  /// Whether a host that has left the heirs may only be stalled.
-  func hasJustChanged(now: UInt64) -> Bool { now < changedAt &+ SuccessionWatch.absence }
 }

@@ -66,12 +66,15 @@ package struct ShardPlacement: Hashable, Sendable {
   package let members: [HostID]
   /// The members in the order in which they would take over. The owner may be among them.
   package let succession: [HostID]
+  /// Hosts that should be members, but are stalled or still catching up.
+  package let absentees: [HostID]
 
-  package init(shard: ShardID, owner: Reign?, members: [HostID], succession: [HostID]) {
+  package init(shard: ShardID, owner: Reign?, members: [HostID], succession: [HostID], absentees: [HostID] = []) {
     self.shard = shard
     self.owner = owner
     self.members = members
     self.succession = succession
+    self.absentees = absentees
   }
 
   package func heirs(of owner: HostID) -> [HostID] { succession.filter { $0 != owner } }
