@@ -66,16 +66,18 @@ struct Call {
   /// The calling NPC, if the command acts on it or the receiver has it too.
   std::string npc;
   std::vector<Argument> arguments;
+  /// From `PromisedIds`, for the monsters that the call summons. 0 if the receiver chooses their ids.
+  std::uint32_t first_serial = 0;
 
   Writer encode() const {
     Writer value;
-    value.text(1, command).text(2, npc);
+    value.text(1, command).text(2, npc).number(4, first_serial);
     for (const Argument& argument : arguments) value.message(3, argument.encode());
     return value;
   }
 
   static Call decode(const Reader& value) {
-    Call call{value.text(1, 40), value.text(2, 60), {}};
+    Call call{value.text(1, 40), value.text(2, 60), {}, value.number<std::uint32_t>(4)};
     for (const Reader& entry : value.messages(3, most_arguments)) call.arguments.push_back(Argument::decode(entry));
     return call;
   }

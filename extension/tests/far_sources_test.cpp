@@ -1,6 +1,6 @@
 #include "../mesh/far_sources.hpp"
 
-#include "../mesh/unit_id.hpp"
+#include "../mesh/promised_ids.hpp"
 #include "check.hpp"
 
 using namespace mesh;
@@ -62,4 +62,22 @@ TEST(unit_ids_name_their_map) {
     CHECK(!UnitId::map_of(static_cast<std::int32_t>(handle)));
   }
   for (const std::int64_t other : {-1ll, 0ll, 2000001ll, 110000123ll, 2000000000ll}) CHECK(!UnitId::map_of(other));
+}
+
+TEST(shards_promise_the_same_ids_whatever_other_npcs_summon) {
+  PromisedIds here, there;
+  there.promise("Other", 7, 50), there.promise("Breeder", 8, 50);
+  const std::uint32_t first = here.promise("Breeder", 7, 3), second = here.promise("Breeder", 7, 1);
+  CHECK(first != 0 && first == there.promise("Breeder", 7, 3));
+  CHECK(UnitId::on_map(7, second) == UnitId::on_map(7, first + 3));
+  here.restart();
+  CHECK(here.promise("Breeder", 7, 3) == first);
+}
+
+TEST(a_taken_id_stands_for_the_newest_monster) {
+  PromisedIds ids;
+  ids.note_summoned(10, 11);
+  CHECK(ids.actual(10) == 11 && ids.actual(12) == 12);
+  ids.note_summoned(10, 10);
+  CHECK(ids.actual(10) == 10);
 }

@@ -135,6 +135,24 @@ final class CallScene: ShardScene {
         mapwarp "geffen", "payon", 179, 100;
         end;
       }
+      prontera,160,170,4\tscript\tParityBreeder\t4_F_KAFRA1,{
+        end;
+      OnInit:
+        monster "geffen", 60, 180, "Bred", \(dummy), 2;
+        .second = $@mobid[1];
+        setunitdata .second, UMOB_LEVEL, 77;
+        setunitname $@mobid[0], "Firstborn";
+        .first = $@mobid[0];
+        end;
+      }
+      -\tscript\tParityFloatingBreeder\t-1,{
+      OnInit:
+        monster "geffen", 60, 180, "Bred", \(dummy), 1;
+        .only = $@mobid[0];
+        getunitdata .only, .@data;
+        setunitdata .only, UMOB_LEVEL, .@data[UMOB_LEVEL] + 50;
+        end;
+      }
       geffen,115,62,4\tscript\tParityBold\t4_F_KAFRA1,{
         end;
       }
@@ -148,6 +166,11 @@ final class CallScene: ShardScene {
       monster "prt_fild08", 170, 360, "Stray", 1002, 1;
       .@id = $@mobid[0];
       return .@id != 0 ? "an id of " + getunitname(.@id) + ", alive " + unitexists(.@id) : "no id";
+      """,
+      "bred": """
+      getunitdata getvariableofnpc(.second, "ParityBreeder"), .@second;
+      getunitdata getvariableofnpc(.only, "ParityFloatingBreeder"), .@only;
+      return getunitname(getvariableofnpc(.first, "ParityBreeder")) + ", " + .@second[UMOB_LEVEL] + ", " + .@only[UMOB_LEVEL];
       """,
       "users": "return getusers(1);",
       "fortify": #"setcastledata "prtg_cas01", CD_CURRENT_DEFENSE, 17;"#,
@@ -170,6 +193,9 @@ final class CallScene: ShardScene {
         ShardRow("refused", "a class 1 host cannot fetch strangers (a fixed expectation)", play: CallScene.steal),
         ShardRow("monster-id", "`$@mobid` after a spawn on another shard") { cast in
           try cast.ask(try cast.player("Ann", at: .payon), "spawned")
+        },
+        ShardRow("start-up-edits", "`OnInit` edits the monsters that it summons on another shard") { cast in
+          try cast.ask(try cast.player("Ann", at: .payon), "bred")
         },
         ShardRow("getusers", "the answer of `getusers`") { cast in
           let players = [try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen)]

@@ -17,7 +17,8 @@ namespace mesh {
 
 class ScriptCalls : public Module {
  public:
-  ScriptCalls(ClockEvents& clock, MonsterTracker& monsters) : monster_ids_(monsters), mapless_(clock) {}
+  ScriptCalls(ClockEvents& clock, MonsterTracker& monsters)
+      : monster_ids_(monsters), forwarding_(monster_ids_), mapless_(clock) {}
 
   void install() override {
     context.guests.install();
@@ -46,7 +47,7 @@ class ScriptCalls : public Module {
 
   template <typename Reload>
   void around_file_reload(Reload reload) {
-    context.other_shards.begin_reload();
+    before_reload();
     reload();
     duplicates_.settle();
     context.other_shards.end_reload();
@@ -84,7 +85,10 @@ class ScriptCalls : public Module {
     if (context.relay.is_ready()) context.guests.complete();
   }
 
-  void before_reload() override { context.other_shards.begin_reload(); }
+  void before_reload() override {
+    context.other_shards.begin_reload();
+    monster_ids_.promised.restart();
+  }
 
   void after_reload() override {
     context.other_shards.end_reload();

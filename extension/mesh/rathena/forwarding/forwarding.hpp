@@ -20,6 +20,8 @@ class Forwarding {
   /// Tells the receiver whether it has the target of such a command.
   using Acceptor = std::function<bool(const Call&)>;
 
+  explicit Forwarding(MonsterIds& monster_ids) : monster_ids_(monster_ids) {}
+
   /// Call after all other modules have wrapped commands, so that they see the calls of other shards.
   void install() {
     const ScriptCommand entry = Hook<ScriptCommand>::bind([this](script_state* st) { return dispatch(st); });
@@ -208,15 +210,44 @@ class Forwarding {
     return needs_trust(command, call) ? Topic::trusted_call : Topic::call;
   }
 
-  void send_unawaited(const Command& command, script_state* st, const Whereabouts& target) {
-    const npc_data* caller = map_id2nd(st->oid);
-    const int32 map_id = caller != nullptr ? block(*caller).m : -1;
-    if (context.other_shards.is_starting()) {
-      // The target's shard runs the same start-up event.
-      if (map_id < 0 || OtherShards::is_template(map_id)) return;
-      const Call call = call_of(command, st);
-      return start_up.add(call, needs_trust(command, call));
+  void add_start_up_call(const Command& command, script_state* st, std::uint32_t first_serial = 0) {
+    // The target's shard runs the same start-up event.
+    if (MonsterIds::runs_everywhere(*st)) return;
+    Call call = call_of(command, st);
+    call.first_serial = first_serial;
+    start_up.add(call, needs_trust(command, call));
+  }
+
+  /// Gives the script the ids that the monsters will have, so that it can edit them.
+  std::optional<int32> summon_at_start_up(const Command& command, script_state* st, const Whereabouts& target) {
+    const std::uint32_t count = MonsterIds::count_of(command.local.name, st);
+    const int32 map = count > 0 ? mapindex_name2idx(target.name.c_str(), nullptr) : 0;
+    if (map == 0 || map >= UnitId::most_maps) return std::nullopt;
+    const std::uint32_t serial = monster_ids_.promised.promise(caller_of(*st), map, count);
+    add_start_up_call(command, st, serial);
+    if (!command.local.summons()) return push_result(st, UnitId::on_map(map, serial));
+    for (std::uint32_t index = 0; index < count; ++index) {
+      mapreg_setreg(reference_uid(add_str("$@mobid"), index), UnitId::on_map(map, serial + index));
     }
+    return SCRIPT_CMD_SUCCESS;
+  }
+
+  /// Whether a start-up event's command about a monster of another shard is left out.
+  bool skips_at_start_up(const Command& command, script_state* st, bool needs_answer) {
+    std::optional<Argument> id;
+    for (const CommandRow* row : command.rows) {
+      if (row->operand == Operand::unit) id = argument_at(st, row->argument);
+    }
+    if (!id || !UnitId::map_of(id->number)) return false;
+    if (MonsterIds::runs_everywhere(*st)) return true;
+    if (!needs_answer) return monster_ids_.promised.is_unread(id->number);
+    monster_ids_.promised.note_unread(id->number);
+    report("Skipped '" + caller_of(*st) + "' editing a monster: OnInit cannot read a monster of another shard");
+    return true;
+  }
+
+  void send_unawaited(const Command& command, script_state* st, const Whereabouts& target) {
+    if (context.other_shards.is_starting()) return add_start_up_call(command, st);
     const Call call = call_of(command, st);
     const auto miss = [name = call.command, npc = call.npc, target = target.name] { report_miss(npc, name, target); };
     const auto send = [miss, topic = topic_of(command, call), to = target.shard, bytes = call.encode().bytes(),
@@ -232,14 +263,19 @@ class Forwarding {
 
   int32 forward(const Command& command, script_state* st, const Whereabouts& target) {
     const std::string& name = command.local.name;
+    const bool is_starting = context.other_shards.is_starting();
+    if (const auto result = is_starting ? summon_at_start_up(command, st, target) : std::nullopt) return *result;
     // Without the item, `delitem` ends the script before it can give a reward.
     const bool must_wait = is_result_used(st) || command.rows.front()->kind == CommandRow::Class::answered ||
                            name.find("delitem") != std::string::npos || awaits_monsters(command, st, target);
+    if (is_starting && skips_at_start_up(command, st, must_wait)) {
+      return is_result_used(st) ? push_result(st, 0) : SCRIPT_CMD_SUCCESS;
+    }
     if (!must_wait) {
       send_unawaited(command, st, target);
       return SCRIPT_CMD_SUCCESS;
     }
-    if (context.other_shards.is_starting()) return command.local.function(st);
+    if (is_starting) return command.local.function(st);
     const Call call = call_of(command, st);
     const auto rest = [&command, target = target.name](script_state* woken, const Answers& answers) {
       return finish(command, woken, target, answers);
@@ -321,11 +357,7 @@ class Forwarding {
       LabelFilter::run(call.arguments[0].text.substr(2), LabelFilter::Npcs::with_map);
       return {true};
     }
-    Call local = call;
-    MonsterIds::localise(local);
-    Outcome outcome = command.local.run(local, block(caller != nullptr ? *caller : *fake_nd).id);
-    MonsterIds::publish(call, outcome);
-    return outcome;
+    return monster_ids_.run(command.local, call, block(caller != nullptr ? *caller : *fake_nd).id);
   }
 
   /// The bridge limits how fast a volunteer spawns monsters. This limits how many can pile up.
@@ -349,6 +381,7 @@ class Forwarding {
     return false;
   }
 
+  MonsterIds& monster_ids_;
   std::map<std::string, Command> commands_;
   /// By the id of the command's name.
   std::vector<const Command*> by_id_;

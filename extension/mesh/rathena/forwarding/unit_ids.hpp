@@ -1,9 +1,10 @@
 // Gives scripts ids of monsters and maps that mean the same on all shards.
 #pragma once
 
-#include "../../unit_id.hpp"
+#include "../../promised_ids.hpp"
 #include "../monsters/monster_tracker.hpp"
 #include "../scripts/call_arguments.hpp"
+#include "../scripts/other_shards.hpp"
 
 namespace mesh {
 
@@ -31,17 +32,49 @@ class MonsterIds {
     }
   }
 
-  /// Replaces the handles of this shard's units.
-  static void localise(Call& call) {
+  PromisedIds promised;
+
+  /// Whether every shard runs the script's start-up event.
+  static bool runs_everywhere(const script_state& st) {
+    const npc_data* caller = map_id2nd(st.oid);
+    return caller == nullptr || block(*caller).m < 0 || OtherShards::is_template(block(*caller).m);
+  }
+
+  /// The number of monsters that the running command summons.
+  static std::uint32_t count_of(std::string_view command, script_state* st) {
+    if (command == "guardian" || command == "clone") return 1;
+    if (command != "monster" && command != "areamonster") return 0;
+    return std::clamp<int64>(script_getnum(st, command == "monster" ? 7 : 9), 0, Argument::most_elements);
+  }
+
+  /// Runs another shard's call, with the ids that this shard's units have here.
+  Outcome run(const LocalCommand& command, Call call, int32 npc) {
     for (Argument& argument : call.arguments) {
-      if (argument.is_integer() && is_here(argument.number)) argument.number = UnitId::local(argument.number);
+      if (argument.is_integer() && is_here(argument.number)) {
+        argument.number = UnitId::local(promised.actual(argument.number));
+      }
     }
+    const ScopedValue serial(first_serial_, call.first_serial);
+    Outcome outcome = command.run(call, npc);
+    publish(call, outcome);
+    return outcome;
   }
 
   static void localise(script_state* st, std::size_t index, std::int64_t id) {
     if (id != UnitId::local(id) && is_here(id)) replace_argument(st, index, Argument::of(UnitId::local(id)));
   }
 
+  /// Another shard may name only a monster of the map as new. Any other id would aim the script at a wrong unit.
+  static void screen(const std::string& command, const std::string& map, Outcome& outcome) {
+    const auto check = [&map](Argument& id) {
+      if (name_of_map_index(UnitId::map_of(id.number).value_or(0)) != map) id.number = 0;
+    };
+    if (command == "guardian" || command == "clone") check(outcome.result);
+    if (command != "monster" && command != "areamonster") return;
+    for (auto& [position, array] : outcome.arrays) std::for_each(array.elements.begin(), array.elements.end(), check);
+  }
+
+ private:
   /// Makes the ids that this shard has found for another one valid there.
   static void publish(const Call& call, Outcome& outcome) {
     const bool lists_units = call.command == "getmapunits" || call.command == "getareaunits";
@@ -58,17 +91,6 @@ class MonsterIds {
     }
   }
 
-  /// Another shard may name only a monster of the map as new. Any other id would aim the script at a wrong unit.
-  static void screen(const std::string& command, const std::string& map, Outcome& outcome) {
-    const auto check = [&map](Argument& id) {
-      if (name_of_map_index(UnitId::map_of(id.number).value_or(0)) != map) id.number = 0;
-    };
-    if (command == "guardian" || command == "clone") check(outcome.result);
-    if (command != "monster" && command != "areamonster") return;
-    for (auto& [position, array] : outcome.arrays) std::for_each(array.elements.begin(), array.elements.end(), check);
-  }
-
- private:
   static bool is_here(std::int64_t id) {
     return find_map(name_of_map_index(UnitId::map_of(id).value_or(0))) != nullptr;
   }
@@ -85,6 +107,10 @@ class MonsterIds {
   int32 summon(std::string_view command, ScriptCommand original, script_state* st) {
     map_data* map = map_of(command, st);
     if (map == nullptr) return original(st);
+    std::uint32_t serial = std::exchange(first_serial_, 0);
+    if (serial == 0 && context.other_shards.is_starting() && runs_everywhere(*st)) {
+      serial = promised.promise(caller_of(*st), map->index, count_of(command, st));
+    }
     const auto users = std::exchange(map->users, 0);
     // The rate also scales the skills of a new clone, which has none for its appearance.
     const auto rate = battle_config.mob_skill_rate;
@@ -100,7 +126,10 @@ class MonsterIds {
       mob_data* monster = map_id2md(id);
       // rAthena skips the ids that restored monsters have kept, so the range may also hold older monsters.
       if (monster == nullptr || block(*monster).m != map->m || block(*monster).prev == nullptr) continue;
-      if (std::find(residents.begin(), residents.end(), id) == residents.end()) ids[id] = renumber(*monster, *map);
+      if (std::find(residents.begin(), residents.end(), id) != residents.end()) continue;
+      const int32 wanted = serial != 0 ? UnitId::on_map(map->index, std::uint64_t{serial} + ids.size()) : 0;
+      ids[id] = renumber(*monster, *map, wanted);
+      if (wanted != 0) promised.note_summoned(wanted, ids[id]);
     }
     if (ids.empty()) return result;
     const auto current = [&ids](int64 id) { return id < INT32_MAX && ids.count(id) > 0 ? ids.at(id) : id; };
@@ -122,12 +151,13 @@ class MonsterIds {
     return result;
   }
 
-  int32 renumber(mob_data& monster, const map_data& map) {
+  /// Takes the id `wanted` unless that is 0 or in use.
+  int32 renumber(mob_data& monster, const map_data& map, int32 wanted) {
     // A successor begins elsewhere in the block, so that it does not soon repeat the id of a dead monster.
     std::uint64_t& serial = serials_.try_emplace(map.index, unix_now() / 100).first->second;
     const int32 earlier = block(monster).id;
-    for (int32 tries = 0; tries < UnitId::per_map; ++tries) {
-      const int32 id = UnitId::on_map(map.index, serial++);
+    for (int32 tries = 0; tries <= UnitId::per_map; ++tries) {
+      const int32 id = tries == 0 && wanted != 0 ? wanted : UnitId::on_map(map.index, serial++);
       if (map_blid_exists(id)) continue;
       map_deliddb(&block(monster));
       block(monster).id = id;
@@ -149,6 +179,8 @@ class MonsterIds {
 
   MonsterTracker& tracker_;
   std::map<uint16, std::uint64_t> serials_;
+  /// Of the call that `run` is running.
+  std::uint32_t first_serial_ = 0;
 };
 
 }  // namespace mesh
