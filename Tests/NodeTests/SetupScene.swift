@@ -204,9 +204,12 @@ final class SetupScene {
   }
 
   /// The same, and they stay.
-  func startPlayers(from host: Int, home: Int = 0, location: SourceLocation = #_sourceLocation) throws -> LabProcess {
+  func startPlayers(
+    from host: Int, home: Int = 0, through address: String? = nil, location: SourceLocation = #_sourceLocation
+  ) throws -> LabProcess {
     let words = [
-      "player", "--char", "10.77.0.\(home + 1):6121", "--count", "3", "--account", "\(2_000_000 + 10 * runs)", "--json",
+      "player", "--char", (address ?? "10.77.0.\(home + 1)") + ":6121", "--count", "3", "--account",
+      "\(2_000_000 + 10 * runs)", "--json",
     ]
     let players = try start(on(host, [programs + "/mesh-standin"] + words))
     let areIn = LabClock.wait(upTo: 30) { text(players.logPath).ranges(of: #""event":"entered""#).count >= 3 }

@@ -14,6 +14,17 @@ extension NodeTests {
         #expect((scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.map(\.state) == [.serving])
         #expect(try scene.serverPassword() + "\n" == scene.text(scene.node(0) + "/keys/char-link"))
         #expect(scene.text(scene.tree(0) + "/conf/subnet_athena.conf").contains("\nsubnet: 255.255.0.0"))
+        // The end of a tunnel, and a VPN that comes up later.
+        _ = try scene.start(scene.on(0, ["ip", "address", "add", "172.16.0.1/16", "dev", "lo"])).waitForEnding(
+          within: 10)
+        let isListening = LabClock.wait(upTo: 30) {
+          let probe = try? scene.start(scene.on(0, ["bash", "-c", ": </dev/tcp/172.16.0.1/6121"]))
+          return probe?.waitForEnding(within: 10) == .exited(0)
+        }
+        #expect(isListening)
+        for address in ["127.0.0.1", "172.16.0.1"] {
+          _ = try scene.startPlayers(from: 0, through: address).terminate(within: 5)
+        }
         // The second token is made while the first is still open.
         let tokens = try (0..<2).map { _ in try scene.succeed(0, "invite", "--class", "0").token }
         try scene.succeed(1, "join", tokens[0], "--name", "prt", "--rathena", scene.tree(1), "--yes")

@@ -11,6 +11,7 @@ private struct DoorsRig {
   static let place: DoorPlace = DoorPlace(map: Made.map("map2"), x: 30, y: 40)
 
   var rig: BridgeRig
+  private var accounts: UInt32 = 1
 
   init(prefersNearDoors: Bool = true) {
     rig = BridgeRig(prefersNearDoors: prefersNearDoors) {
@@ -85,7 +86,44 @@ private struct DoorsRig {
     return report(.reenter(DoorsRig.player, from: BridgeRig.reign, place: DoorsRig.place, isDead: false, cause: cause))
   }
 
-  mutating func loginDoors() -> Set<UInt32?> { Set((2...33).map { rig.choice(for: Made.player($0)).host }) }
+  /// Selects a character, and connects to the host that `arrival` makes of the chosen one. Returns the chosen one.
+  @discardableResult mutating func logIn(
+    _ number: UInt32, from source: UInt32? = nil, arrivingAt arrival: (UInt64) -> UInt64?
+  ) -> UInt64 {
+    let (player, map) = (Made.doorPlayer(number), Made.map("map2"))
+    let alias = source.map { AddressAlias(of: Endpoint(ipv4: $0, port: 1), key: []) }
+    let address = rig.bridge.chooseDoor(
+      for: player.key, on: map, from: .unknown, source: alias, servingBridge: nil, in: rig.mesh, into: &rig.effects)
+    rig.receive(.chosen(player.key, map, isExposed: false), from: rig.mesh.ownHost)
+    let chosen = UInt64((address?.ipv4 ?? 0) & 0xff)
+    if let host = arrival(chosen) {
+      rig.receive(.door(number: 100 + UInt64(number), .enter(player)), from: HostID(rawValue: host))
+    }
+    _ = rig.effects.takeToHosts()
+    return chosen
+  }
+
+  mutating func pass(_ seconds: UInt64) {
+    rig.mesh.now.monotonic += Nanoseconds.seconds(seconds)
+    rig.handle(.site(DoorSite()))
+  }
+
+  /// The bridge has a door too, which is far from the owner.
+  static func withOwnDoor() -> DoorsRig {
+    var doors = DoorsRig()
+    doors.rig.mesh.admit(1, [.bridge, .door], class: 0)
+    doors.rig.mesh.endpoints[doors.rig.mesh.ownHost] = Endpoint(ipv4: 0x0a00_0001, port: 7_000)
+    for host: UInt64 in [1, 3, 4] { doors.offer(host, milliseconds: 40) }
+    // The login-server answers, so there is no outage.
+    doors.rig.down(Made.registry(PlayerKey(account: 0, character: 0), scope: 1, isText: false))
+    return doors
+  }
+
+  /// New accounts each time, because the bridge remembers clients that have not arrived.
+  mutating func loginDoors() -> Set<UInt32?> {
+    accounts += 32
+    return Set((accounts - 31...accounts).map { rig.choice(for: Made.player($0)).host })
+  }
 
   func clearance(of host: UInt64) -> DoorClearance? { rig.bridge.clearance(of: HostID(rawValue: host), in: rig.mesh) }
 
@@ -146,9 +184,83 @@ private struct DoorsRig {
   func aCrossingChangesDoorsIfThatIsShorter(milliseconds: UInt16, group: UInt8, changes: Bool) {
     var doors = DoorsRig()
     doors.offer(3, milliseconds: milliseconds)
+    doors.logIn(2, arrivingAt: { $0 })
     doors.play(group: group)
     #expect(doors.reenter(.crossing) == (changes ? [DoorsRig.redirect(to: 2)] : []))
     #expect(doors.counters.announced == (changes ? 0 : 1))
+  }
+
+  @Test func noChangeIsRiskedBeforeAClientHasReachedAnotherHost() {
+    var doors = DoorsRig()
+    doors.offer(3, milliseconds: 40)
+    doors.play()
+    #expect(doors.reenter(.crossing).isEmpty && doors.counters.announced == 1)
+  }
+
+  @Test(arguments: [UInt64?.none, 1]) func aClientThatMissesItsDoorGetsTheBridgesForADay(arrival: UInt64?) {
+    var doors = DoorsRig.withOwnDoor()
+    #expect(doors.logIn(1, from: 7) { _ in arrival } == 2)
+    #expect(doors.logIn(1, from: 7) { $0 } == 1)
+    // Another account behind the same proxy, and one elsewhere.
+    #expect([doors.logIn(2, from: 7) { $0 }, doors.logIn(3, from: 8) { $0 }] == [1, 2])
+    doors.pass(24 * 3_600)
+    #expect(doors.logIn(4, from: 7) { $0 } == 2)
+  }
+
+  @Test func oneClosedClientDoesNotMarkAnAddressThatHasFollowed() {
+    var doors = DoorsRig.withOwnDoor()
+    doors.logIn(1, from: 7) { $0 }
+    doors.logIn(2, from: 7) { _ in nil }
+    doors.pass(30)
+    #expect([doors.logIn(2, from: 7) { $0 }, doors.logIn(3, from: 7) { $0 }] == [1, 2])
+  }
+
+  @Test func threeMissedArrivalsNameTheirAddressAndStep() {
+    var doors = DoorsRig.withOwnDoor()
+    func missed() -> [String] { doors.rig.bridge.missedArrivals.map { "\($0.count) \($0.address) \($0.step)" } }
+    for number: UInt32 in 1...3 {
+      #expect(missed().isEmpty)
+      doors.logIn(number) { _ in nil }
+      doors.pass(30)
+    }
+    #expect(missed() == ["3 10.0.0.2:7001 door"])
+    doors.logIn(4) { $0 }
+    doors.rig.receive(.door(number: 104, .closed), from: BridgeRig.owner)
+    #expect(missed() == ["4 10.0.0.2:7001 map"])
+    doors.logIn(5) { $0 }
+    doors.rig.enter(Made.player(5), group: 0)
+    doors.pass(1)
+    #expect(missed().isEmpty)
+  }
+
+  @Test func aDeadDoorIsNotBlamedOnItsClients() {
+    var doors = DoorsRig.withOwnDoor()
+    for number: UInt32 in 1...3 { doors.logIn(number) { _ in nil } }
+    doors.rig.mesh.dead = [BridgeRig.owner]
+    doors.pass(30)
+    doors.rig.mesh.dead = []
+    doors.rig.handle(.probed(LinkAddress(ipv4: 0x0a00_0002, port: 7_001), isOpen: true))
+    #expect(doors.rig.bridge.missedArrivals.isEmpty && doors.logIn(1) { $0 } == 2)
+  }
+
+  @Test func aClientThatKeepsTheAddressReEntersAtItsOldDoor() {
+    var doors = DoorsRig.underWay()
+    doors.rig.receive(.door(number: 2, .enter(DoorsRig.player)), from: HostID(rawValue: 3))
+    #expect(doors.report(nil) == [.resume(from: BridgeRig.reign, DoorsRig.place, isDead: false)])
+  }
+
+  @Test func aClientThatIgnoresTheChangeReEntersWhereItIs() {
+    var doors = DoorsRig()
+    doors.play()
+    doors.offer(4, milliseconds: 1)
+    doors.offer(3, .draining)
+    doors.report(nil)
+    #expect(doors.reenter(.moved) == [DoorsRig.redirect(to: 4)])
+    #expect(doors.report(.holds(DoorsRig.player)).isEmpty && doors.rig.bridge.playersChangingDoors == 0)
+    let question = DoorReport.reenter(
+      DoorsRig.player, from: BridgeRig.reign, place: DoorsRig.place, isDead: false, cause: .lost)
+    #expect(doors.report(question).isEmpty && doors.counters.announced == 1)
+    #expect(doors.report(.enter(DoorsRig.player), from: 4) == [.refused])
   }
 
   @Test func theLoginAtTheNewDoorIsAReEntry() {

@@ -16,6 +16,7 @@ private struct Home {
 
   var rig: BridgeRig = BridgeRig()
   var site: DoorSite
+  private var accounts: UInt32 = 0
 
   init(at endpoint: String = "198.51.100.4:7000", local: [String] = ["192.168.1.4:7001"]) {
     site = DoorSite(local: local.map(address))
@@ -49,8 +50,10 @@ private struct Home {
 
   /// Where many players from this side are sent.
   mutating func addresses(for side: PlayerSide) -> Set<String> {
-    Set(
-      (1...32).compactMap {
+    // New accounts each time, because the bridge remembers clients that have not arrived.
+    accounts += 32
+    return Set(
+      (accounts - 31...accounts).compactMap {
         rig.bridge.chooseDoor(
           for: Made.player($0), on: nil, from: side, servingBridge: nil, in: rig.mesh, into: &rig.effects)?.description
       })
@@ -58,14 +61,36 @@ private struct Home {
 }
 
 @Suite struct DoorReachTests {
-  @Test func playersUseRathenasMapPortUntilTheDoorsOwnIsProven() {
+  @Test(
+    arguments: [
+      (0, true, true, 5_121), (0, true, false, 5_121), (1, false, true, 5_121), (0, false, true, 7_001),
+    ] as [(UInt8, Bool, Bool, Int)])
+  func playersKeepRathenasMapPortUnlessOnlyTheDoorsOwnWorks(
+    trustClass: UInt8, isStockOpen: Bool, isOwnOpen: Bool, port: Int
+  ) {
     var home = Home()
     home.site.stockPort = 5_121
-    home.addDoor(3, at: "203.0.113.3:7000")
+    home.addDoor(3, at: "203.0.113.3:7000", class: trustClass)
     home.probe(open: "203.0.113.3:7001")
     #expect(home.addresses(for: .internet) == ["198.51.100.4:5121", "203.0.113.3:7001"])
-    home.offer(DoorOffer(checks: [DoorOffer.Check(address("198.51.100.4:7001"), isOpen: true)]), from: 3)
-    #expect(home.addresses(for: .internet) == ["198.51.100.4:7001", "203.0.113.3:7001"])
+    let ports = ["198.51.100.4:7001", "198.51.100.4:5121"].map(address)
+    #expect(home.rig.effects.takeToHosts().contains(CharLinkMessage.FromBridge.order(.check(ports)).encoded()))
+    home.offer(
+      DoorOffer(checks: zip(ports, [isOwnOpen, isStockOpen]).map { DoorOffer.Check($0, isOpen: $1) }), from: 3)
+    #expect(home.addresses(for: .internet) == ["198.51.100.4:\(port)", "203.0.113.3:7001"] && home.closedDoors.isEmpty)
+  }
+
+  @Test func aSubnetLineLeadsToItsMapAddress() throws {
+    var home = Home(local: ["192.168.1.4:7001", "25.1.2.3:7001"])
+    home.site.stockPort = 5_121
+    home.site.subnets = ["127.0.0.1:1", "25.1.2.3:1"].map(address).compactMap {
+      SubnetLine(mask: 0xff00_0000, charAddress: $0.ipv4, mapAddress: $0.ipv4)
+    }
+    home.addDoor(3, at: "203.0.113.3:7000")
+    home.probe(open: "203.0.113.3:7001")
+    let sent = ["127.0.0.1:1", "25.9.9.9:1", "26.9.9.9:1"].map { home.addresses(for: home.site.side(of: Endpoint($0))) }
+    #expect(
+      sent == [["127.0.0.1:5121"], ["25.1.2.3:5121", "203.0.113.3:7001"], ["198.51.100.4:5121", "203.0.113.3:7001"]])
   }
 
   @Test func behindAProxyOnlyLANPlayersUseOtherAddresses() {

@@ -269,6 +269,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     let value = [UInt8](repeating: 1, count: 50_000)
     let kept = (UInt32(0)..<50).count { !rig.relay(message(64, .variable, to: id($0), body: value), from: 1).isEmpty }
     #expect(kept == 41 && rig.relayRefusals == [.noRoom])
+    #expect(rig.multiplexer.relay.variablePercent == 97 && rig.multiplexer.relay.refusedVariable == id(49))
   }
 
   @Test func volunteersLeaveRoomForTheVariablesOfClassZero() {

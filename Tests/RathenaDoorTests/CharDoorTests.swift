@@ -60,9 +60,10 @@ struct CharDoorTests {
     return rig
   }
 
-  @Test func anAddressThatPandasHidesIsReplacedToo() {
+  @Test(arguments: [[0, 0, 0, 0], [127, 0, 0, 1]] as [[UInt8]])
+  func anAddressFromPandasOrTheStockSubnetLineIsReplacedToo(address: [UInt8]) {
     var (rig, hidden) = (linked(), Self.sent)
-    hidden.replaceSubrange(22..<26, with: [0, 0, 0, 0])
+    hidden.replaceSubrange(22..<26, with: address)
     rig.server(hidden)
     #expect(rig.toClient == Self.rewritten)
   }

@@ -19,8 +19,23 @@ import Wire
     rig.client(MapDoorRig.askTick)
     rig.handle(.bridgeOpened)
     #expect(rig.toClient == MapDoorRig.otherServer("geffen", 119, 59) && rig.reports.isEmpty && rig.end == nil)
-    if closes { rig.handle(.clientClosed) } else { rig.pass(Nanoseconds.seconds(10)) }
+    if closes { rig.handle(.clientClosed) } else { rig.pass(Nanoseconds.seconds(15)) }
     #expect(rig.end == (closes ? .clientClosed : .left) && rig.reports == [.closed])
+  }
+
+  @Test func aClientThatGoesOnTalkingReEntersHere() {
+    var rig = MapDoorRig.playing()
+    rig.handle(.verdict(.leave(atOnce: false)))
+    rig.handle(.verdict(redirect))
+    rig.forget()
+    rig.client(Array(MapDoorRig.askTick.prefix(3)))
+    rig.pass(Nanoseconds.seconds(3))
+    rig.client(Array(MapDoorRig.askTick.dropFirst(3)))
+    #expect(rig.reports == [.holds(MapDoorRig.player), MapDoorRig.question(.lost)])
+    rig.reenter()
+    rig.pass(Nanoseconds.seconds(15))
+    rig.client(MapDoorRig.askTick)
+    #expect(rig.door.isServed && rig.end == nil && rig.door.counters.unknownPackets == 0)
   }
 
   @Test func aFailedEntryAfterAChangeOfDoorsIsHiddenAndRepeated() {

@@ -44,7 +44,7 @@ struct FixTests {
     try tree.write("conf/import/char_conf.txt", "passwd: p2\nbind_ip: 127.0.0.1\n")
     var settings = Settings()
     (settings.bridge.isEnabled, settings.bridge.passwordFile) = (true, tree.root + "/secret")
-    for (door, expected) in [("0.0.0.0", Finding.Status.fail), ("127.0.0.1", .fail), ("127.0.0.2", .ok)] {
+    for (door, expected) in [("0.0.0.0", Finding.Status.ok), ("127.0.0.1", .fail), ("127.0.0.2", .ok)] {
       settings.bridge.charDoor = HostAndPort(host: door, port: 6_121)
       #expect(status(.bridge, settings) == expected, "\(door)")
     }

@@ -57,6 +57,7 @@ package struct RathenaRoles {
   package var isGameServed: Bool {
     isActive ? multiplexer?.mapServers.contains { $0.state == .serving } == true : bridge != nil
   }
+  package var missedArrivals: [MissedArrivals] { ownBridge?.missedArrivals ?? [] }
   package var links: [LinkSight] { mapHost.links.sights }
   /// Players who must leave this host's map-servers before those are stopped.
   package var playersToEvacuate: Int { mapHost.links.playersToEvacuate() }
@@ -297,10 +298,11 @@ package struct RathenaRoles {
       ownBridge?.handle(input, on: id, in: mesh, into: &effects)
     }
     for account in door.takeEditQuestions() { tellBridge(.editWanted(account: account), mesh, &effects) }
-    while let (client, question, side) = door.takeQuestion() {
+    while let selection = door.takeSelection() {
       let address = ownBridge?.chooseDoor(
-        for: question.player, on: question.map, from: side, servingBridge: bridge, in: mesh, into: &effects)
-      door.handle(.chosen(client, address), in: mesh, into: &effects)
+        for: selection.question.player, on: selection.question.map, from: selection.side, source: selection.source,
+        servingBridge: bridge, in: mesh, into: &effects)
+      door.handle(.chosen(selection.client, address), in: mesh, into: &effects)
     }
   }
 

@@ -32,6 +32,8 @@ package final class RathenaHost {
   /// This host's map-servers, by their char-links.
   package internal(set) var mapServers: [PlainConnectionID: MapServer] = [:]
   package var stockPort: StockMapPort?
+  /// Nil if one listener is enough for the char door.
+  package var charDoorPorts: CharDoorPorts?
   package let duties: RathenaDuties
   /// The char-server's address; a name is looked up for each connection.
   package let charServer: HostAndPort
@@ -83,8 +85,12 @@ package final class RathenaHost {
       duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest
       duties.bridge?.ticketKey = RathenaHost.secret(from: entropy)
       duties.bridge?.doorAway = duties.doors.limboLimit
-      if let door = settings.bridge.charDoor {
-        try RathenaHost.listen(sockets, on: Endpoint(address: door.host, port: door.port), .charDoor, limit: 4_096)
+      let server = Endpoint(address: settings.bridge.charServer.host, port: settings.bridge.charServer.port)
+      if let server, server.reach == .loopback, settings.bridge.charDoor == .everywhere(port: server.port) {
+        charDoorPorts = CharDoorPorts(beside: server)
+      } else if let door = settings.bridge.charDoor {
+        try RathenaHost.listen(
+          sockets, on: Endpoint(address: door.host, port: door.port), .charDoor, limit: CharDoorPorts.connectionLimit)
       }
     }
     let doorLimit = settings.network.maximumConnections * (1 + Door.tunnelsPerPlayer)

@@ -179,7 +179,7 @@ extension Schema {
       "Address of the char-server, preferably on this machine."),
     Setting(
       "bridge.char_door", \.bridge.charDoor, .doorOrNone, .restart,
-      "Local IPv4 address and port of the char door, the proxy in front of the char-server. Behind NAT, use the private address here and the public one as the char-server's `char_ip`. 0.0.0.0 works if no local char-server uses the port. Empty: no char door."
+      "Local IPv4 address and port of the char door, the proxy in front of the char-server. Behind NAT, use the private address here and the public one as the char-server's `char_ip`. 0.0.0.0: all addresses, except a loopback address on which the char-server has the same port. Empty: no char door."
     ),
     Setting(
       "bridge.map_door", \.bridge.mapDoor, .doorOrNone, .restart,
@@ -301,7 +301,8 @@ extension Schema {
     ),
     Setting(
       "firewall.hard_zeny", \.firewall.hardZeny, amount, .live,
-      "Hard limit on the zeny that one host may create in 10 minutes. Trades, mail and bank transfers do not count; sales to NPCs do. 0: no limit."),
+      "Hard limit on the zeny that one host may create in 10 minutes. Trades, mail and bank transfers do not count; sales to NPCs do. 0: no limit."
+    ),
     Setting(
       "firewall.hard_cash", \.firewall.hardCash, amount, .live,
       "Hard limit on the cash and Kafra points that one host may create in 10 minutes. 0: no limit."),
@@ -353,6 +354,8 @@ extension Schema {
     Setting(
       "clients.on_regularity", \.clients.onRegularity, .choice(["log", "disconnect", "block"]), .live,
       "Response to half an hour of bot-like timing. Macros and accessibility tools can look the same."),
-    Setting("clients.block_time", \.clients.blockTime, seconds(1...86400), .live, "How long an account or address stays blocked after a door has blocked it."),
+    Setting(
+      "clients.block_time", \.clients.blockTime, seconds(1...86400), .live,
+      "How long an account or address stays blocked after a door has blocked it."),
   ]
 }

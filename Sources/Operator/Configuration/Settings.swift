@@ -228,6 +228,10 @@ package struct HostAndPort: Hashable, Sendable {
     self.host = host
     self.port = port
   }
+
+  /// For a listener on all addresses.
+  package static func everywhere(port: UInt16) -> HostAndPort { HostAndPort(host: "0.0.0.0", port: port) }
+  package var isEverywhere: Bool { self == .everywhere(port: port) }
 }
 
 /// Ports from `first` to `last`, both included.

@@ -12,7 +12,7 @@ package struct HomeGame: Sendable {
   package let login: Endpoint
   /// Nil without a web-server.
   package let web: Endpoint?
-  package let charPort: UInt16
+  package let charServer: Endpoint
   /// Quoted, with their databases.
   let (accounts, variables, mail, attachments): (String, String, String, String)
   let characterDatabase: String
@@ -48,7 +48,9 @@ package struct HomeGame: Sendable {
     login = publicPort(loginSettings, "login_port", usual: 6_900)
     let hasWeb = ["web-server", "conf/web_athena.conf"].allSatisfy { PrivateFile.exists("\(root)/\($0)") }
     web = hasWeb ? publicPort(try settings("web"), "web_port", usual: 8_888) : nil
-    charPort = try CharServerSettings(of: root).port
+    let char = try CharServerSettings(of: root)
+    let bound = char.boundAddress.map { Endpoint(ipv4: $0, port: char.port) }
+    charServer = bound.flatMap { $0.reach == .loopback ? $0 : nil } ?? Endpoint(ipv4: INADDR_LOOPBACK, port: char.port)
   }
 
   /// Nil unless this host has that address. All three share the tree, whose `bind_ip` may name only one of them.

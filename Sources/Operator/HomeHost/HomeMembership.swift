@@ -65,9 +65,12 @@ package enum HomeMembership {
     _ charter: HomeCharter, in directory: String, _ settings: Settings, _ file: NodeConfigurationFile, peers: [Endpoint]
   ) throws(Fault) {
     let folder = HomeFolder(dataFolder: try PrivateFile.whole(settings.node.dataDirectory))
-    guard let address = settings.bridge.charDoor?.host ?? ThisMachine.outgoingAddress(peers: peers)?.addressText else {
+    guard let own = ThisMachine.outgoingAddress(peers: peers)?.addressText ?? settings.bridge.charDoor?.host else {
       throw Fault(.failoverBlocked, ["reason": "this machine has no IPv4 address"])
     }
+    // Home's char-server has left 127.0.0.1 if its door is on all addresses.
+    let isEverywhere = charter.settings.contains { $0.hasPrefix("bridge.char_server=") && $0.contains("127.0.0.2:") }
+    let address = settings.bridge.charDoor?.host ?? (isEverywhere ? HostAndPort.everywhere(port: 0).host : own)
     try PrivateFile.replace(folder.linkPasswordFile, with: Array((charter.linkPassword + "\n").utf8))
     var file = file
     for key in sharedSettings(settings) { file.remove(String(key.prefix { $0 != "=" })) }

@@ -10,6 +10,8 @@ package struct HomeAddresses {
   /// The public mesh port.
   package let mesh: Endpoint
   package let charDoor: HostAndPort
+  /// Where only the bridge reaches the char-server.
+  package let charServer: HostAndPort
   /// For `char_ip`: `name`, unless players come through a proxy.
   package let charAddress: String
   /// See `bridge.map_door`.
@@ -42,11 +44,12 @@ package struct HomeAddresses {
     guard mesh.reach != .unusable, mesh.addressText != "127.0.0.1" else {
       throw blocked("players cannot be sent to \(mesh.addressText); give another --address")
     }
-    let own = Reachability.isHere(mesh.addressText) ? mesh.addressText : local
-    let configured = settings.bridge.charDoor.flatMap { Reachability.isHere($0.host) ? $0 : nil }
-    guard let door = configured ?? own.map({ HostAndPort(host: $0, port: charServer.port) }) else {
-      throw blocked("this machine's local address is unknown; give --set bridge.char_door=ADDRESS:\(charServer.port)")
-    }
-    charDoor = door
+    // The door takes the char-server's place: its one address, or else all of them.
+    let bound = charServer.boundAddress.map { Endpoint(ipv4: $0, port: 0) }.flatMap { $0.reach == .loopback ? nil : $0 }
+    let only = (mesh.reach == .loopback ? mesh : bound).map { HostAndPort(host: $0.addressText, port: charServer.port) }
+    let configured = settings.bridge.charDoor.flatMap { $0.isEverywhere || Reachability.isHere($0.host) ? $0 : nil }
+    charDoor = configured ?? only ?? .everywhere(port: charServer.port)
+    let hasLoopback = charDoor.port == charServer.port && (charDoor.isEverywhere || charDoor.host == "127.0.0.1")
+    self.charServer = HostAndPort(host: hasLoopback ? "127.0.0.2" : "127.0.0.1", port: charServer.port)
   }
 }

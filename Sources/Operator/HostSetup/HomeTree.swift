@@ -79,18 +79,20 @@ package struct HomeTree {
     }
   }
 
-  package func edits(address: String, password: String, passwordFile: String) throws(Fault) -> Edits {
+  package func edits(_ addresses: HomeAddresses, password: String, passwordFile: String) throws(Fault) -> Edits {
     var wishes = ImportPlan.Wishes()
-    (wishes.bridge, wishes.charAddress, wishes.password) = ("127.0.0.1", address, (password, passwordFile))
+    (wishes.bridge, wishes.password) = ("127.0.0.1", (password, passwordFile))
+    (wishes.charAddress, wishes.charServerAddress) = (addresses.charAddress, addresses.charServer.host)
     return Edits(
-      imports: try ImportPlan(wishes, root: root), subnets: try SubnetEdit(of: root, restores: false), restores: false)
+      imports: try ImportPlan(wishes, root: root),
+      subnets: try SubnetEdit(of: root, charServer: addresses.charServer.host), restores: false)
   }
 
   package func removal() throws(Fault) -> Edits {
     var wishes = ImportPlan.Wishes()
     wishes.removes = true
     return Edits(
-      imports: try ImportPlan(wishes, root: root), subnets: try SubnetEdit(of: root, restores: true), restores: true)
+      imports: try ImportPlan(wishes, root: root), subnets: try SubnetEdit(of: root, charServer: nil), restores: true)
   }
 
   /// Applies the edits and leaves the `wanted` servers running with them. A map-server that is not wanted is stopped.

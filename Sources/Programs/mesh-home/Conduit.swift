@@ -45,9 +45,13 @@ final class SocketConduit: Conduit, StreamClient {
   init(accepted stream: EventLoop.Stream) { adopt(stream) }
 
   /// To a port on 127.0.0.1.
-  init?(_ loop: Loop, port: UInt16, from source: UInt32? = nil) {
+  convenience init?(_ loop: Loop, port: UInt16, from source: UInt32? = nil) {
+    self.init(loop, to: .loopback(port: port), from: source)
+  }
+
+  init?(_ loop: Loop, to server: Endpoint, from source: UInt32? = nil) {
     let source = source.map { Endpoint(ipv4: $0, port: 0) }
-    guard let stream = try? loop.connect(to: .loopback(port: port), from: source, client: self) else { return nil }
+    guard let stream = try? loop.connect(to: server, from: source, client: self) else { return nil }
     adopt(stream)
   }
 

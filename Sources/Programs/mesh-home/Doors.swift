@@ -67,7 +67,7 @@ final class Doors {
     keep("SQL", at: .loopback(port: ports.sqlDoor), isPublic: true) { [unowned self] in lead($0, to: .sql, from: $1) }
     keep("the bridge", at: .loopback(port: ports.bridgeLink)) { [unowned self] client, _ in link(client) }
     keep("the char door", at: .loopback(port: ports.charClients)) { [unowned self] client, alias in
-      let server = servers.readyGame.flatMap { SocketConduit(around.loop, port: $0.charPort, from: alias) }
+      let server = servers.readyGame.flatMap { SocketConduit(around.loop, to: $0.charServer, from: alias) }
       toChar.join(client, server, gate: gate)
     }
     listenForReplication()
@@ -154,7 +154,7 @@ final class Doors {
       guard client === nextLink else { return }
       nextLink = nil
       around.tell(.storedMail(mail))
-      bridgeLink.join(client, SocketConduit(around.loop, port: game.charPort), gate: gate, awaitsServer: true)
+      bridgeLink.join(client, SocketConduit(around.loop, to: game.charServer), gate: gate, awaitsServer: true)
     }
   }
 

@@ -45,6 +45,7 @@ package struct Bridge {
   package var isClosed: Bool { multiplexer.parts.backend.upstream.isGameClosed }
   package var acceptsLogins: Bool { !isClosed && multiplexer.areMapsAnnounced }
   package var outage: HomeServerOutage? { charServer.isDatabaseDown ? .database : multiplexer.outage }
+  package var missedArrivals: [MissedArrivals] { doors.arrivals.missed }
   package func hasOpenDoor(in mesh: any MeshView) -> Bool { doors.directory.hasOpenDoor(mesh) }
 
   package mutating func handle(_ input: BridgeInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
@@ -117,6 +118,7 @@ package struct Bridge {
       for change in doors.directory.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
       }
+      doors.arrivals.tick(multiplexer, hasOutage: outage != nil || pause != nil || isClosed, mesh)
       publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
@@ -212,10 +214,10 @@ package struct Bridge {
 
   /// The map door for a client of this host's char door. The serving bridge is told which map the client will ask for.
   package mutating func chooseDoor(
-    for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, servingBridge: HostID?, in mesh: any MeshView,
-    into effects: inout RathenaEffects
+    for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, source: AddressAlias? = nil,
+    servingBridge: HostID?, in mesh: any MeshView, into effects: inout RathenaEffects
   ) -> LinkAddress? {
-    let door = doors.choose(for: player, on: map, from: side, multiplexer, mesh, &events)
+    let door = doors.choose(for: player, on: map, from: side, source: source, multiplexer, mesh, &events)
     guard let map, let servingBridge else { return door?.address }
     let isExposed = door?.isTrusted == false && mesh.host(servingBridge).revision >= .trust
     effects.sendToBridge(.chosen(player, map, isExposed: isExposed))
@@ -327,6 +329,7 @@ package struct Bridge {
     admission.stopServing()
     outgoing.commitGate.abandon(nil, &effects)
     doors.spares.reset()
+    doors.arrivals.stopServing()
     endDrill()
     run(.active(false), mesh, &effects)
     waiting?.forEachInput { run($0, mesh, &effects) }
@@ -514,7 +517,9 @@ package struct Bridge {
       if isClosed, report != .closed { return effects.send(.verdict(door: number, .refused), to: host) }
       doors.notePlayer(at: host)
       if case .claim(_, let former) = report, !mesh.isAlive(former.host) { run(.doorLost(former), mesh, &effects) }
-      run(.door(DoorID(host: host, number: number), report), mesh, &effects)
+      let door = DoorID(host: host, number: number)
+      doors.arrivals.note(report, of: door, multiplexer.parts.sessions.doors, mesh)
+      run(.door(door, report), mesh, &effects)
     case .chosen(let player, let map, let isExposed):
       // A bridge of the first release chooses among all doors, and does not say which.
       let mayBeExposed = sender.revision < .trust && mesh.hosts(withRole: .door).contains { $0.trustClass != 0 }
@@ -552,6 +557,7 @@ package struct Bridge {
     if drill?.follow(output.presence, in: multiplexer, now: mesh.now) == true { endDrill() }
     for effect in output.firewall { events.append(.firewall(effect)) }
     for event in output.events { events.append(.multiplexer(event)) }
+    if !output.doors.isEmpty { doors.note(output.doors, multiplexer, at: mesh.now.monotonic) }
     let nextDoors = output.doorQuestions.map {
       MultiplexerInput.nextDoor($0.door, doors.choice(multiplexer, mesh).atReEntry($0, isEnding: isEnding))
     }

@@ -11,6 +11,7 @@ struct DoorChoice {
   private static let (usualUpload, greatestUpload): (UInt16, UInt16) = (100, 250)
 
   let directory: DoorDirectory
+  let arrivals: Arrivals
   let multiplexer: Multiplexer
   let mesh: any MeshView
 
@@ -23,6 +24,7 @@ struct DoorChoice {
       doors.prefer { $0.host == mesh.ownHost }
     }
     doors.prefer { directory.state(of: $0.host) == .open }
+    if arrivals.needsOwnDoor(account, at: mesh.now.monotonic) { doors.prefer { $0.host == mesh.ownHost } }
     return (best(of: doors, for: account, owner: owner), !proven.isEmpty)
   }
 
@@ -50,6 +52,7 @@ struct DoorChoice {
     if directory.state(of: current).isClosing { return next() }
     // A GM who has been on a volunteer's map would lose the powers at a second door.
     guard multiplexer.settings.prefersNearDoors, !isEnding, !multiplexer.needsTrustedDoor(account: question.account),
+      arrivals.mayChangeDoors(question.account, at: mesh.now.monotonic),
       let before = directory.roundTrip(from: current, to: owner), before > DoorChoice.allowance, let door = next(),
       let after = directory.roundTrip(from: door.host, to: owner)
     else { return nil }

@@ -132,9 +132,10 @@ package struct CharDoor {
     guard command == CharDoor.mapServer || command == CharDoor.mapServerBefore2017, packet[name] > 0x20 else {
       return false
     }
-    // Pandas can hide the address behind zeros.
+    // Pandas can hide the address behind zeros, and rAthena's stock `subnet:` line replaces it with loopback.
     if packet.dropFirst(address).starts(with: [0, 0, 0, 0] + mapServers.suffix(2)) { return true }
-    return packet.count <= address || packet[address...].starts(with: mapServers.prefix(packet.count - address))
+    if zip(packet.dropFirst(address), [127, 0, 0, 1] + mapServers.suffix(2)).allSatisfy(==) { return true }
+    return packet[address...].starts(with: mapServers.prefix(packet.count - address))
   }
 
   private mutating func answer(_ door: LinkAddress?, into effects: inout CharDoorEffects) {

@@ -1,5 +1,13 @@
-import RathenaProtocol
+package import RathenaProtocol
 import Wire
+
+/// A client that has selected a character and needs a map door.
+package struct CharSelection {
+  package let client: PlainConnectionID
+  package let question: CharDoorQuestion
+  package let side: PlayerSide
+  package let source: AddressAlias?
+}
 
 /// The clients at this host's char door, and their connections to the char-server.
 struct CharDoors {
@@ -29,7 +37,7 @@ struct CharDoors {
   /// The caller empties these lists.
   var editQuestions: [UInt32] = []
   var rejections: [CharDoorEnd] = []
-  var questions: [(client: PlainConnectionID, question: CharDoorQuestion, side: PlayerSide)] = []
+  var questions: [CharSelection] = []
 
   private var sessions: [PlainConnectionID: Session] = [:]
   /// The client of each open connection, on either side.
@@ -144,8 +152,8 @@ struct CharDoors {
       close(client, for: reason, &effects)
     } else if let edit = edits[client], edit.bytes.count > CharDoor.earlyLimit {
       close(client, for: .tooMuch, &effects)
-    } else if let question = output.asksForDoor, let side = sessions[client]?.side {
-      questions.append((client, question, side))
+    } else if let question = output.asksForDoor, let session = sessions[client] {
+      questions.append(CharSelection(client: client, question: question, side: session.side, source: session.alias))
     }
   }
 }

@@ -80,10 +80,7 @@ package struct Door {
     sessions(where: { $0.door.player?.key.account == account }).compactMap { sessions[$0]?.door.situation }
   }
 
-  /// A client that has selected a character and needs a map door.
-  package mutating func takeQuestion() -> (client: PlainConnectionID, question: CharDoorQuestion, side: PlayerSide)? {
-    charDoors.questions.popLast()
-  }
+  package mutating func takeSelection() -> CharSelection? { charDoors.questions.popLast() }
 
   /// The accounts whose clients have just asked to change a character.
   package mutating func takeEditQuestions() -> [UInt32] {

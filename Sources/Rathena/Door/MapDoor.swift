@@ -80,7 +80,11 @@ package struct MapDoor {
   package mutating func handle(_ input: MapDoorInput, now: Now, into effects: inout MapDoorEffects) {
     guard phase != .ended else { return }
     defer { if phase == .ended { early = [] } }
-    guard phase != .redirected else { return entry.awaitClose(input, into: &effects) }
+    guard phase != .redirected else {
+      // The packets are void, but their boundaries count if the client stays.
+      if case .client(let bytes) = input { receiveOfClient(bytes, now: now, into: &effects) }
+      return entry.awaitClose(input, now: now, into: &effects)
+    }
     switch input {
     case .client(let bytes):
       let wasUnreadable = isUnreadable
@@ -120,7 +124,7 @@ package struct MapDoor {
 
   var isMovable: Bool {
     player != nil && !isClientRaw && !isServerRaw && !entry.isArriving && !isResuming && phase != .redirected
-      && phase != .ended
+      && phase != .ended && !entry.staysHere
   }
 
   /// The ends of the last whole packets of the client and of the current stream.
@@ -195,6 +199,7 @@ package struct MapDoor {
         door.counters.toServer &+= UInt64(writer.count)
       }
       if asksForTick { answerForSilentServer(now: now, into: &effects) }
+    case .redirected: cutOfClient(bytes, into: &effects) { _, _, _ in }
     case _ where entry.isIn:
       // An answer is never longer than its question.
       write(.toClient, upTo: 3 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
@@ -239,7 +244,7 @@ package struct MapDoor {
   }
 
   private mutating func reportIntent(in packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
-    guard player != nil, phase != .ended else { return }
+    guard player != nil, phase != .ended, phase != .redirected else { return }
     if reportsTypedText, let typed = ClientIntent.typed(in: packet),
       typedBudget.take(of: MapDoor.intentRate, at: lastHeard)
     {

@@ -34,6 +34,10 @@ struct ServerEntry {
   private var isResumed: Bool = false
   /// While there is no map-server.
   private(set) var limbo: Limbo?
+  /// The client has ignored a change of doors.
+  private(set) var staysHere: Bool = false
+  /// While the client is expected to close, what its re-entry here would continue with.
+  private var redirection: (at: UInt64, limbo: Limbo)?
   private var isBridgeAway: Bool = false
   /// Timers of earlier lives are late.
   private var life: UInt32 = 0
@@ -110,11 +114,7 @@ struct ServerEntry {
     guard phase == .asking else { return false }
     self.reign = reign
     limbo?.map = map
-    // Whoever closed it, that is settled. If this map-server fails too, he has simply lost it.
-    limbo?.dismissal = []
-    if case .reenter(let player, let from, let place, let isDead, _)? = limbo?.question {
-      limbo?.question = .reenter(player, from: from, place: place, isDead: isDead, cause: .lost)
-    }
+    limbo?.settle()
     limbo?.hasHeardServer = false
     limbo?.held = []
     phase = .opening
@@ -129,7 +129,11 @@ struct ServerEntry {
   }
 
   mutating func redirect(to address: LinkAddress, _ place: DoorPlace, now: Now, into effects: inout MapDoorEffects) {
-    guard phase == .asking, isIn else { return }
+    guard phase == .asking, isIn, var waiting = limbo else { return }
+    // An older bridge repeats the order.
+    guard !staysHere else { return end(.serverLost, into: &effects) }
+    waiting.settle()
+    redirection = (now.monotonic, waiting)
     tellClient(upTo: ClientPacket.otherServerSize, into: &effects) { $0.otherServerPacket(place, address) }
     (phase, limbo) = (.redirected, nil)
     effects.events.append(.redirected(address))
@@ -150,9 +154,17 @@ struct ServerEntry {
     if isIn { ask(into: &effects) } else { end(.limboTooLong, into: &effects) }
   }
 
-  /// Like a stock map-server, the door leaves it to a redirected client to close first.
-  mutating func awaitClose(_ input: MapDoorInput, into effects: inout MapDoorEffects) {
+  /// Like a stock map-server, the door leaves it to a redirected client to close first. One that goes on
+  /// talking re-enters here.
+  mutating func awaitClose(_ input: MapDoorInput, now: Now, into effects: inout MapDoorEffects) {
     switch input {
+    case .client:
+      guard let player, let (since, waiting) = redirection, now.monotonic &- since >= settings.redirectPatience else {
+        return
+      }
+      (staysHere, redirection) = (true, nil)
+      effects.reports.append(.holds(player))
+      begin(waiting, into: &effects)
     case .clientClosed: end(.clientClosed, into: &effects)
     case .deadline(let timer) where timer.token == life: end(.left, into: &effects)
     default: break
@@ -264,6 +276,14 @@ struct Limbo {
   var hasHeardServer: Bool = false
   /// What it says before it lets him in.
   var held: [UInt8] = []
+
+  /// Whoever closed it, that is settled. If the next map-server fails too, he has simply lost it.
+  mutating func settle() {
+    dismissal = []
+    if case .reenter(let player, let from, let place, let isDead, _) = question {
+      question = .reenter(player, from: from, place: place, isDead: isDead, cause: .lost)
+    }
+  }
 }
 
 enum MapDoorTimer: UInt8 {

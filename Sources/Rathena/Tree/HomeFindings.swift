@@ -109,9 +109,11 @@ extension TreeCheck {
       return Finding(.subnet, .ok, "no subnets are configured", check: self)
     }
     let conf = try ServerConfiguration("conf/subnet_athena.conf", of: root, dialect: .plain)
-    let matching = conf.subnets(overlapping: playerSources.range)
+    let matching = conf.subnetsPastTheDoors(from: playerSources.range, charServer: (try? charServer)?["bind_ip"]?.value)
     guard !matching.isEmpty else {
-      return Finding(.subnet, .ok, "no subnet line matches the char door (\(playerSources.text))", check: self)
+      return Finding(
+        .subnet, .ok, "no subnet line leads the char door's players (\(playerSources.text)) past the doors", check: self
+      )
     }
     return Finding(
       .subnet, .fail, "a subnet line matches the char door, so players would bypass the map doors",
@@ -141,10 +143,13 @@ extension TreeCheck {
     let bound = conf["bind_ip"].flatMap { TreeCheck.resolved($0.value) }.flatMap { $0 == 0 ? nil : $0 }
     if let bound, bridge == nil, TreeCheck.resolved(mesh.charServer.host) != bound {
       differences.append(
-        "bridge.char_server is \(mesh.charServer.host), but the char-server's bind_ip is \(conf["bind_ip"]?.value ?? "")")
+        "bridge.char_server is \(mesh.charServer.host), but the char-server's bind_ip is \(conf["bind_ip"]?.value ?? "")"
+      )
     }
     if let door = mesh.charDoor {
-      if let bound, bridge == nil, door.port == port, [0, bound].contains(TreeCheck.resolved(door.host)) {
+      if let bound, bridge == nil, door.port == port,
+        door.isEverywhere ? !IPv4Range.loopback.contains(bound) : TreeCheck.resolved(door.host) == bound
+      {
         differences.append("bridge.char_door is \(door.host):\(port), where the char-server listens")
       }
       // A router between players and door may forward another port, to an address that players do not know.

@@ -9,6 +9,8 @@ package struct ImportPlan: Sendable {
     package var machine = TreeCheck.Machine.home
     /// Where the bridge is: elsewhere, or `TreeCheck.here`. `nil`: as an earlier run was told, otherwise here.
     package var bridge: String?
+    /// The loopback address of the char-server. `nil`: as an earlier run has set it, otherwise `TreeCheck.here`.
+    package var charServerAddress: String?
     /// What players are told of the char-server.
     package var charAddress: String?
     /// Between the servers; and the file that it stands in.
@@ -110,12 +112,13 @@ package struct ImportPlan: Sendable {
 
   private mutating func home(_ wishes: Wishes, bridgeWasElsewhere: Bool, _ file: inout ImportFile) throws(Fault) {
     let bound = file.formerValues("bind_ip").first
+    let loopback = bound.flatMap { AddressScope($0) == .loopback ? $0 : nil }
     let isElsewhere = wishes.bridge != nil && wishes.bridge != TreeCheck.here
     if isElsewhere {
       // A bridge on another machine could not reach it there.
-      if bound == TreeCheck.here { file.set("bind_ip", nil) }
+      if loopback != nil { file.set("bind_ip", nil) }
     } else if wishes.bridge != nil || (bound == nil && !bridgeWasElsewhere) {
-      file.set("bind_ip", TreeCheck.here)
+      file.set("bind_ip", wishes.charServerAddress ?? loopback ?? TreeCheck.here)
     }
     if let address = wishes.charAddress { file.set("char_ip", address) }
     guard let password = wishes.password else { return }

@@ -8,11 +8,14 @@ package struct LostSettings {
 
   package init(of root: String, _ settings: Settings) { (self.root, self.settings) = (root, settings) }
 
+  static func checks(_ settings: Settings) -> [TreeCheckName] {
+    // With failover, the node gives the char-server its addresses.
+    [.password, .sockets, .subnet] + (settings.home.isEnabled ? [] : [.bridge])
+  }
+
   /// About login-server and char-server. They read the tree at their next start, with or without a deploy.
   package var warnings: [String] {
-    // With failover, the node gives the char-server its addresses.
-    let names: [TreeCheckName] = [.password, .sockets, .subnet] + (settings.home.isEnabled ? [] : [.bridge])
-    return failures(names, in: root).map { $0.sentence + ($0.fix.map { ". To fix it:  " + $0 } ?? "") }
+    failures(LostSettings.checks(settings), in: root).map { $0.sentence + ($0.fix.map { ". To fix it:  " + $0 } ?? "") }
   }
 
   /// About the map-servers.

@@ -4,6 +4,7 @@ import EventLoop
 import Glibc
 import HomeFailover
 import HomeHost
+import HostSetup
 import KeyStore
 import Logging
 import MapShard
@@ -202,7 +203,10 @@ final class HomeService: Service {
   }
 
   private func sendOwner() {
-    let address = shell.ownAddress.isIPv4 ? shell.ownAddress.addressText : settings.bridge.charDoor?.host ?? ""
+    let door = settings.bridge.charDoor.flatMap {
+      $0.isEverywhere ? ThisMachine.outgoingAddress()?.addressText : $0.host
+    }
+    let address = shell.ownAddress.isIPv4 ? shell.ownAddress.addressText : door ?? ""
     send(.owner(epoch: takesPart || leadsReplication ? ownedEpoch?.rawValue : nil, address: address))
   }
 

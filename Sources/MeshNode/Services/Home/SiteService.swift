@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import HostSetup
 import Logging
 import NodeCore
 import NodeRuntime
@@ -15,15 +16,27 @@ final class SiteService: Service {
   private let orders: OrderFile
   private let mapServers: MapServerService
   private let machine: MachineService
+  private let tree: TreeWatchService
   private var home: HomeSettingsHost?
   private var doorPorts: DoorPorts?
   private var survey: SiteSurvey = SiteSurvey()
 
-  init(_ shell: Shell, orders: OrderFile, mapServers: MapServerService, machine: MachineService) {
+  init(_ shell: Shell, orders: OrderFile, mapServers: MapServerService, machine: MachineService, tree: TreeWatchService)
+  {
     self.shell = shell
     self.orders = orders
     self.mapServers = mapServers
     self.machine = machine
+    self.tree = tree
+  }
+
+  var warnings: [Warning] {
+    shell.roles.missedArrivals.prefix(StatusService.warningsOfAKind).map {
+      let step = $0.step == .door ? "did not connect there" : "connected, but did not reach a map"
+      return Warning(
+        .playersDoNotArrive, ["count": "\($0.count)", "address": "\($0.address)", "step": step],
+        subject: hostName($0.host))
+    }
   }
 
   func start() {
@@ -35,6 +48,7 @@ final class SiteService: Service {
       loop, settings, own: identity.host, isBridge: rathena.duties.bridge != nil, isHome: rathena.hasOperatorDatabase,
       changed: { [unowned self] in adopt($0) }, tell: { [unowned self] in tell($0) })
     adopt(home?.current)
+    openCharDoor(rathena)
   }
 
   func tick(_ count: UInt64) {
@@ -47,11 +61,13 @@ final class SiteService: Service {
       }
       let isServed = shell.roles.isGameServed
       if let failure = rathena.stockPort?.keep(isServed: isServed, at: now.monotonic, rathena.sockets) {
-        tell(Announcement(name: .doorPort, level: .warning, subject: identity.host, text: failure, code: .portInUse))
+        warnOfPort(failure)
       }
+      openCharDoor(rathena)
     }
     var site = survey.site(shell.settings.network, at: now.monotonic)
     (site.stockPort, site.home) = (rathena.stockPort?.publicPort, home?.current)
+    site.subnets = tree.subnets
     site.uplink = machine.uplink.bitsPerSecond
     if shell.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.book.drained }
     if orders.book.drainsHere { site.drained.insert(identity.host) }
@@ -67,6 +83,14 @@ final class SiteService: Service {
   func homeRoleChanged(from before: HomeRole) { if shell.rathena?.homeRole == .serving { home?.takeOver(settings) } }
 
   func stop() { doorPorts?.close() }
+
+  private func openCharDoor(_ rathena: RathenaHost) {
+    for failure in rathena.charDoorPorts?.keep(on: HostAddresses.all(), rathena.sockets) ?? [] { warnOfPort(failure) }
+  }
+
+  private func warnOfPort(_ failure: String) {
+    tell(Announcement(name: .doorPort, level: .warning, subject: identity.host, text: failure, code: .portInUse))
+  }
 
   private func adopt(_ settings: HomeSettings?) {
     applyClientRules()

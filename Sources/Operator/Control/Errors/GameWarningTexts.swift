@@ -2,7 +2,9 @@
 extension ErrorCode {
   static let gameWarningErrors: [ErrorCode] = [
     .bridgeSilent, .charServerDown, .loginServerDown, .nothingServed, .shardDown, .doorsClosed, .doorSilent,
-    .hostWarns, .mapsLeftOut, .databaseUnchecked, .webServerDown,
+    .hostWarns, .mapsLeftOut, .databaseUnchecked, .playersDoNotArrive, .treeBroken, .variablesNearLimit,
+    .variableNotShared,
+    .webServerDown,
   ]
 
   package static let bridgeSilent: ErrorCode = ErrorCode(
@@ -82,6 +84,42 @@ extension ErrorCode {
     """
     The bridge has never reached the database with the `char_server_` settings of `conf/inter_athena.conf`, for example \
     because they name a container. Make them work on this machine too. The bridge tries again every 30 seconds.
+    """)
+
+  package static let playersDoNotArrive: ErrorCode = ErrorCode(
+    "M414", "players do not arrive",
+    "the last {count} players who were sent to {address} after character selection {step}",
+    help: "mesh-ctl explain M414",
+    """
+    If they did not connect, open that port in the firewall, router or tunnel, or set `network.advertise` on that host \
+    to an address that players can reach. If they did not reach a map, `mesh-ctl console --errors` and \
+    `mesh-ctl clients` show why; the client's version may differ from the server's. The warning ends with the next \
+    arrival there, or after 15 minutes without a failure.
+    """)
+
+  package static let treeBroken: ErrorCode = ErrorCode(
+    "M415", "tree not ready", "the next start or build of rAthena would not work with the mesh: {problem}",
+    help: "{fix}",
+    severity: .notice,
+    """
+    An edit or an update, such as `git stash`, has changed a file of home's tree that the mesh depends on. The running \
+    servers are not affected yet. `mesh-ctl rathena check` shows the details.
+    """)
+
+  package static let variablesNearLimit: ErrorCode = ErrorCode(
+    "M416", "many shared variables", "shared script variables use {percent}% of their limit",
+    help: "mesh-ctl explain M416", severity: .notice,
+    """
+    Shards share at most 30,000 variables and array elements, with 2 MiB. Beyond that, a new variable has its own value \
+    on each shard. Move large lists from `$` arrays into SQL tables, or use one shard.
+    """)
+
+  package static let variableNotShared: ErrorCode = ErrorCode(
+    "M417", "variable not shared",
+    "the variable {variable} can differ between shards: shared variables are at their limit",
+    help: "mesh-ctl explain M416",
+    """
+    The warning names the last variable that found no room, and others may be affected too.
     """)
 
   package static let webServerDown: ErrorCode = ErrorCode(

@@ -189,7 +189,7 @@ struct HomeEnabling: SetupPlan {
   private func notes() throws(Fault) -> [String] {
     let settings = try console.setup().settings
     let game = try HomeGame(root: settings.operatorTree, ports: settings.home.ports)
-    let ports = [game.login.port, game.charPort] + (game.web.map { [$0.port] } ?? [])
+    let ports = [game.login.port, game.charServer.port] + (game.web.map { [$0.port] } ?? [])
     let isKeySaved =
       !node.keyring.files.hasOperatorKey || PrivateFile.exists(node.keyring.files.folder.operatorKeySaved)
     return [

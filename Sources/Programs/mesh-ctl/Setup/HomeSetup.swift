@@ -76,7 +76,7 @@ struct HomeSetup: SetupPlan {
     if tree.servers.sharesLogin { try conflicts.requireSharable(claims) }
     try tree.check(password: password.text)
     try tree.checkGame(settings)
-    edits = try tree.edits(address: addresses.charAddress, password: password.text, passwordFile: file)
+    edits = try tree.edits(addresses, password: password.text, passwordFile: file)
     let choice = ExtensionChoice(root: root, order: wishes.order, console: console)
     if wishes.buildsExtension {
       extensionBuild = try choice.demanded()
@@ -110,7 +110,8 @@ struct HomeSetup: SetupPlan {
     steps += conflicts.loginSteps(claims, isShared: tree.servers.sharesLogin)
     if tree.servers.sharesLogin || !conflicts.sharers(of: claims).isEmpty { console.say(SharedLogin.warning) }
     steps.append(timeZone.step)
-    steps.append("Serve players at \(addresses.charAddress), through the char door on \(addresses.charDoor.host)")
+    let door = addresses.charDoor.isEverywhere ? "all addresses" : addresses.charDoor.host
+    steps.append("Serve players at \(addresses.charAddress), through the char door on \(door)")
     steps += addresses.proxy.map { ["Send players to home's map door through the proxy at \($0.text)"] } ?? []
     self.steps = steps
   }
@@ -183,7 +184,7 @@ struct HomeSetup: SetupPlan {
     var configuration = withoutGame
     configuration.set("supervisor.rathena_dir", text: tree.root)
     configuration.set("bridge.enable", "yes")
-    configuration.set("bridge.char_server", "127.0.0.1:\(tree.charServer.port)")
+    configuration.set("bridge.char_server", addresses.charServer.text)
     configuration.set("bridge.char_door", "\(addresses.charDoor.host):\(addresses.charDoor.port)")
     if let door = addresses.mapDoor { configuration.set("bridge.map_door", text: door.text) }
     if let proxy = addresses.proxy { configuration.set("bridge.proxy", text: proxy.text) }
@@ -201,8 +202,7 @@ struct HomeSetup: SetupPlan {
           try PrivateFile.replace("\(node.keyring.files.folder.data)/\(NodeFolder.freshStartFile)", with: [])
         }
         // The operator may have edited the files since the plan.
-        let current = try tree.edits(
-          address: addresses.charAddress, password: password.text, passwordFile: password.file)
+        let current = try tree.edits(addresses, password: password.text, passwordFile: password.file)
         try tree.apply(current, running: tree.servers.installed.filter { $0 != .map })
         if !tree.usesMesh { shops = shards.takeShops() }
         try node.start(with: configuration)

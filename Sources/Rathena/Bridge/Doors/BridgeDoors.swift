@@ -5,6 +5,7 @@ import Wire
 struct BridgeDoors {
   var directory: DoorDirectory = DoorDirectory()
   var spares: SpareDoorOrders = SpareDoorOrders()
+  var arrivals: Arrivals = Arrivals()
   /// By account, as this host's char door saw them.
   private var sides: NewestEntries<UInt32, PlayerSide> = NewestEntries(atLeast: Presence.limit)
   private var unprovenChoices: UInt64 = 0
@@ -26,16 +27,31 @@ struct BridgeDoors {
 
   /// The map door for a client of this host's char door.
   mutating func choose(
-    for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, _ multiplexer: Multiplexer,
-    _ mesh: any MeshView, _ events: inout [BridgeEvent]
+    for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, source: AddressAlias?,
+    _ multiplexer: Multiplexer, _ mesh: any MeshView, _ events: inout [BridgeEvent]
   ) -> DoorAddress? {
     sides.set(side, for: player.account)
+    arrivals.noteSelection(by: player.account, from: source, mesh)
     let (door, isProven) = door(for: player.account, on: map, multiplexer, mesh)
+    if let door, multiplexer.isActive {
+      arrivals.noteLogin(of: player.account, on: map, sentTo: door, at: mesh.now.monotonic)
+    }
     if let door, !isProven {
       unprovenChoices += 1
       if unprovenChoices.nonzeroBitCount == 1 { events.append(.unprovenDoor(door.address, count: unprovenChoices)) }
     }
     return door
+  }
+
+  /// Follows the clients that these answers send to another door.
+  mutating func note(_ answers: [DoorAnswer], _ multiplexer: Multiplexer, at time: UInt64) {
+    for answer in answers {
+      guard case .redirect(let address, _) = answer.verdict,
+        let player = multiplexer.parts.sessions.doors[answer.door]?.player,
+        let host = multiplexer.parts.sessions.changes.target(of: player)
+      else { continue }
+      arrivals.noteChange(of: player.key.account, to: host, address, at: time)
+    }
   }
 
   /// Puts the address of a door into a 2b06. Only a client whose door cannot read its packets follows that address.
@@ -59,7 +75,7 @@ struct BridgeDoors {
   }
 
   func choice(_ multiplexer: Multiplexer, _ mesh: any MeshView) -> DoorChoice {
-    DoorChoice(directory: directory, multiplexer: multiplexer, mesh: mesh)
+    DoorChoice(directory: directory, arrivals: arrivals, multiplexer: multiplexer, mesh: mesh)
   }
 
   private func door(for account: UInt32, on map: LinkMapName?, _ multiplexer: Multiplexer, _ mesh: any MeshView)

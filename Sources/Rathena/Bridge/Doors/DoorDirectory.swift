@@ -22,8 +22,6 @@ struct DoorDirectory {
     let advertised: LinkAddress?
     /// Empty for a door on another line, whose private addresses mean other machines here.
     let local: [LinkAddress]
-    /// Replaces the port to which players are sent.
-    var stockPort: UInt16?
 
     var publicAddress: LinkAddress? { advertised?.isPublic == true ? advertised : local.first(where: \.isPublic) }
 
@@ -33,11 +31,7 @@ struct DoorDirectory {
     }
 
     func door(at address: LinkAddress?) -> DoorAddress? {
-      address.map {
-        DoorAddress(
-          host: host.id, address: LinkAddress(ipv4: $0.ipv4, port: stockPort ?? $0.port),
-          isTrusted: host.trustClass == 0)
-      }
+      address.map { DoorAddress(host: host.id, address: $0, isTrusted: host.trustClass == 0) }
     }
   }
 
@@ -93,7 +87,7 @@ struct DoorDirectory {
     probes = probes.filter { wanted.contains($0.key) }
     closed = closed.filter { mesh.host($0).roles.contains(.door) }
     // Only a serving bridge is obeyed, so the next term starts afresh.
-    if isServing { instructWitnesses(among: entries, &effects) } else { witnesses = [:] }
+    if isServing { instructWitnesses(among: entries, mesh, &effects) } else { witnesses = [:] }
     return entries.compactMap { entry in
       guard let isOpen = verdict(on: entry, mesh) else { return nil }
       let hasChanged = isOpen ? closed.remove(entry.host.id) != nil : closed.insert(entry.host.id).inserted
@@ -102,9 +96,13 @@ struct DoorDirectory {
   }
 
   /// Keeps up to `witnessLimit` doors on other lines probing, those of class 0 first.
-  private mutating func instructWitnesses(among entries: [Entry], _ effects: inout RathenaEffects) {
-    let addresses = Array(
-      entries.filter(\.isBehindOwnRouter).compactMap(\.advertised).filter(\.isPublic).prefix(DoorOffer.addressLimit))
+  private mutating func instructWitnesses(among entries: [Entry], _ mesh: any MeshView, _ effects: inout RathenaEffects)
+  {
+    let all = entries.filter(\.isBehindOwnRouter).flatMap { entry -> [LinkAddress] in
+      guard entry.isOwn, let own = advertised(entry.host.id, mesh) else { return [entry.advertised].compactMap(\.self) }
+      return [own.port, site.stockPort].compactMap { $0.map { LinkAddress(ipv4: own.ipv4, port: $0) } }
+    }
+    let addresses = Array(all.filter(\.isPublic).prefix(DoorOffer.addressLimit))
     let outside = entries.filter { !$0.isBehindOwnRouter && $0.publicAddress != nil && $0.host.revision >= .doors }
     let chosen = outside.map(\.host).sorted { ($0.trustClass, $0.id) < ($1.trustClass, $1.id) }
       .prefix(DoorDirectory.witnessLimit).map(\.id)
@@ -121,7 +119,11 @@ struct DoorDirectory {
   /// The doors that have been shown to work from this side.
   func doors(for side: PlayerSide, _ mesh: any MeshView) -> [DoorAddress] {
     let entries = entries(mesh)
-    if case .lan(let client) = side { return entries.compactMap { $0.door(at: address(of: $0, inLANOf: client)) } }
+    if case .lan(let client) = side {
+      // A client on this machine may be the end of a tunnel, which leads nowhere else.
+      let isHere = Endpoint(ipv4: client, port: 0).reach == .loopback
+      return entries.filter { $0.isOwn || !isHere }.compactMap { $0.door(at: address(of: $0, inLANOf: client)) }
+    }
     if let proxied = proxiedDoor(among: entries) { return [proxied] }
     let open = entries.filter { $0.publicAddress != nil && verdict(on: $0, mesh) ?? $0.isOwn }
     guard open.isEmpty, side == .unknown else { return open.compactMap { $0.door(at: $0.publicAddress) } }
@@ -152,36 +154,40 @@ struct DoorDirectory {
 
   private func entries(_ mesh: any MeshView) -> [Entry] { entries(of: mesh.hosts(withRole: .door), mesh) }
 
-  private func entries(of hosts: [MeshHost], _ mesh: any MeshView) -> [Entry] {
-    func advertised(_ host: HostID) -> LinkAddress? {
-      mesh.endpoint(of: host).flatMap(LinkAddress.init).map {
-        LinkAddress(ipv4: $0.ipv4, port: offers[host]?.publicPort ?? $0.port &+ 1)
-      }
+  private func advertised(_ host: HostID, _ mesh: any MeshView) -> LinkAddress? {
+    mesh.endpoint(of: host).flatMap(LinkAddress.init).map {
+      LinkAddress(ipv4: $0.ipv4, port: offers[host]?.publicPort ?? $0.port &+ 1)
     }
-    let own = advertised(mesh.ownHost)
+  }
+
+  private func entries(of hosts: [MeshHost], _ mesh: any MeshView) -> [Entry] {
+    let own = advertised(mesh.ownHost, mesh)
     let isOwnHostADoor = mesh.host(mesh.ownHost).roles.contains(.door)
     return hosts.filter { mesh.isAlive($0.id) }.map { host in
-      let (isOwn, address) = (host.id == mesh.ownHost, advertised(host.id))
+      let (isOwn, address) = (host.id == mesh.ownHost, advertised(host.id, mesh))
       let isBehindOwnRouter = isOwn || address?.isPublic == true && address?.ipv4 == own?.ipv4
       // A router may show a neighbour at this host's port, but forwards that port here.
       let isTaken = !isOwn && isOwnHostADoor && address == own
+      let port = isOwn ? stockPort(beside: address, mesh) : nil
+      func forPlayers(_ address: LinkAddress) -> LinkAddress {
+        LinkAddress(ipv4: address.ipv4, port: port ?? address.port)
+      }
       return Entry(
-        host: host, isOwn: isOwn, isBehindOwnRouter: isBehindOwnRouter, advertised: isTaken ? nil : address,
-        local: isBehindOwnRouter ? offers[host.id]?.local ?? [] : [], stockPort: isOwn ? stockPort(for: address) : nil)
+        host: host, isOwn: isOwn, isBehindOwnRouter: isBehindOwnRouter,
+        advertised: isTaken ? nil : address.map(forPlayers),
+        local: isBehindOwnRouter ? offers[host.id]?.local.map(forPlayers) ?? [] : [])
     }
   }
 
-  /// Firewalls and routers already admit rAthena's map port, so it is used until a witness has reached the door's own.
-  private func stockPort(for advertised: LinkAddress?) -> UInt16? {
+  /// Firewalls, tunnels and proxies already admit rAthena's map port. It is used unless only the door's own port works.
+  private func stockPort(beside advertised: LinkAddress?, _ mesh: any MeshView) -> UInt16? {
     guard let port = site.stockPort, site.publicPort == nil else { return nil }
-    let isWitnessed = offers.values.contains { $0.checks.contains { $0.isOpen && $0.address == advertised } }
-    return isWitnessed ? nil : port
+    guard let advertised, testimony(on: advertised, mesh) == true else { return port }
+    return testimony(on: LinkAddress(ipv4: advertised.ipv4, port: port), mesh) == false ? nil : port
   }
 
-  /// Whether the door's public address works, or else its advertised one. Nil without evidence.
-  private func verdict(on entry: Entry, _ mesh: any MeshView) -> Bool? {
-    guard let address = entry.publicAddress ?? entry.advertised else { return nil }
-    guard entry.isBehindOwnRouter else { return probes[address] }
+  /// Whether witnesses have reached the address. Nil without evidence.
+  private func testimony(on address: LinkAddress, _ mesh: any MeshView) -> Bool? {
     var isDenied = false
     for (host, offer) in offers {
       guard let check = offer.checks.first(where: { $0.address == address }) else { continue }
@@ -189,12 +195,22 @@ struct DoorDirectory {
       // A volunteer must not be able to draw all players to its own door.
       if mesh.host(host).trustClass == 0 { isDenied = true }
     }
+    return isDenied ? false : nil
+  }
+
+  /// Whether the door's public address works, or else its advertised one. Nil without evidence.
+  private func verdict(on entry: Entry, _ mesh: any MeshView) -> Bool? {
+    guard let address = entry.publicAddress ?? entry.advertised else { return nil }
+    guard entry.isBehindOwnRouter else { return probes[address] }
     // Many routers do not let their LAN in by the public address, so only a success means anything.
-    return isDenied ? false : probes[address] == true ? true : nil
+    return testimony(on: address, mesh) ?? (probes[address] == true ? true : nil)
   }
 
   /// `client` is nil for one on this machine.
   private func address(of entry: Entry, inLANOf client: UInt32?) -> LinkAddress? {
+    if entry.isOwn, let line = client.flatMap(site.subnet), let port = (entry.local.first ?? entry.advertised)?.port {
+      return LinkAddress(ipv4: line.mapAddress, port: port)
+    }
     func works(_ address: LinkAddress) -> Bool {
       guard probes[address] == true || entry.isOwn && (!address.isPublic || entry.local.contains(address)) else {
         return false

@@ -41,6 +41,7 @@ struct Relay {
   func sight(_ servers: MapServers) -> RelaySight {
     var sight = counted
     (sight.conflicts, sight.variables, sight.variableBytes) = (variables.conflicts, variables.count, variables.bytes)
+    (sight.variablePercent, sight.refusedVariable) = (variables.percentUsed, variables.refused)
     sight.leader = leader.flatMap { servers[$0]?.reign.shard }
     return sight
   }

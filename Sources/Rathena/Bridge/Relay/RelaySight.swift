@@ -24,6 +24,9 @@ package struct RelaySight: Sendable {
   package internal(set) var conflicts: [[UInt8]: UInt64] = [:]
   package internal(set) var variables: Int = 0
   package internal(set) var variableBytes: Int = 0
+  package internal(set) var variablePercent: Int = 0
+  /// The key of a variable that has found no room.
+  package internal(set) var refusedVariable: [UInt8]?
   /// A volunteer has sent messages in a world that has no permits.
   package internal(set) var lacksPermits: Bool = false
   package internal(set) var leader: ShardID?

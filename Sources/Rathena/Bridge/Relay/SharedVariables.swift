@@ -66,7 +66,12 @@ struct SharedVariables {
   /// By key: writes that replaced another shard's write which their script had not seen.
   private(set) var conflicts: [[UInt8]: UInt64] = [:]
 
+  /// The last variable that found no room, until another new one does.
+  private(set) var refused: [UInt8]?
+
   var count: Int { variables.count }
+  /// Of the limit that is nearer.
+  var percentUsed: Int { max(100 * count / SharedVariables.countLimit, 100 * bytes / SharedVariables.bytesLimit) }
 
   subscript(key: [UInt8]) -> SharedVariable? { variables[key] }
 
@@ -92,8 +97,11 @@ struct SharedVariables {
     // The last tenth is for class 0.
     let isCrowded =
       old == nil && count >= Self.countLimit / 10 * 9 || bytes + new.size - (old?.size ?? 0) > Self.bytesLimit / 10 * 9
-    if new.trustClass > 0, new.size > old?.size ?? 0, isCrowded { return nil }
-    guard store(new) else { return nil }
+    guard new.trustClass == 0 || new.size <= old?.size ?? 0 || !isCrowded, store(new) else {
+      refused = new.key
+      return nil
+    }
+    if old == nil || refused == new.key { refused = nil }
     lastVersion = new.version
     if let old, old.writer != shard, old.version != message.request, old.value != new.value,
       conflicts.count < SharedVariables.conflictLimit || conflicts[new.key] != nil

@@ -70,6 +70,8 @@ struct DoorChanges {
 
   func isUnderWay(_ player: DoorPlayer) -> Bool { change(of: player) != nil }
 
+  func target(of player: DoorPlayer) -> HostID? { change(of: player)?.to }
+
   private func change(of player: DoorPlayer) -> Change? {
     changes[player.key.account].flatMap { $0.player == player ? $0 : nil }
   }
@@ -120,10 +122,15 @@ struct DoorChanges {
 
   // MARK: On the way
 
-  func receive(_ report: DoorReport, of door: DoorID, _ doors: inout DoorTable, _ step: inout Step) -> Reception {
+  mutating func receive(_ report: DoorReport, of door: DoorID, _ doors: inout DoorTable, _ step: inout Step)
+    -> Reception
+  {
     switch report {
     case .enter(let player):
-      guard let change = change(of: player), change.to == door.host else { return .unrelated }
+      // Some clients keep the address that they know, and take only the port.
+      guard let change = change(of: player), [change.to, change.from.host].contains(door.host) else {
+        return .unrelated
+      }
       return arrive(change, at: door, &doors, &step)
     case .reenter(let player, _, _, _, _):
       // The door has asked again before the answer reached it.
@@ -132,7 +139,13 @@ struct DoorChanges {
     // A client that is changing doors is reported again once it is in the game.
     case .movable(let side): doors.update(door) { if !isUnderWay($0.player) { $0.change.side = side } }
     case .intent(.unreadable): doors.update(door) { $0.change.side = nil }
-    case .intent, .holds, .closed, .claim, .tookOver: return .unrelated
+    case .holds(let player):
+      // The client has ignored the change, so its door will ask again.
+      guard change(of: player)?.from == door else { return .unrelated }
+      let isRefused = changes.removeValue(forKey: player.key.account)?.isRefused == true
+      doors.update(door) { $0.change.side = nil }
+      return isRefused ? .refused : .handled
+    case .intent, .closed, .claim, .tookOver: return .unrelated
     }
     return .handled
   }

@@ -14,6 +14,8 @@ package struct DoorSite: Hashable, Sendable {
   /// In bits per second, once it has been measured.
   package var uplink: UInt64?
   package var home: HomeSettings?
+  /// Of the operator's tree, if it is on this host.
+  package var subnets: [SubnetLine] = []
 
   package init(publicPort: UInt16? = nil, local: [LinkAddress] = [], gateways: [UInt32] = []) {
     self.publicPort = publicPort
@@ -21,9 +23,13 @@ package struct DoorSite: Hashable, Sendable {
     self.gateways = gateways
   }
 
+  /// As in rAthena, the first line that matches counts.
+  package func subnet(of client: UInt32) -> SubnetLine? { subnets.first { $0.contains(client) } }
+
   package func side(of client: Endpoint?) -> PlayerSide {
     // A proxy may reach home through a private tunnel.
     if let client, client.isIPv4, let home, home.proxy != nil, home.rules.names(ipv4: client.ipv4) { return .internet }
+    if let client, client.isIPv4, let line = subnet(of: client.ipv4), line.mask != 0 { return .lan(client.ipv4) }
     return switch client?.reach {
     case .global: .internet
     case .privateRange, .linkLocal:
@@ -36,7 +42,7 @@ package struct DoorSite: Hashable, Sendable {
 /// From where a client has connected, which decides the addresses that it can be sent to.
 package enum PlayerSide: Hashable, Sendable {
   case internet
-  /// From this address of a private network.
+  /// From this address of a private network, or of a `subnet:` line.
   case lan(UInt32)
   /// From this machine or its router. Either may be relaying a client from the internet.
   case unknown

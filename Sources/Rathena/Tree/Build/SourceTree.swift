@@ -31,13 +31,18 @@ struct SourceTree {
   }
 
   /// The folders of the root.
-  var folders: [String] {
-    guard let directory = opendir(root) else { return [] }
+  var folders: [String] { names(in: ".").filter { has($0 + "/.") } }
+
+  /// The paths of what a folder contains.
+  func entries(of folder: String) -> [String] { names(in: folder).map { "\(folder)/\($0)" } }
+
+  private func names(in folder: String) -> [String] {
+    guard let directory = opendir("\(root)/\(folder)") else { return [] }
     defer { closedir(directory) }
     var names: [String] = []
     while let entry = readdir(directory) {
       let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
-      if !name.hasPrefix("."), has(name + "/.") { names.append(name) }
+      if !name.hasPrefix(".") { names.append(name) }
     }
     return names.sorted()
   }

@@ -18,6 +18,13 @@ package struct ExtensionCheck {
     return try ExtensionCheck(check).finding().status == .ok
   }
 
+  /// Whether the map-server has the extension, and its next build would not.
+  static func losesExtension(_ check: TreeCheck) -> Bool {
+    (try? ExtensionSources.builtVersion(in: check.root)) != nil
+      && SourceTree(root: check.root).has(ClientProbe.mainUnit)
+      && (try? InstalledExtension(root: check.root, hookNames: []).hooks.isEmpty) == true
+  }
+
   init(_ check: TreeCheck) {
     self.check = check
     tree = SourceTree(root: check.root)
