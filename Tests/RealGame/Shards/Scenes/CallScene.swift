@@ -195,7 +195,7 @@ final class CallScene: ShardScene {
           try cast.ask(try cast.player("Ann", at: .payon), "spawned")
         },
         ShardRow("start-up-edits", "`OnInit` edits the monsters that it summons on another shard") { cast in
-          try cast.ask(try cast.player("Ann", at: .payon), "bred")
+          try cast.ask(try cast.player("Ann", at: .prontera), "bred")
         },
         ShardRow("getusers", "the answer of `getusers`") { cast in
           let players = [try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen)]
