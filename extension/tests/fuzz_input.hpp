@@ -21,6 +21,7 @@
 #include "../mesh/message.hpp"
 #include "../mesh/module.hpp"
 #include "../mesh/npc_index.hpp"
+#include "../mesh/own_fields.hpp"
 #include "../mesh/play_frames.hpp"
 #include "../mesh/relay_message.hpp"
 #include "../mesh/reload_request.hpp"
@@ -106,6 +107,24 @@ inline void parse_script_state(std::string_view bytes) {
         const mesh::CellEdits edits = mesh::CellEdits::decode(value, 100, 50, 10);
         for (const mesh::CellEdit& edit : edits.all()) expect(mesh::CellArea{0, 0, 99, 49}.contains(edit.area));
       });
+}
+
+struct Fork {
+  std::int16_t grid[2][2];
+  unsigned flag : 1;
+  double rate;
+  char title[4];
+};
+
+#define FORK_FIELDS(field) field(grid) field(flag) field(rate) field(title)
+MESH_FIELD_LIST(ForkList, FORK_FIELDS);
+
+inline void parse_own_fields(std::string_view bytes) {
+  unless_refused([&] {
+    Fork fork{};
+    mesh::OwnFields<ForkList>(mesh::Reader(bytes)).apply(fork);
+    expect(std::memchr(fork.title, 0, sizeof fork.title) != nullptr);
+  });
 }
 
 inline void parse_war(std::string_view bytes) {
@@ -204,6 +223,7 @@ inline void parse(std::string_view bytes) {
   parse_sql(bytes);
   parse_relay(bytes);
   parse_answer(bytes);
+  parse_own_fields(bytes);
   parse_war(bytes);
   parse_world(bytes);
   parse_claim(bytes);

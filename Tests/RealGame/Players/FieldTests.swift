@@ -1,4 +1,5 @@
 import MeshLab
+import RathenaTree
 
 /// Checks that the reference pages class every field of the tree's game objects.
 struct FieldTests {
@@ -23,19 +24,23 @@ struct FieldTests {
     game.test("player-fields") {
       let table = try ClassTable("player-fields", classes: Self.classes, options: game.options)
       let (type, header) = ("map_session_data", header("pc"))
-      try table.require(MemberList.members(of: type, in: header) ?? [], kind: "fields of \(type)")
+      try table.require(fields(of: type, in: header), kind: "fields of \(type)")
       let planted = header.replacing("} state;", with: "uint32 planted : 1; } state; std::map<int, int> one, two[3];")
-      let found = table.unclassed(MemberList.members(of: type, in: planted) ?? [])
+      let found = table.unclassed(fields(of: type, in: planted))
       guard found == ["state.planted", "one", "two"] else { throw LabError("of three new fields, it finds \(found)") }
     }
     for (page, headers) in Self.types {
       for (file, type) in headers.flatMap({ file, types in types.map { (file, $0) } }).sorted(by: <) {
         game.test("fields.\(type)") {
           try ClassTable(page, classes: Self.classes, options: game.options)
-            .require(MemberList.members(of: type, in: header(file)) ?? [], kind: "fields of \(type)", under: type)
+            .require(fields(of: type, in: header(file)), kind: "fields of \(type)", under: type)
         }
       }
     }
+  }
+
+  private func fields(of type: String, in header: String) -> [String] {
+    MemberList(header: Array(header.utf8)).members(of: type)?.map(\.name) ?? []
   }
 
   private func header(_ name: String) -> String { Files.text("\(game.options.tree)/src/map/\(name).hpp") }

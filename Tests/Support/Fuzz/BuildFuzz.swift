@@ -36,6 +36,8 @@ enum BuildFuzz {
   static func run(_ input: UnsafeRawBufferPointer) {
     let bytes = [UInt8](input)
     keep((try? LengthOverrides(bytes)) == nil ? 0 : 1)
+    keep((try? CarriedFields(bytes))?.lines.count ?? 0)
+    keep(MemberList(header: Array("struct a {".utf8) + bytes + [0x0a, 0x7d]).members(of: "a")?.count ?? 0)
     let command = CompileCommand(makefile: String(decoding: bytes, as: UTF8.self), root: "/")
     var macros = MacroReader(options: command?.options ?? [])
     macros.read(bytes) { _ in Array(bytes.prefix(32)) }

@@ -80,6 +80,11 @@ struct Deploy {
     }
     console.sayRestrictions(of: built.world)
     publication.warnOfWithheldFiles()
+    if passed == nil,
+      publication.hasNewProgram || publication.ruleChanges.contains(where: { $0.path == CarriedFields.path })
+    {
+      try ForkFields(root: root).report(isAboutToBuild: false).forEach(console.say)
+    }
     if trial == nil, changes.hasOtherMaps { trial = try startTrial(records) }
     if let trial, passed == nil {
       console.say("trying it on a standby ...")

@@ -85,6 +85,7 @@ struct HomeSetup: SetupPlan {
     } else {
       extensionBuild = nil
     }
+    try ForkFields(root: root).report(isAboutToBuild: extensionBuild != nil).forEach(console.say)
 
     var steps: [String] = []
     if !hasNetwork {

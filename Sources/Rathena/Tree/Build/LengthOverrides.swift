@@ -1,12 +1,10 @@
 import Configuration
 package import Control
-import KeyStore
 package import WorldData
 
 /// The operator's packet and frame lengths, which replace measured ones: lines of `DIRECTION ID LENGTH`.
 package struct LengthOverrides: Sendable {
   package static let path: String = "conf/mesh_lengths.txt"
-  private static let sizeLimit: Int = 1 << 20
 
   package enum Direction: String, CaseIterable, Sendable {
     case fromClient = "from-client"
@@ -29,15 +27,7 @@ package struct LengthOverrides: Sendable {
   package subscript(direction: Direction) -> BuildProfile.Lengths { lengths[direction] ?? [:] }
 
   init(root: String) throws(Fault) {
-    let file = "\(root)/\(LengthOverrides.path)"
-    switch SystemFiles().read(file, limit: LengthOverrides.sizeLimit) {
-    case .found(let facts, let bytes) where facts.isRegular && bytes.count <= LengthOverrides.sizeLimit:
-      try self.init(bytes)
-    case .found:
-      throw Fault(.cannotRead, ["file": file, "reason": "it is not a regular file of at most 1 MiB"], at: file)
-    case .failed(let reason): throw Fault(.cannotRead, ["file": file, "reason": reason], at: file)
-    case .missing: try self.init([])
-    }
+    try self.init(TypedFile.content(of: "\(root)/\(LengthOverrides.path)"))
   }
 
   package init(_ bytes: [UInt8]) throws(Fault) {

@@ -35,8 +35,10 @@ package struct ExtensionPlan: Sendable {
       changes.append(
         Change(path: AdapterFile.path, content: adapter.content, lines: features.map { "+ " + $0.definition }))
     }
-    try planFiles(installed, wanted: sources.files, shipped: sources.files)
-    let manifest = InstalledExtension.manifest(of: sources.files, adapter: adapter)
+    var wanted = sources.files
+    wanted[CarriedFields.sourceName] = try ForkFields(root: root).carried.source
+    try planFiles(installed, wanted: wanted, shipped: wanted)
+    let manifest = InstalledExtension.manifest(of: wanted, adapter: adapter)
     let isListed = installed.manifest.map(InstalledExtension.checksum) == InstalledExtension.checksum(manifest)
     // Only a newer hook file makes make recompile the two sources that include the extension.
     try planHooks(installed, wanted: sources.hooks, shipped: sources.hooks, touchesAll: !changes.isEmpty || !isListed)

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../text.hpp"
+#include "../access/fork_fields.hpp"
 #include "../access/item_codec.hpp"
 #include "../fights/references.hpp"
 #include "../fights/unit_condition.hpp"
@@ -20,7 +21,7 @@ enum : std::uint32_t {
   id, kind, direction, damage, master, event, stats, effect, loot,
   flags, level, size, ai, event_had_npc, idle_event, end_time, guardian, team, tomb, center_x, center_y, other_map,
   look, option, damage_taken, title, group, steal_tries, walk,
-  extras, condition, ties, skill_delays, clone,
+  extras, condition, ties, skill_delays, clone, own_fields,
 };
 // clang-format on
 }  // namespace monster_field
@@ -208,6 +209,7 @@ class MonsterEncoder {
     }
     if (has_own_look(monster_)) value_.message(field::look, encode_monster_look(look_of(*monster_.vd)));
     value_.text(field::extras, MonsterExtras::encode(monster_).bytes());
+    value_.text(field::own_fields, MonsterFields::encode(monster_).bytes());
     if (const guardian_data* guard = monster_.guardian_data) {
       value_.message(field::guardian,
                      Writer().integer(1, guard->number).number(2, guard->guild_id).number(3, guard->guardup_lv));
@@ -307,6 +309,7 @@ struct MonsterRecord {
   std::optional<Guardian> guardian;
   std::optional<Walk> walk;
   MonsterExtras extras;
+  MonsterFields own_fields;
 
  private:
   static const map_data& read_map(const Reader& value, std::uint32_t field) {
@@ -396,6 +399,7 @@ struct MonsterRecord {
     if (value.has(field::stats)) stats = decode_monster_stats(value.message(field::stats), kind->status);
     if (value.has(field::look)) look = decode_monster_look(value.message(field::look));
     extras = MonsterExtras(value.message(field::extras));
+    own_fields = MonsterFields(value.message(field::own_fields));
     if (value.has(field::guardian)) {
       const Reader guard = value.message(field::guardian);
       guardian = Guardian{castle_db.mapindex2gc(map.index), guard.integer<int32>(1, -1, MAX_GUARDIANS),

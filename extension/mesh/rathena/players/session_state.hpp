@@ -1,6 +1,7 @@
 // What lasts from a login to its logout and is saved nowhere.
 #pragma once
 
+#include "../access/fork_fields.hpp"
 #include "../npcs/guest_npcs.hpp"
 #include "../social/channel_definition.hpp"
 #include "attached_timer.hpp"
@@ -36,6 +37,7 @@ class SessionState {
       value.message(timer, Writer().text(1, event).number(2, to_unix(running->tick)));
     }
     if (const auto attached = AttachedTimer::encode(sd)) value.message(timer, *attached);
+    value.text(own_fields, PlayerFields::encode(sd).bytes());
     const Writer list = SessionVariables::encode(sd);
     if (value.size() + list.size() <= most_bytes) {
       value.message(variables, list);
@@ -74,7 +76,7 @@ class SessionState {
     print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
     print.add(sd.state.block_action != 0 && SessionSwitches::is_in_script(sd));
     if (const auto* to = Departures::destination_of(sd)) print.add(to->map, to->x, to->y);
-    SessionFights::add_signs(sd, print);
+    SessionFights::add_signs(sd, print.add_text(PlayerFields::encode(sd).bytes()));
     Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
     return print.value();
   }
@@ -118,6 +120,7 @@ class SessionState {
         grants_(Reader(bytes).message(grants)) {
     const Reader value(bytes);
     variables_ = SessionVariables(value.message(variables));
+    own_fields_ = PlayerFields(value.message(own_fields));
     fights_ = value.bytes(fight);
     expiry_ = value.number<std::uint32_t>(expiry);
     for (const Reader& entry : value.messages(timer, MAX_EVENTTIMER + 1)) {
@@ -147,6 +150,7 @@ class SessionState {
   /// When the char-server has accepted the player, before any script runs.
   void apply(map_session_data& sd) const {
     variables_.give_to(sd);
+    for (const std::string& problem : own_fields_.apply(sd)) report(problem);
     grants_.apply(sd, source_);
     switches_.apply(sd, source_);
     if (attached_timer_) attached_timer_->load_npc();
@@ -194,7 +198,8 @@ class SessionState {
     stay,
     captcha,
     warp,
-    fight
+    fight,
+    own_fields
   };
 
   /// Leaves room in a message for the player's status changes.
@@ -229,6 +234,7 @@ class SessionState {
   SessionLook look_;
   SessionGrants grants_;
   SessionVariables variables_;
+  PlayerFields own_fields_;
   std::optional<AttachedTimer> attached_timer_;
   std::optional<SessionCaptcha> captcha_;
   std::optional<Stay> stay_;

@@ -1,6 +1,7 @@
 // Continues a player's login across a crossing, a change of doors, a planned move and a failover.
 #pragma once
 
+#include "../access/debug_messages.hpp"
 #include "../access/event_gate.hpp"
 #include "../script_state/scripts.hpp"
 #include "../social/friend_states.hpp"
@@ -68,6 +69,8 @@ class Sessions : public Module {
   void before_frame(Frame& frame) override {
     login_effects_.before_frame(frame);
     if (frame.command() == command::entry_accepted) {
+      // The node gives an entry a last map that does not exist.
+      entry_silence_.emplace();
       begin_entry(frame);
     } else if (frame.command() == command::variables) {
       begin_variables(frame.u32(4));
@@ -84,6 +87,7 @@ class Sessions : public Module {
   }
 
   void after_frame(const Frame& frame) override {
+    entry_silence_.reset();
     quiet_.end_frame();
     login_effects_.after_frame(frame);
     if (frame.command() == command::entry_accepted) finish_entry(frame.u32(4));
@@ -367,6 +371,7 @@ class Sessions : public Module {
   EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};
   EventGate logout_gate_{NPCE_LOGOUT, [this](map_session_data& sd) { return on_leaving(sd); }};
   QuietEntries quiet_;
+  std::optional<WithoutDebugMessages> entry_silence_;
   SameMapEntries same_map_;
   LoginEffects login_effects_;
   /// The characters whose map has loaded in this round.

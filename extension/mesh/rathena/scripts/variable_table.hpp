@@ -5,15 +5,15 @@
 
 #include <common/cli.hpp>
 
+#include "../access/debug_messages.hpp"
 #include "script_values.hpp"
 
 namespace mesh {
 
 /// While it exists, rAthena changes a `$` variable only in its memory, and its debug message about that is hidden.
 class WithoutDatabase {
-  static constexpr int debug_messages = 32;
   const ScopedValue<Sql*> handle_{mmysql_handle, nullptr};
-  const ScopedValue<int> silence_{msg_silent, msg_silent | debug_messages};
+  const WithoutDebugMessages silence_;
 };
 
 /// Several map-servers may share the table, where rAthena's own INSERT would fail for all but the first.
