@@ -53,6 +53,23 @@ import Wire
     #expect(!isLinkReset(rig) && rig.bridge.multiplexer.player(account: newcomer.account) != nil)
   }
 
+  @Test func aLoginDuringAPauseGoesToTheMapThatWasChosenForIt() {
+    var rig = BridgeRig {
+      $0.admit(3, .door, class: 0)
+      $0.admit(4, .bridge, class: 0)
+    }
+    rig.startMapServer()
+    rig.receive(.chosen(player, Made.map("map2"), isExposed: false), from: HostID(rawValue: 4))
+    rig.mesh.hasLeases = false
+    _ = settle(&rig)
+    rig.receive(.chosen(player, Made.map("in2"), isExposed: false), from: HostID(rawValue: 4))
+    rig.receive(.door(number: 1, .enter(DoorPlayer(key: player, loginID1: 1))), from: HostID(rawValue: 3))
+    rig.mesh.hasLeases = true
+    _ = settle(&rig)
+    let route = CharLinkMessage.FromBridge.verdict(door: 1, .route(BridgeRig.reign, map: Made.map("in2")))
+    #expect(rig.effects.takeToHosts().contains(route.encoded()))
+  }
+
   @Test func aSilentLinkIsResetBeforeAnotherBridgeCanWrite() {
     var rig = paused()
     for _ in 0..<3 {

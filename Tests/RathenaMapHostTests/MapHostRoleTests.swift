@@ -70,16 +70,31 @@ import Wire
   }
 
   @Test func aBriefAbsenceOfTheFirstHeirLoadsNoSecondStandby() {
-    #expect(standbys([(0, [3, 1], true), (14, [1], false), (1, [1], false)]) == [0, 0, 1])
+    #expect(standbys([(0, [3, 1], true), (59, [1], false), (1, [1], false)]) == [0, 0, 1])
     #expect(standbys([(0, [3, 1], true), (1, [1], true)], listed: [1]) == [0, 1])
   }
 
-  @Test func aStandbyMovesOnlyAfterFiveCalmMinutes() {
-    let steps: [(UInt64, [UInt64], Bool)] = [
-      (0, [3, 1], true), (1, [1, 3], true), (200, [3], true), (1, [1, 3], true), (299, [1, 3], true),
-      (1, [1, 3], true),
-    ]
-    #expect(standbys(steps) == [0, 0, 0, 0, 0, 1])
+  @Test func aStandbyStaysWhenAnotherHostBecomesTheFirstHeir() {
+    #expect(standbys([(0, [3, 1], true), (1, [1, 3], true), (1_000, [1, 3], true)]) == [0, 0, 0])
+  }
+
+  @Test func theFirstHeirLoadsForASilentOwnerOnlyIfNoMemberHasAStandby() {
+    var (mesh, host, effects) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)), RathenaEffects())
+    let (owner, holder) = (Made.reign(1, host: 2), HostID(rawValue: 3))
+    func isAwaited(after seconds: UInt64, isHolderMember: Bool) -> Bool {
+      let order = [owner.host, mesh.ownHost] + (isHolderMember ? [holder] : [])
+      let absentees = isHolderMember ? [] : [holder]
+      mesh.placements = [
+        ShardPlacement(shard: owner.shard, owner: owner, members: order, succession: order, absentees: absentees)
+      ]
+      mesh.now.monotonic += Nanoseconds.seconds(seconds)
+      return host.seats(standbys: 1, in: mesh) { $1 == holder }[owner.shard] != nil
+    }
+    #expect(!isAwaited(after: 0, isHolderMember: true))
+    mesh.dead = [owner.host]
+    for input in [MapHostInput.begin, .suspected(owner.host)] { host.handle(input, in: mesh, into: &effects) }
+    #expect(!isAwaited(after: 4, isHolderMember: false) && !isAwaited(after: 1, isHolderMember: true))
+    #expect(isAwaited(after: 0, isHolderMember: false))
   }
 
   @Test func theOnlyStandbyOutlastsAStallOfItsHost() {

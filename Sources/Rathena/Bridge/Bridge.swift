@@ -402,6 +402,8 @@ package struct Bridge {
     if case .request(let topic, let body) = message {
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
     }
+    // The door that asks for this map may be on a host whose waiting messages are applied first.
+    if case .chosen = message { return apply(message, from: host, mesh, &effects) }
     if case .begin = message { admission.removeDeferred(of: id) }
     // A save waits as it came, because its whole frame is a hundred times as large.
     guard pause == nil, !admission.hasDeferred(id) else { return admission.postpone(bytes, from: id, &effects) }

@@ -26,7 +26,7 @@ struct Standbys {
   /// Each further heir begins to load this much later, because the first one may be unable to.
   private static let nextHeirDelay: UInt64 = Nanoseconds.seconds(5)
 
-  private var successions: [ShardID: SuccessionWatch] = [:]
+  private var holders: [ShardID: StandbyHolder] = [:]
   /// Shards that this host is about to get, with the end of the wait.
   private var prepared: [ShardID: UInt64] = [:]
   /// Shards whose owner may have failed.
@@ -63,10 +63,12 @@ struct Standbys {
       guard let entry = mesh.placement(of: shard), let owner = entry.owner?.host,
         owner == failure.owner || owner == mesh.ownHost
       else { return nil }
-      let earlier = entry.heirs(of: failure.owner).prefix { $0 != mesh.ownHost }
+      var earlier = Set(entry.heirs(of: failure.owner).prefix { $0 != mesh.ownHost })
+      if let holder = holders[shard]?.host { earlier.insert(holder) }
       guard !earlier.isEmpty else { return shard }
       let isDue = now >= failure.since &+ UInt64(earlier.count) * Standbys.nextHeirDelay
-      return isDue && !mesh.isAlive(failure.owner) && !earlier.contains { hasStandby(shard, $0) } ? shard : nil
+      let isProvided = earlier.contains { entry.members.contains($0) && hasStandby(shard, $0) }
+      return isDue && !mesh.isAlive(failure.owner) && !isProvided ? shard : nil
     }
   }
 
@@ -78,13 +80,10 @@ struct Standbys {
     var seats = owned
     // The move has happened. If the shard leaves again, this host has no reason to load it once more.
     for shard in owned.keys { (prepared[shard], inherited[shard]) = (nil, nil) }
-    let awaited = awaitedShards(hasStandby: hasStandby, mesh)
     for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
     var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
     for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
-      var watch = successions[entry.shard] ?? SuccessionWatch()
-      watch.note(entry, hasStandby: { hasStandby(entry.shard, $0) }, mesh)
-      successions[entry.shard] = watch
+      holders[entry.shard, default: StandbyHolder()].note(entry, hasStandby: { hasStandby(entry.shard, $0) }, mesh)
       guard let owner = entry.owner?.host, owner != mesh.ownHost, entry.members.contains(mesh.ownHost) else {
         // This host may be named owner before it can act, or its copy may be out for a moment.
         if let end = loaded[entry.shard], end > now || entry.absentees.contains(mesh.ownHost) {
@@ -93,7 +92,7 @@ struct Standbys {
         continue
       }
       let heirs = entry.heirs(of: owner)
-      guard mayLoad && watch.needsStandby(now: now) || loaded[entry.shard] != nil else { continue }
+      guard mayLoad && holders[entry.shard]?.host == nil || loaded[entry.shard] != nil else { continue }
       guard let end = heirs.first == mesh.ownHost ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
       // A map-server past its grace stays only while there is room, and no host ahead of this one has a standby.
       if end <= now, heirs.prefix(while: { $0 != mesh.ownHost }).contains(where: { hasStandby(entry.shard, $0) }) {
@@ -104,7 +103,9 @@ struct Standbys {
     let chosen = candidates.sorted { ($0.priority, $0.shard) < ($1.priority, $1.shard) }.prefix(count)
     loaded = Dictionary(uniqueKeysWithValues: chosen.map { ($0.shard, $0.end) })
     for candidate in chosen { seats[candidate.shard] = standby }
-    for shard in awaited { seats[shard] = MapServerSeat(isOwner: false, isHeld: false, isAwaited: true) }
+    for shard in awaitedShards(hasStandby: hasStandby, mesh) {
+      seats[shard] = MapServerSeat(isOwner: false, isHeld: false, isAwaited: true)
+    }
     return seats
   }
 }

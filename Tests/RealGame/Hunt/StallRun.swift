@@ -63,7 +63,9 @@ struct StallRun {
     let crowd = try Crowd(economy, server: game.meshed.server, pause: 1, isBusy: true, patience: 90, chance: &chance)
     for crowd in hunters { crowd.workload = .loot }
     game.test("stalls") { try endureStalls(beside: crowd, seed: chance.next()) }
-    for (action, failure) in try crowd.dismiss().failures { Report.note("\(action.rawValue) has failed: \(failure)") }
+    for (action, failure) in try crowd.dismiss(running: game.loop).failures {
+      Report.note("\(action.rawValue) has failed: \(failure)")
+    }
     game.test("totals") { try checkTotals(expected) }
     game.test("failures", tolerating: KnownLine.lostLinks + [.finalStateUnsent, .doorStalled], failOver)
   }

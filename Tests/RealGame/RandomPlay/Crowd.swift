@@ -77,8 +77,11 @@ final class Crowd {
   }
 
   /// Each couple finishes its action and closes its connections.
-  func dismiss() throws -> Summary {
+  ///
+  /// - Parameter loop: has other clients, which must go on sending meanwhile.
+  func dismiss(running loop: GameLoop? = nil) throws -> Summary {
     shared.isWanted.store(false, ordering: .relaxed)
+    while let loop, !jobs.allSatisfy(\.isDone) { try loop.run(for: 0.1) }
     let failures = try jobs.flatMap { try $0.finish().map { ($0.key, $0.value) } }
     return Summary(actions: actions, failures: Dictionary(failures) { first, _ in first })
   }
