@@ -44,8 +44,12 @@ struct Recoveries: Equatable {
 
 extension Simulation {
   /// The steward would otherwise even out the players' load, with or without a stall.
+  ///
+  /// The bridge serves beside its char-server, as with three homes. On another host, it must reset its link if it is
+  /// paused while the char-server is silent.
   func pinShards() {
     run(until: Nanoseconds.seconds(3))
+    whole?.orders.pins[.bridge] = directory.identities[0].host
     for shard in whole?.shards.indices ?? 0..<0 { apply(.pin(shard: shard, on: shard % machines.count)) }
   }
 
