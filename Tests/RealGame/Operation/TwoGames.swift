@@ -158,7 +158,8 @@ struct TwoGames {
     try require(backup.databases, [rathena.ownDatabase], "the databases of the backup")
     try remove(mesh)
     let dropped = try rathena.query("SHOW TABLES").map(String.init).filter { !tables.contains($0) }
-    try rathena.query("DROP TABLE " + dropped.map { "`\($0)`" }.joined(separator: ", "))
+    let names = dropped.map { "`\($0)`" }.joined(separator: ", ")
+    try rathena.query("SET foreign_key_checks = 0; DROP TABLE " + names)
     try mesh.home.control(
       ["restore", backup.path, rathena.tree.root, "--yes", "--client-options", rathena.administratorFile()]
         + mesh.passphrase)
