@@ -55,7 +55,7 @@ import Wire
   }
 
   /// Host 1 follows a shard of host 2. Each step is the seconds until it, the heirs, and whether host 3 shows a standby.
-  private func standbys(_ steps: [(UInt64, [UInt64], Bool)], listed: [UInt64] = [1, 3]) -> [Int] {
+  private func standbys(_ steps: [(UInt64, [UInt64], Bool?)], listed: [UInt64] = [1, 3]) -> [Int] {
     var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
     let owner = Made.reign(1, host: 2)
     return steps.map { seconds, heirs, isLoaded in
@@ -70,8 +70,12 @@ import Wire
   }
 
   @Test func aBriefAbsenceOfTheFirstHeirLoadsNoSecondStandby() {
-    #expect(standbys([(0, [3, 1], true), (59, [1], false), (1, [1], false)]) == [0, 0, 1])
+    #expect(standbys([(0, [3, 1], true), (59, [1], nil), (1, [1], nil)]) == [0, 0, 1])
     #expect(standbys([(0, [3, 1], true), (1, [1], true)], listed: [1]) == [0, 1])
+  }
+
+  @Test func aStandbyThatHasEndedIsReplacedAtOnce() {
+    #expect(standbys([(0, [1, 3], true), (1, [1, 3], false)]) == [0, 1])
   }
 
   @Test func aStandbyStaysWhenAnotherHostBecomesTheFirstHeir() {
@@ -98,7 +102,7 @@ import Wire
   }
 
   @Test func theOnlyStandbyOutlastsAStallOfItsHost() {
-    let steps: [(UInt64, [UInt64], Bool)] = [(0, [1, 3], false), (1, [3, 1], false), (100, [3], false)]
+    let steps: [(UInt64, [UInt64], Bool?)] = [(0, [1, 3], false), (1, [3, 1], false), (100, [3], false)]
     #expect(standbys(steps) == [1, 1, 1] && standbys(steps, listed: [3]) == [1, 1, 0])
   }
 

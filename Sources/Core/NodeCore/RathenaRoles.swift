@@ -258,7 +258,7 @@ package struct RathenaRoles {
       reports.lastKnownPlayers(of: $0, now: mesh.now)
     }
     var seats = mapHost.seats(standbys: standbys, mayLoad: !isPaused, in: mesh) { shard, host in
-      mesh.isAlive(host) && reports.current(of: host, now: mesh.now)?.shards[shard]?.server == .standby
+      mesh.isAlive(host) ? reports.current(of: host, now: mesh.now).map { $0.shards[shard]?.server == .standby } : nil
     }
     // A map-server with players stays until its shard has moved.
     seats = seats.filter { shard, seat in

@@ -113,10 +113,10 @@ package struct MapHost {
 
   /// The shards that need a map-server here: all that this host owns or is about to get, and up to `count` others.
   ///
-  /// Without `mayLoad` no standby is added. `hasStandby` tells whether another host is known to have one for a shard.
+  /// Without `mayLoad` no standby is added. `hasStandby` tells whether another host has one, or nil if it is silent.
   package mutating func seats(
     standbys count: Int, mayLoad: Bool = true, in mesh: any MeshView,
-    hasStandby: (ShardID, HostID) -> Bool = { _, _ in false }
+    hasStandby: (ShardID, HostID) -> Bool? = { _, _ in nil }
   ) -> [ShardID: MapServerSeat] {
     standbys.seats(
       beside: links.seats.mapValues { MapServerSeat(isOwner: true, isHeld: !$0.mayAct) }, count: count,

@@ -11,12 +11,12 @@ struct StandbyHolder {
 
   var host: HostID? { last?.host }
 
-  mutating func note(_ entry: ShardPlacement, hasStandby: (HostID) -> Bool, _ mesh: any MeshView) {
+  mutating func note(_ entry: ShardPlacement, hasStandby: (HostID) -> Bool?, _ mesh: any MeshView) {
     let now = mesh.now.monotonic
     let others = entry.succession.filter { $0 != mesh.ownHost && $0 != entry.owner?.host }
-    if let host = others.first(where: hasStandby) { last = (host, now) }
+    if let host = others.first(where: { hasStandby($0) == true }) { last = (host, now) }
     guard let (host, seenAt) = last else { return }
     let mayReturn = (others.contains(host) || entry.absentees.contains(host)) && mesh.isLinked(to: host)
-    if !mayReturn || now >= seenAt &+ StandbyHolder.absence { last = nil }
+    if !mayReturn || hasStandby(host) == false || now >= seenAt &+ StandbyHolder.absence { last = nil }
   }
 }

@@ -53,7 +53,7 @@ struct Standbys {
   }
 
   /// The inherited shards that this host must load. An owner with an open link keeps its shard until one heir has.
-  private mutating func awaitedShards(hasStandby: (ShardID, HostID) -> Bool, _ mesh: any MeshView) -> [ShardID] {
+  private mutating func awaitedShards(hasStandby: (ShardID, HostID) -> Bool?, _ mesh: any MeshView) -> [ShardID] {
     let now = mesh.now.monotonic
     inherited = inherited.filter { shard, failure in
       now < failure.since &+ Standbys.headStart
@@ -67,13 +67,13 @@ struct Standbys {
       if let holder = holders[shard]?.host { earlier.insert(holder) }
       guard !earlier.isEmpty else { return shard }
       let isDue = now >= failure.since &+ UInt64(earlier.count) * Standbys.nextHeirDelay
-      let isProvided = earlier.contains { entry.members.contains($0) && hasStandby(shard, $0) }
+      let isProvided = earlier.contains { entry.members.contains($0) && hasStandby(shard, $0) == true }
       return isDue && !mesh.isAlive(failure.owner) && !isProvided ? shard : nil
     }
   }
 
   mutating func seats(
-    beside owned: [ShardID: MapServerSeat], count: Int, mayLoad: Bool, hasStandby: (ShardID, HostID) -> Bool,
+    beside owned: [ShardID: MapServerSeat], count: Int, mayLoad: Bool, hasStandby: (ShardID, HostID) -> Bool?,
     _ mesh: any MeshView
   ) -> [ShardID: MapServerSeat] {
     let (now, standby) = (mesh.now.monotonic, MapServerSeat.standby)
@@ -95,9 +95,8 @@ struct Standbys {
       guard mayLoad && holders[entry.shard]?.host == nil || loaded[entry.shard] != nil else { continue }
       guard let end = heirs.first == mesh.ownHost ? now &+ Standbys.grace : loaded[entry.shard] else { continue }
       // A map-server past its grace stays only while there is room, and no host ahead of this one has a standby.
-      if end <= now, heirs.prefix(while: { $0 != mesh.ownHost }).contains(where: { hasStandby(entry.shard, $0) }) {
-        continue
-      }
+      let ahead = heirs.prefix { $0 != mesh.ownHost }
+      if end <= now, ahead.contains(where: { hasStandby(entry.shard, $0) == true }) { continue }
       candidates.append((loaded[entry.shard] == nil ? 1 : end > now ? 0 : 2, entry.shard, end))
     }
     let chosen = candidates.sorted { ($0.priority, $0.shard) < ($1.priority, $1.shard) }.prefix(count)
