@@ -164,7 +164,11 @@ struct CaptureReplayTests {
       let got = (replay.rig.downstream[stream] ?? []).filter {
         $0.command != Command.serverGone && !($0.command == Command.othersMaps && $0[4] == 198)
       }
-      expectSame(got, expected, "stream \(stream)")
+      // The bridge grants a crossing before the char-server has confirmed its saves. All else keeps its order.
+      for overtaking in [Command.changeServerAnswer, Command.storageSaved] {
+        let (left, right) = (got.filter { $0.command != overtaking }, expected.filter { $0.command != overtaking })
+        expectSame(left, right, "stream \(stream)")
+      }
       #expect(got.count > 20)
     }
   }
