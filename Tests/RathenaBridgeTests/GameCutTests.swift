@@ -212,14 +212,15 @@ import Wire
 
   @Test mutating func aRestoredBridgeBeginsWithTheVariablesOfTheCut() throws {
     rig.receive(.relay(stream: 1, RelayMessage(topic: 64, .variable, target: Array("$prize".utf8), body: [8, 1])))
-    let variables = rig.bridge.multiplexer.sharedVariables(after: 0)
+    var (before, after) = (VariableSweep(), VariableSweep())
+    let variables = rig.bridge.multiplexer.changedVariables(&before)
     makeReady()
     rig.handle(.endCut(7))
     guard case .ended(.success(let content))? = events.last else { throw CutFailure.tooSlow }
     var game = SavedGame()
     game.variables = content.variables
     let restored = BridgeRig(freshStart: try game.bytes.withUnsafeBytes { try SavedGame($0) })
-    #expect(variables.count == 1 && restored.bridge.multiplexer.sharedVariables(after: 0) == variables)
+    #expect(variables.count == 1 && restored.bridge.multiplexer.changedVariables(&after) == variables)
     #expect(
       restored.effects.writes.contains { $0.key == Array("@var/$prize".utf8) && $0.value == variables[0].encoded })
   }

@@ -199,6 +199,20 @@ extension [UInt8] {
     #expect(rig.upstream == [BonusScriptTests.save([])])
   }
 
+  @Test func manySummonsDoNotDisplaceThePet() throws {
+    var rig = Rig.trustStage()
+    rig.login(visitor)
+    for frame in visitor.possessions { rig.down(frame) }
+    for id in UInt32(9_000)..<9_200 {
+      rig.down(Made.frame(0x387c, size: 40, [5: id, 9: visitor.character], u8: [4: 1]))
+    }
+    let stored = try #require(rig.accounts[visitor.account]).encoded
+    func has(_ kind: Possession.Kind, _ id: UInt32) -> Bool {
+      stored.contains([kind.rawValue] + written(4) { $0.u32(id) })
+    }
+    #expect(has(.pet, visitor.things) && has(.elemental, 9_199) && !has(.elemental, 9_000))
+  }
+
   @Test func recordsSurviveTheirEncoding() throws {
     var rig = Rig.trustStage()
     rig.login(visitor, group: 99)

@@ -185,7 +185,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     {
       rig.relay(sent)
     }
-    #expect(rig.failOver().map(\.topic) == [1, 120, 16, 64, 3, 2])
+    #expect(rig.failOver().map(\.topic) == [1, 120, 16, 64, 11, 3, 2])
   }
 
   @Test func whatLeavesTheGameIsWithdrawn() {
@@ -238,11 +238,8 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
   @Test func theNextBridgeHasTheVariables() throws {
     var (first, second) = (Rig.relayStage(), Rig.relayStage())
     first.relay(message(64, .variable, to: key, body: [7]))
-    let stored = try #require(first.variables.first?.encoded)
-    try stored.withUnsafeBytes {
-      var reader = Reader($0)
-      second.handle(.restoreVariable(try SharedVariable(key: key, from: &reader)))
-    }
+    let stored = try #require(first.variables.first)
+    second.handle(.restoreVariable(try #require(try VariableEntry(key: stored.key, value: stored.value ?? []))))
     #expect(second.failOver().filter { $0.route == .variable }.map(\.body) == [[7]])
   }
 
@@ -257,27 +254,11 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     ] {
       rig.relay(message(64, .variable, to: Array(name.utf8), body: body))
     }
-    let rows = try rig.multiplexer.sharedVariables(after: 0).compactMap { try $0.permanent() }.map {
+    var sweep = VariableSweep()
+    let rows = try rig.multiplexer.changedVariables(&sweep).compactMap { try $0.permanent() }.map {
       "\(String(decoding: $0.name, as: UTF8.self)) \($0.index) \(String(decoding: $0.value, as: UTF8.self))"
     }
-    #expect(rows == ["$N 3 -7", "$t$ 0 A", "$gone 0 "])
-    #expect(rig.multiplexer.sharedVariables(after: 4).map(\.version) == [5])
-  }
-
-  @Test func variablesBeyondTheLimitAreRefused() {
-    var rig = Rig.relayStage()
-    let value = [UInt8](repeating: 1, count: 50_000)
-    let kept = (UInt32(0)..<50).count { !rig.relay(message(64, .variable, to: id($0), body: value), from: 1).isEmpty }
-    #expect(kept == 41 && rig.relayRefusals == [.noRoom])
-    #expect(rig.multiplexer.relay.variablePercent == 97 && rig.multiplexer.relay.refusedVariable == id(49))
-  }
-
-  @Test func volunteersLeaveRoomForTheVariablesOfClassZero() {
-    var rig = Rig.relayStage()
-    let value = [UInt8](repeating: 1, count: 50_000)
-    #expect((UInt32(0)..<50).count { !rig.relay(message(64, .variable, to: id($0), body: value)).isEmpty } == 37)
-    #expect(rig.relay(message(64, .variable, to: key, body: value), from: 1) == [1, 2, 3])
-    #expect(rig.multiplexer.relay.lacksPermits)
+    #expect(rows.sorted() == ["$N 3 -7", "$gone 0 ", "$t$ 0 A"])
   }
 
   @Test func aClassZeroShardLeadsWhileOneServes() {

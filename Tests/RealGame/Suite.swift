@@ -308,6 +308,7 @@ struct Suite {
       } play: { game in
         try HomeFaultRun.playLarge(game)
       },
+      Suite("old-database", .full, plan: { _ in OldDatabase.plan }) { try OldDatabase($0, variables: 300_000).play() },
       Suite("demo", .full, plan: { _ in DemoTests.plan }, play: { DemoTests(game: $0).play() }),
       Suite("generated-frames", .full) { _ in
         GeneratedFrameRun.plan
@@ -379,7 +380,13 @@ struct Suite {
   }
 
   private static var benchmarks: [Suite] {
-    [
+    [60_000, 1_005_000].map { count in
+      Suite("old-database-figures", .benchmark, part: Part(name: "\(count)", tests: [""])) { _ in
+        OldDatabase.plan
+      } play: { game in
+        try OldDatabase(game, variables: count).play()
+      }
+    } + [
       Suite("deploy-figures", .benchmark) { _ in
         WorkspaceTests.plan(hasWholeWorld: true)
       } play: { game in

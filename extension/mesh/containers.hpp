@@ -1,6 +1,7 @@
 // Helpers for containers.
 #pragma once
 
+#include <algorithm>
 #include <iterator>
 
 namespace mesh {
@@ -23,6 +24,13 @@ template <typename Map>
 void set_or_erase(Map& values, const typename Map::key_type& key, const typename Map::mapped_type& value) {
   if (value.empty()) return void(values.erase(key));
   values[key] = value;
+}
+
+/// The key with the largest value.
+template <typename Map>
+typename Map::key_type largest_of(const Map& sizes) {
+  const auto is_smaller = [](const auto& one, const auto& other) { return one.second < other.second; };
+  return sizes.empty() ? typename Map::key_type() : std::max_element(sizes.begin(), sizes.end(), is_smaller)->first;
 }
 
 }  // namespace mesh

@@ -110,6 +110,10 @@ class Module {
   /// A standby's timers were all postponed by this time. Postpone ticks that rAthena stores elsewhere likewise.
   virtual void postpone(std::int64_t /*milliseconds*/) {}
 
+  /// Asked in every round between `Phase::early` and the other phases, once the start-up events have run and a bridge
+  /// has said `hello`. The restore waits until all modules have returned true.
+  virtual bool prepare(Restoration&) { return true; }
+
   /// Runs once per process for each phase, also when there is no earlier state.
   virtual void restore(Phase, Restoration&) {}
 

@@ -47,6 +47,9 @@ class Relay {
   /// Whether this map-server can act on a character now.
   std::function<bool(std::uint32_t)> has_character = [](std::uint32_t) { return true; };
 
+  /// Sees each message as it arrives, even before the map-server plays. If it returns true, no handler gets the message.
+  std::function<bool(const RelayMessage&)> first_reader = [](const RelayMessage&) { return false; };
+
   /// Also for topics `hello`, `ready` and `leader`. At `hello`, forget what other shards have published: the bridge
   /// repeats what is still true before `ready`.
   void on(Topic topic, Handler handler) { handlers_[topic].push_back(std::move(handler)); }
@@ -76,6 +79,10 @@ class Relay {
   /// `flush(false)` in each round of the main loop.
   void before_sending(std::function<void(bool is_urgent)> flush) { flushes_.push_back(std::move(flush)); }
 
+  /// Whether `hello` has arrived on this link. The handlers may not have seen it yet.
+  bool has_hello() const { return has_hello_; }
+  /// Whether the handlers run.
+  bool is_open() const { return is_open_; }
   /// Whether a bridge has admitted this map-server and sent what it keeps.
   bool is_ready() const { return is_ready_; }
   bool is_leader() const { return is_leader_; }
@@ -139,8 +146,9 @@ class Relay {
     if (is_ready_) enqueue(topic, {Route::shard, key}, body, 0, 0);
   }
 
+  /// Also works before the map-server plays.
   bool write_variable(Topic topic, const std::string& key, std::string_view body, std::uint32_t seen_version) {
-    return enqueue(topic, {Route::variable, key}, body, 0, seen_version);
+    return has_hello_ && push({topic, Route::variable, 0, seen_version, 0, 0, 0, 0, {}, key, std::string(body)});
   }
 
   /// Tells the operator about a call that could not reach its target. `map` is the calling NPC's.
@@ -161,9 +169,19 @@ class Relay {
     std::optional<RelayMessage> message = RelayMessage::decode(payload);
     if (!message) throw BadMessage("a relay message is malformed");
     if (incoming_bytes_ + payload.size() > most_queued_bytes) throw BadMessage("32 MiB of relay messages are waiting");
+    if (message->topic == Topic::hello) {
+      has_hello_ = true;
+      trust_class_ = message->trust_class;
+    }
+    bool is_taken = true;
+    guarded(message->topic, [&] { is_taken = first_reader(*message); });
+    if (is_taken) return;
     incoming_bytes_ += payload.size();
     incoming_.push_back(std::move(*message));
   }
+
+  /// For a message that `first_reader` has kept back.
+  void queue(RelayMessage message) { incoming_.push_back(std::move(message)); }
 
   /// Runs the handlers of the queued messages.
   void dispatch() {
@@ -190,7 +208,7 @@ class Relay {
 
   /// The link to the node is lost. Unsent messages are dropped, so that none arrives long after its time.
   void close() {
-    is_open_ = is_ready_ = needs_checkpoint_ = false;
+    has_hello_ = is_open_ = is_ready_ = needs_checkpoint_ = false;
     outgoing_.clear();
     incoming_.clear();
     outgoing_bytes_ = incoming_bytes_ = 0;
@@ -268,12 +286,19 @@ class Relay {
 
   bool enqueue(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, std::uint32_t request) {
     if (!is_open_) return false;
-    if (to.route != Route::variable && to.route != Route::player && to.route != Route::shard) flush(true);
-    const RelayMessage message{topic, to.route, actor, request, 0, 0, 0, 0, {}, to.target, std::string(body)};
-    if (!message.fits()) return refuse("it has more than 60,000 bytes, or its target more than 255");
+    if (to.route != Route::player && to.route != Route::shard) flush(true);
+    return push({topic, to.route, actor, request, 0, 0, 0, 0, {}, to.target, std::string(body)});
+  }
+
+  bool push(const RelayMessage& message) {
+    if (!message.fits()) {
+      reports_.exceeded("a message of topic " + std::to_string(static_cast<int>(message.topic)) + " for '" +
+                        message.target.substr(0, 60) + "' has more than 60,000 bytes, and is not sent");
+      return false;
+    }
     if (outgoing_bytes_ > most_queued_bytes) return refuse("32 MiB are waiting");
     outgoing_bytes_ += outgoing_.emplace_back(MessageKind::relay, message.encoded()).second.size();
-    needs_checkpoint_ |= to.route != Route::player && to.route != Route::shard;
+    needs_checkpoint_ |= message.route != Route::player && message.route != Route::shard;
     note_presence(message);
     return true;
   }
@@ -286,7 +311,6 @@ class Relay {
     note_presence(message);
     if (message.topic == Topic::hello) {
       self_ = message.source;
-      trust_class_ = message.trust_class;
       is_ready_ = false;
     } else if (message.topic == Topic::leader) {
       is_leader_ = message.body == "\1";
@@ -355,6 +379,7 @@ class Relay {
 
   std::vector<std::function<void(bool)>> flushes_;
   bool is_flushing_ = false;
+  bool has_hello_ = false;
   bool is_open_ = false;
   bool is_ready_ = false;
   bool is_leader_ = false;

@@ -15,13 +15,18 @@ class StartUpQuestions {
   }
 
   void answered(const Frame& frame) {
-    if (frame.command() == command::castles) awaits_castles_ = false;
+    if (frame.command() == command::castles) {
+      awaits_castles_ = false;
+      has_castles_ = true;
+    }
     if (frame.command() == command::guild) guilds_.erase(frame.u32(4));
   }
 
   bool all_answered() const { return !awaits_castles_ && guilds_.empty(); }
+  bool has_castles() const { return has_castles_; }
 
  private:
+  bool has_castles_ = false;
   bool awaits_castles_ = false;
   std::set<std::uint32_t> guilds_;
 };

@@ -10,6 +10,8 @@
 #include "codec.hpp"
 #include "containers.hpp"
 #include "key.hpp"
+#include "message.hpp"
+#include "reports.hpp"
 
 namespace mesh {
 
@@ -19,22 +21,19 @@ class Store {
   static constexpr std::size_t most_records = 200000;
   static constexpr std::size_t most_bytes = 16 << 20;
 
-  struct Refusals {
-    std::size_t count = 0;
-    std::string first;
-  };
-
   /// Does nothing if the value is unchanged. A record beyond a limit is refused and its older value erased, because a
   /// stale record could duplicate an item. Returns whether the store now holds the value.
   bool put(const Key& key, std::string_view value) {
     auto place = records_.lower_bound(key);
     const bool exists = place != records_.end() && place->first == key;
     if (exists && place->second == value) return true;
-    const std::size_t others = bytes_ - (exists ? key.encoded_size() + place->second.size() : 0);
-    const std::size_t total = others + key.encoded_size() + value.size();
-    if (!key.fits() || value.size() > longest_value) return refuse(key, "is too large");
-    if (total > most_bytes || (!exists && records_.size() == most_records)) {
-      return refuse(key, "exceeds the shard's limit of 200,000 records or 16 MiB");
+    const std::size_t total = bytes_ - (exists ? size_of(key, place->second) : 0) + size_of(key, value);
+    if (value.size() > largest_.second || !key.fits()) largest_ = {key, key.fits() ? value.size() : longest_value + 1};
+    const bool has_room = total <= most_bytes && (exists || records_.size() < most_records);
+    if (!key.fits() || value.size() > longest_value || !has_room) {
+      is_full_ |= !has_room;
+      erase(key);
+      return false;
     }
     if (!exists) place = records_.emplace_hint(place, key, std::string());
     place->second.assign(value);
@@ -49,7 +48,7 @@ class Store {
     const auto place = records_.find(key);
     if (place == records_.end()) return;
     const auto change = changed_.emplace(key, true).first;
-    bytes_ -= key.encoded_size() + place->second.size();
+    bytes_ -= size_of(key, place->second);
     records_.erase(place);
     if (!change->second) changed_.erase(change);
   }
@@ -111,20 +110,41 @@ class Store {
     changed_.clear();
   }
 
-  Refusals take_refusals() { return std::exchange(refusals_, {}); }
+  /// Reports what was refused since the last call, and what is near a limit.
+  void measure(Reports& reports) {
+    const auto record = [this] { return "the " + largest_.first.description(); };
+    if (largest_.second > longest_value) reports.exceeded(record() + " has more than 60,000 bytes, and is not kept");
+    reports.measure(std::exchange(largest_.second, 0), longest_value, "bytes", record);
+    const auto state = [this] { return "a shard's map state, of which the largest part is the " + largest_group(); };
+    if (std::exchange(is_full_, false)) reports.exceeded("200,000 records or 16 MiB are too few for " + state());
+    reports.measure(records_.size(), most_records, "records", state);
+    reports.measure(bytes_, most_bytes, "bytes", state);
+  }
 
  private:
-  bool refuse(const Key& key, const char* reason) {
-    if (refusals_.count++ == 0) refusals_.first = key.description() + " " + reason;
-    erase(key);
-    return false;
+  /// As the node counts it.
+  static std::size_t size_of(const Key& key, std::string_view value) {
+    return message_header_size + key.encoded_size() + value.size();
+  }
+
+  /// The elements of an array count together, and so do a map's monsters or items.
+  std::string largest_group() const {
+    std::map<Key, std::size_t> sizes;
+    for (const auto& [key, value] : records_) {
+      const bool is_unit = key.type == RecordType::monster || key.type == RecordType::ground_item;
+      sizes[{key.type, key.map, is_unit ? std::string() : key.name.substr(0, key.name.find('['))}] +=
+          size_of(key, value);
+    }
+    return largest_of(sizes).description();
   }
 
   std::map<Key, std::string> records_;
   /// For each changed key, whether the node has a record with that key.
   std::map<Key, bool> changed_;
   std::size_t bytes_ = 0;
-  Refusals refusals_;
+  /// Since the last `measure`: the largest record that was put, and whether one has found no room.
+  std::pair<Key, std::size_t> largest_;
+  bool is_full_ = false;
 };
 
 }  // namespace mesh

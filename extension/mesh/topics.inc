@@ -22,6 +22,8 @@ MESH_TOPIC(reload, 8)
 MESH_TOPIC(state_author, 9)
 /// From an extension: the command of an answer that the bridge is to keep. From the bridge: a number and that answer.
 MESH_TOPIC(answer, 10)
+/// From the bridge: the variables of some pages. From an extension: the request for the next pages.
+MESH_TOPIC(variable_pages, 11)
 /// From a class 0 extension to the bridge: a restored ground item was picked up. The body is the item.
 MESH_TOPIC(restored_pickup, 15)
 

@@ -62,7 +62,7 @@ class WorldChanges {
   /// The game of this shard already has the value. An empty value ends the change.
   void make(const std::string& name, const std::string& value, const Cause& cause, std::int64_t now) {
     if (own_.size() >= most_own && own_.count(name) == 0) {
-      return reports_.add("A change of the game's data is neither shared nor kept: there are 20,000 already");
+      return reports_.exceeded("after 20,000 changes of the game's data, '" + name + "' is neither shared nor kept");
     }
     const bool is_initial = !is_settled_ && !cause.group.empty();
     const std::int64_t due = cause.is_everywhere ? now + wait_for_origin : now;

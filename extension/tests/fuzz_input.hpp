@@ -28,6 +28,7 @@
 #include "../mesh/renames.hpp"
 #include "../mesh/script_lines.hpp"
 #include "../mesh/script_outlook.hpp"
+#include "../mesh/shared_values.hpp"
 #include "../mesh/sql_channel.hpp"
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/storage_loans.hpp"
@@ -107,6 +108,16 @@ inline void parse_script_state(std::string_view bytes) {
         const mesh::CellEdits edits = mesh::CellEdits::decode(value, 100, 50, 10);
         for (const mesh::CellEdit& edit : edits.all()) expect(mesh::CellArea{0, 0, 99, 49}.contains(edit.area));
       });
+}
+
+inline void parse_pages(std::string_view bytes) {
+  mesh::Reports reports;
+  mesh::Store store;
+  mesh::Relay relay(reports);
+  const mesh::SharedValues values(relay, store, reports);
+  const std::string body(bytes.substr(0, mesh::RelayMessage::longest_body));
+  relay.receive(
+      mesh::RelayMessage{mesh::Topic::variable_pages, mesh::Route::server, 0, 0, 0, 0, 0, 0, {}, {}, body}.encoded());
 }
 
 struct Fork {
@@ -234,6 +245,7 @@ inline void parse(std::string_view bytes) {
   expect(mesh::find_written_text(bytes, {0x9a, 4}, bytes.substr(bytes.size() / 2, 2)).size() <= bytes.size());
   mesh::Measures::parse(std::string(bytes));
   mesh::line_of_label(bytes, mesh::ScriptKey(bytes.substr(0, bytes.find('\t'))).text, "OnInit");
+  parse_pages(bytes);
   mesh::Store store;
   store.load({mesh::RecordType::boss, "", "whole input"}, bytes);
   try {

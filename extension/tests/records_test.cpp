@@ -110,7 +110,10 @@ TEST(an_oversized_record_erases_its_older_value) {
   CHECK(!store.put(item(std::string(256, 'n')), "1"));
   store.load(item("b"), std::string(Store::longest_value + 1, 'x'));
   CHECK(changes(store) == Lines{"-a", "-b"});
-  CHECK(store.take_refusals().count == 3 && store.size() == 0);
+  Reports reports;
+  store.measure(reports);
+  CHECK(store.size() == 0 && reports.take() == Lines{"Beyond a limit: the ground item record '" + std::string(60, 'n') +
+                                                     "' on prontera has more than 60,000 bytes, and is not kept"});
 }
 
 TEST(a_full_store_refuses_new_records_until_there_is_room) {
@@ -122,6 +125,27 @@ TEST(a_full_store_refuses_new_records_until_there_is_room) {
   CHECK(store.put(item("0"), std::string(Store::longest_value, 'y')));
   store.erase(item("1"));
   CHECK(store.put(item("more"), value));
+}
+
+TEST(a_store_near_its_limit_names_the_largest_array) {
+  Store store;
+  Reports reports;
+  const auto fill = [&](int first, int end) {
+    for (int index = first; index < end; ++index) {
+      store.put({RecordType::npc, "", "var\tnShop\t.list[" + std::to_string(index) + "]"}, std::string(10000, 'x'));
+    }
+    store.put(item("a"), std::string(20000, 'x'));
+    store.measure(reports);
+  };
+  const std::string subject = "a shard's map state, of which the largest part is the NPC record 'var nShop .list'";
+  fill(0, 1300);
+  CHECK(reports.take(0).empty());
+  fill(1300, 1400);
+  CHECK(reports.take(0) ==
+        Lines{"Near a limit: " + std::to_string(store.bytes()) + " of 16777216 bytes for " + subject});
+  fill(1400, 1700);
+  CHECK(reports.take(1) == Lines{"Beyond a limit: 200,000 records or 16 MiB are too few for " + subject});
+  CHECK(reports.take(Reports::near_interval).size() == 1);
 }
 
 TEST(keys_are_listed_by_type_and_map) {

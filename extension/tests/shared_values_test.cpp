@@ -1,5 +1,4 @@
-#include "../mesh/shared_values.hpp"
-
+#include "../mesh/variable_offers.hpp"
 #include "check.hpp"
 
 using namespace mesh;
@@ -15,7 +14,7 @@ struct Copy {
   std::vector<std::string> heard;
 
   Copy() {
-    values.on("$", [this](const std::string&, const std::string& value) { heard.push_back(value); });
+    values.on_variable = [this](auto&, auto&, const std::string& value) { heard.push_back(value); };
   }
 
   void deliver(Topic topic, Route route, std::uint32_t version = 0, std::string body = {}) {
@@ -33,14 +32,41 @@ struct Copy {
     deliver(Topic::ready, Route::server);
   }
 
-  std::vector<std::string> sent() {
+  std::vector<RelayMessage> messages() {
     Outbox outbox;
     relay.move_to(outbox);
-    std::vector<std::string> bodies;
+    std::vector<RelayMessage> found;
     for (std::string_view bytes = outbox.waiting(); !bytes.empty();) {
-      bodies.push_back(RelayMessage::decode(Message::take(bytes)->payload)->body);
+      found.push_back(*RelayMessage::decode(Message::take(bytes)->payload));
     }
+    return found;
+  }
+
+  std::vector<std::string> sent() {
+    std::vector<std::string> bodies;
+    for (const RelayMessage& message : messages()) bodies.push_back(message.body);
     return bodies;
+  }
+
+  /// Before the restore, nothing is dispatched.
+  void receive(Topic topic, std::string body = {}) {
+    relay.receive(RelayMessage{topic, Route::server, 0, 0, 1, 0, 0, 0, {}, {}, std::move(body)}.encoded());
+  }
+
+  void greet() {
+    receive(Topic::hello);
+    receive(Topic::variable_pages, "\2");
+    receive(Topic::ready);
+  }
+
+  /// Echoes the writes, except those of `refused`. Returns how many there were.
+  std::size_t echo(const std::string& refused = {}) {
+    const std::vector<RelayMessage> writes = messages();
+    for (RelayMessage message : writes) {
+      message.request = 1;
+      if (message.target != refused) relay.receive(message.encoded());
+    }
+    return writes.size();
   }
 
   void succeed(const Copy& earlier) {
@@ -52,7 +78,77 @@ std::string value(std::string text, std::uint64_t stamp = 1) {
   return SharedValue{std::move(text), 0, stamp}.encoded();
 }
 
+std::string page_item(const std::string& key, const std::string& body) {
+  return static_cast<char>(key.size()) + key + little_endian(7) + std::string("\x40\0", 2) +
+         little_endian(body.size()).substr(0, 2) + body;
+}
+
 }  // namespace
+
+TEST(values_and_pages_arrive_before_the_restore_without_listeners) {
+  Copy copy;
+  copy.receive(Topic::hello);
+  copy.receive(Topic::variable_pages, '\1' + page_item("$a", value("one")));
+  copy.receive(Topic::ready);
+  CHECK(!copy.values.is_loaded() && copy.messages().at(0).topic == Topic::variable_pages);
+  copy.receive(Topic::variable_pages, '\0' + page_item("$b", value("two")));
+  copy.receive(Topic::variable_pages, '\2' + page_item("$c", value(std::string(300, 'x'))));
+  CHECK(copy.values.is_loaded() && copy.messages().empty() && copy.heard.empty());
+  CHECK(copy.values.get("$a") == "one" && copy.values.find("$b")->version == 7 && copy.values.get("$c").size() == 300);
+  copy.relay.dispatch();
+  CHECK(copy.relay.is_ready());
+}
+
+TEST(a_playing_map_server_is_ready_after_the_next_bridges_last_page) {
+  Copy copy;
+  copy.admit(1, value("old"));
+  copy.deliver(Topic::hello, Route::server);
+  copy.deliver(Topic::variable_pages, Route::server, 0, '\1' + page_item("$a", value("old")));
+  copy.deliver(Topic::ready, Route::server);
+  CHECK(!copy.relay.is_ready());
+  copy.deliver(Topic::variable_pages, Route::server, 0, '\2' + page_item("$b", value("new")));
+  CHECK(copy.relay.is_ready() && copy.heard == std::vector<std::string>({"old", "new"}));
+}
+
+TEST(offers_leave_in_groups_and_are_marked_once_the_bridge_has_all) {
+  for (const std::string refused : {"", "$list[77]"}) {
+    Copy copy;
+    VariableOffers offers(copy.values, copy.relay);
+    copy.greet();
+    for (int index = 0; index < 9000; ++index) copy.values.assume("$list[" + std::to_string(index) + "]", "x");
+    std::vector<std::size_t> groups;
+    while (!offers.advance(3, "prontera", 5, false)) {
+      CHECK(!offers.advance(3, "prontera", 5, false));
+      groups.push_back(copy.echo(refused));
+    }
+    copy.echo();
+    CHECK(groups == std::vector<std::size_t>({4001, 4001, 1001}));
+    CHECK(offers.has_table(false) == refused.empty() && offers.has_startup("prontera", 5) == refused.empty());
+    CHECK(!offers.has_startup("prontera", 6) && !offers.has_startup("geffen", 5));
+  }
+}
+
+TEST(a_private_table_does_not_stand_for_the_operators) {
+  Copy copy;
+  VariableOffers offers(copy.values, copy.relay);
+  copy.greet();
+  CHECK(offers.advance(3, "prontera", 5, true) && copy.echo() == 1);
+  CHECK(offers.has_table(true) && !offers.has_table(false));
+}
+
+TEST(an_edited_start_up_value_yields_to_a_change_during_play) {
+  Copy copy;
+  VariableOffers offers(copy.values, copy.relay);
+  copy.admit(1, SharedValue{"initial", 3, 1}.encoded());
+  offers.renew("$a", "edited", 5);
+  CHECK(!offers.advance(5, "prontera", 5, false) && copy.messages().at(0).request == 1);
+  Copy late;
+  VariableOffers late_offers(late.values, late.relay);
+  late.admit(1, SharedValue{"initial", 3, 1}.encoded());
+  late_offers.renew("$a", "edited", 5);
+  late.order(2, value("played"));
+  CHECK(late_offers.advance(5, "prontera", 5, false) && late.values.get("$a") == "played");
+}
 
 TEST(own_write_hides_writes_that_precede_it) {
   Copy copy;

@@ -105,8 +105,8 @@ package struct RathenaRoles {
   package var clients: ClientLedger? { isActive ? ownBridge?.clients : nil }
 
   /// Empty unless this host is the serving bridge.
-  package func sharedVariables(after version: UInt32) -> [SharedVariable] {
-    isActive ? ownBridge?.multiplexer.sharedVariables(after: version) ?? [] : []
+  package func changedVariables(_ sweep: inout VariableSweep) -> [SharedVariable]? {
+    isActive ? ownBridge?.multiplexer.changedVariables(&sweep) : nil
   }
 
   /// For diagnostics.

@@ -57,7 +57,9 @@ struct WaitingWrites {
     var request = WriteRequest(entryClass: .normal, change: value == nil ? .delete : .put, key: key, value: value ?? [])
     if isDurable { (request.entryClass, request.needsMinimum) = (.critical, false) }
     if queues[shard] == nil, offer(request, barrier, shard, &shards, now, &effects) { return }
-    guard queues[shard]?.bytes ?? 0 < LinkQueues.bridgeLimit else { return outcomes.append(.failed(shard)) }
+    // A bridge that starts from a backup writes its whole state at once.
+    let limit: Int = shard == .bridge ? ShardSettings.stateBytesLimit : LinkQueues.bridgeLimit
+    guard queues[shard]?.bytes ?? 0 < limit else { return outcomes.append(.failed(shard)) }
     queues[shard, default: Queue()].requests.append((request, barrier))
     queues[shard]?.bytes += request.key.count + request.value.count
   }

@@ -50,7 +50,7 @@ final class Services: ShellServices {
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
-    let tree = TreeWatchService(shell)
+    let (tree, limits) = (TreeWatchService(shell), LimitService(shell))
     let site = SiteService(shell, orders: orders, mapServers: mapServers, machine: machine, tree: tree)
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
@@ -60,10 +60,11 @@ final class Services: ShellServices {
       tree, site, mapServers,
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
+      limits,
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell, rollback: rollback), sql,
       ShopUploader(shell), ShopPublisher(shell), saves, TablePublisher(shell),
       TableFollower(shell, mapServers: mapServers),
-      HealthService(shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback, site]),
+      HealthService(shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback, site, limits]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       BackupService(shell), BottleneckService(shell), home, HomeEnrolment(shell, home: home),

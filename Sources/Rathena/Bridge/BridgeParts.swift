@@ -209,6 +209,7 @@ struct BridgeParts {
     if message.topic == RelayTopic.answer.rawValue {
       return AnswerDelivery.receive(announcement: message, from: stream, &self)
     }
+    if message.topic == RelayTopic.variablePages.rawValue { return relay.sendPages(to: id, &step) }
     let forBridge = relay.receive(
       message, from: stream, until: deadline, &policy, sessions, backend, quarantined: gate.firewall.quarantined, &step)
     guard let forBridge, let request = StorageMessage(forBridge) else { return }

@@ -19,6 +19,7 @@ package import Wire
 /// | "@quarantine/" host 8 | since when, in Unix nanoseconds 8 |
 /// | "@login/" account 4, bridge 8 | a `KnownLogin`, sealed for that bridge |
 /// | "@var/" key | a `SharedVariable` |
+/// | "@pages/" number 2 | a `VariablePage` |
 /// | "@mark/" shard 8 | epoch 8, sequence 8: a `HandledMark` |
 /// | "@created/" shard 8 | the same, for the last request that `Creations` has accepted |
 /// | "@answer/" number 8 | a `KeptAnswer`, authenticated |
@@ -35,7 +36,6 @@ package enum BridgeState {
   private static let castle: [UInt8] = Array("@castle/".utf8)
   private static let guild: [UInt8] = Array("@guild/".utf8)
   private static let quarantine: [UInt8] = Array("@quarantine/".utf8)
-  private static let variable: [UInt8] = Array("@var/".utf8)
   private static let partlyTaken: [UInt8] = Array("@written/".utf8)
   private static let partlyTakenOrphans: [UInt8] = Array("@written-orphans/".utf8)
   private static let mark: [UInt8] = Array("@mark/".utf8)
@@ -69,7 +69,7 @@ package enum BridgeState {
     return (shard, key(mailed) { $0.u64(slot) }, value)
   }
 
-  static func write(_ shared: SharedVariable) -> StateWrite { (shard, variable + shared.key, shared.encoded) }
+  static func write(_ entry: VariableEntry) -> StateWrite { (shard, entry.key, entry.value) }
 
   static func write(_ change: MultiplexerEffects.PresenceChange) -> StateWrite {
     switch change {
@@ -206,12 +206,12 @@ package enum BridgeState {
     effects.writes += game.answers.map { write($0, number: $0.number, settings) }
     return game.answers.map(MultiplexerInput.restoreAnswer)
       + game.variables.compactMap { saved in
-        guard case .input(let input)? = try? read(key: variable + saved.key, value: saved.value) else {
+        guard let entry = VariableEntry(saved) else {
           effects.commands.append(.countLostEntry)
           return nil
         }
-        effects.writes.append((shard, variable + saved.key, saved.value))
-        return input
+        effects.writes.append(write(entry))
+        return .restoreVariable(entry)
       }
   }
 
@@ -265,11 +265,7 @@ package enum BridgeState {
         .input(.firewall(.inherit(try name.hostID(), since: try reader.u64())))
       }
     }
-    if key.starts(with: variable) {
-      return try parse([], value) { _, reader throws(WireError) in
-        .input(.restoreVariable(try SharedVariable(key: Array(key.dropFirst(variable.count)), from: &reader)))
-      }
-    }
+    if let entry = try VariableEntry(key: key, value: value) { return .input(.restoreVariable(entry)) }
     if key.starts(with: mark) {
       return try parse(key.dropFirst(mark.count), value) { name, reader throws(WireError) in
         try .input(.restoreMark(name.shardID(), HandledMark(Epoch(reader.u64()), sequence: reader.u64())))

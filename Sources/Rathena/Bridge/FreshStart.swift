@@ -6,11 +6,15 @@ import Wire
 struct FreshStart {
   /// rAthena takes 5 s to reopen the shops of its tables, and until then they are in neither a table nor a record.
   static let settlingTime: UInt64 = Nanoseconds.seconds(10)
+  /// More than scripts create in a second, and fewer than a starting map-server offers at once.
+  private static let newVariablesInPlay: Int = 1_000
 
   var shards: [ShardID] = []
   /// From a backup. It takes the place of what is erased.
   private var beginning: SavedGame?
   private var servedSince: UInt64?
+  /// A second ago.
+  private var variableCount: Int = 0
   /// Hosts that must repeat what was ignored.
   private(set) var ignored: Set<HostID> = []
 
@@ -38,7 +42,11 @@ struct FreshStart {
       effects.send(.successor(owner.shard, owner.epoch, mesh.ownHost), to: owner.host)
     }
     let areServed = !shards.isEmpty && shards.allSatisfy { multiplexer.server(of: $0) != nil }
-    servedSince = areServed ? servedSince ?? mesh.now.monotonic : nil
+    // Another host must not fill the gaps of a large `mapreg` table from its outdated copy.
+    let count: Int = multiplexer.parts.relay.variables.shelf.count
+    let isReadingTable: Bool = count - variableCount > FreshStart.newVariablesInPlay
+    variableCount = count
+    servedSince = areServed && !isReadingTable ? servedSince ?? mesh.now.monotonic : nil
     return servedSince.map { mesh.now.monotonic &- $0 >= FreshStart.settlingTime } ?? false
   }
 }

@@ -22,6 +22,8 @@ package struct CutContent: Sendable {
   /// Those that have stood still from their marker to the end.
   package let shards: [Shard]
   package let variables: [SavedGame.Variable]
+  /// An entry of `variables` can hold many.
+  package let variableCount: Int
   package let answers: [KeptAnswer]
   /// How many accounts and guilds have kept saves, which the database lacks.
   package let keptOwners: Int
@@ -107,11 +109,10 @@ struct GameCut {
       phase = .draining
       return .sync
     case .draining where isSynced:
-      let variables = multiplexer.sharedVariables(after: 0).compactMap { variable in
-        variable.encoded.map { SavedGame.Variable(key: variable.key, value: $0) }
-      }
+      let shelf: VariableShelf = multiplexer.parts.relay.variables.shelf
       let content = CutContent(
-        shards: standing(multiplexer), variables: variables, answers: multiplexer.parts.answers.all,
+        shards: standing(multiplexer), variables: shelf.entries.compactMap(\.saved), variableCount: shelf.count,
+        answers: multiplexer.parts.answers.all,
         keptOwners: Set(multiplexer.keptSaves.map(\.owner)).count, shardsWithKeptItems: multiplexer.shardsWithKeptItems)
       phase = .ready(content)
       let reigns = content.shards.map(\.reign)
@@ -140,7 +141,8 @@ struct GameCut {
     }
     return .success(
       CutContent(
-        shards: standing(multiplexer), variables: content.variables, answers: owed, keptOwners: content.keptOwners,
+        shards: standing(multiplexer), variables: content.variables, variableCount: content.variableCount,
+        answers: owed, keptOwners: content.keptOwners,
         shardsWithKeptItems: content.shardsWithKeptItems.union(multiplexer.shardsWithKeptItems)))
   }
 

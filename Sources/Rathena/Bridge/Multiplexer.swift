@@ -36,7 +36,11 @@ package struct Multiplexer {
 
   package func mayEdit(account: UInt32) -> Bool { parts.edits.isGranted(to: account) }
 
-  package func sharedVariables(after version: UInt32) -> [SharedVariable] { parts.relay.variables(after: version) }
+  package func changedVariables(_ sweep: inout VariableSweep) -> [SharedVariable] {
+    parts.relay.variables.advance(&sweep)
+  }
+
+  package var isAtWar: Bool { parts.relay.variables.shelf.singles.contains(where: \.isRunningWar) }
 
   /// Whether a mail's content may be neither in the database nor among the kept answers.
   func hasMailInFlight(in reigns: [Reign]) -> Bool {

@@ -62,7 +62,7 @@ package struct MultiplexerEffects {
   /// For extensions. Each goes ahead of the frame with this index in `downstream`.
   package var relays: [(stream: StreamID, message: RelayMessage, before: Int)] = []
   /// To be kept where the next bridge finds them.
-  package var variables: [SharedVariable] = []
+  package var variables: [VariableEntry] = []
   package var taken: [Taken] = []
   /// Those of `taken` that are to be stored at once, behind `answers`. They have no kept targets.
   package var storedTaken: [Taken] = []

@@ -55,7 +55,7 @@ package enum MultiplexerInput {
   case restoreGuildStorage(UInt32, ShardID)
   /// The same of what the char-server has stated about an account; comes before the rows.
   case restoreAccount(AccountRecord)
-  case restoreVariable(SharedVariable)
+  case restoreVariable(VariableEntry)
   case restoreMark(ShardID, HandledMark)
   case restoreCreationMark(ShardID, HandledMark)
   /// A stored answer that is forged, or that another bridge has written under another password.

@@ -30,7 +30,7 @@ package struct ScriptVariables {
   }
 
   /// Of one player; a script may make arrays of any length.
-  package static let limit = 16_384
+  package static let limit = 32_768
   /// After it rAthena begins another frame.
   private static let frameLimit = 60_000
   /// Of an entry: a name of 32 bytes, an index, a text of 254 bytes.

@@ -13,7 +13,10 @@ struct ScriptedRelay {
     var hello = RelayMessage(.hello)
     hello.source = source
     return [hello] + variables.values.sorted { $0.request < $1.request }
-      + [RelayMessage(.leader, body: [1]), RelayMessage(.ready)]
+      + [
+        RelayMessage(.variablePages, body: [RelayMessage.pagesEnd]), RelayMessage(.leader, body: [1]),
+        RelayMessage(.ready),
+      ]
   }
 
   /// Throws for a message that needs a real bridge.

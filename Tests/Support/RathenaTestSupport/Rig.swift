@@ -23,7 +23,7 @@ struct Rig {
   var calledAnew: [HostID] = []
   var distrusted: [StreamID] = []
   var relays: [StreamID: [RelayMessage]] = [:]
-  var variables: [SharedVariable] = []
+  var variables: [VariableEntry] = []
   var marks: [ShardID: HandledMark] = [:]
   var answers: [UInt64: KeptAnswer] = [:]
   var upstreamCloses = 0
@@ -76,7 +76,9 @@ struct Rig {
     for send in effects.downstream {
       downstream[send.stream, default: []].append([UInt8](buffer.bytes(of: send.message)))
     }
-    recordedRequests = (recordedRequests + effects.journal.compactMap(\.request)).filter { !effects.succeeded.contains($0) }
+    recordedRequests = (recordedRequests + effects.journal.compactMap(\.request)).filter {
+      !effects.succeeded.contains($0)
+    }
     for entry in effects.journal { journal.append((entry.refusal, [UInt8](buffer.bytes(of: entry.message)))) }
     events += effects.events
     savesAlong += effects.comeAlong.count

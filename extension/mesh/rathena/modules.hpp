@@ -153,7 +153,8 @@ struct Modules : ModuleList {
 
     add<SharedSales>(In::forwarding);
     auto& calls = add<ScriptCalls>(In::forwarding, clock, monsters.tracker());
-    context.shared_variables = &add<SharedVariables>(In::forwarding, scripts.globals(), scripts.variables());
+    context.shared_variables =
+        &add<SharedVariables>(In::forwarding, scripts.globals(), scripts.variables(), scripts.loaded_world());
 
     add<DeployedScripts>(In::reloads, scripts, calls, monsters, dialogues);
     add<ReloadCommands>(In::reloads);

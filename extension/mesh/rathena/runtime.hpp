@@ -61,6 +61,7 @@ class Runtime : private Link::Listener {
  private:
   static constexpr t_tick checkpoint_interval = 100;
   static constexpr t_tick connect_interval = 1000;
+  static constexpr t_tick report_interval = 10000;
   /// The char-server answers within milliseconds. If it is down, the game must go on without the castles.
   static constexpr t_tick longest_start_up = 2000;
   static constexpr std::chrono::microseconds slice{250};
@@ -131,9 +132,19 @@ class Runtime : private Link::Listener {
     }
     if (context.stage == Stage::standby) return connect_interval;
     if (!can_checkpoint() || (!questions_.all_answered() && now < start_up_deadline_)) return checkpoint_interval;
+    if (!are_modules_prepared(now)) return checkpoint_interval;
     if (!questions_.all_answered()) report("Restored the state before the castles arrived from the char-server");
     finish_restore();
     return 1;
+  }
+
+  bool are_modules_prepared(t_tick now) {
+    // A trial and the first release's bridge never say `hello`. All others say it before they answer a question.
+    if (!context.relay.has_hello()) {
+      return questions_.all_answered() && (questions_.has_castles() || now >= start_up_deadline_);
+    }
+    return std::all_of(modules_.begin(), modules_.end(),
+                       [this](auto& module) { return module->prepare(*restoration_); });
   }
 
   /// Moves all timers by the time spent frozen, which keeps their order.
@@ -350,12 +361,14 @@ class Runtime : private Link::Listener {
   void add_reports() {
     const t_tick now = gettick_nocache();
     if (now < next_reports_ && playing()) return;
-    const Store::Refusals refused = context.records.take_refusals();
-    if (refused.count > 0) report("Did not keep " + std::to_string(refused.count) + " records: " + refused.first);
-    for (const std::string& line : context.reports.take()) {
+    if (now >= next_measure_) {
+      next_measure_ = now + report_interval;
+      context.records.measure(context.reports);
+    }
+    for (const std::string& line : context.reports.take(now)) {
       ShowWarning("athena-mesh: %s\n", line.c_str());
       link_.outbox().add(MessageKind::report, line);
-      next_reports_ = now + 10000;
+      next_reports_ = now + report_interval;
     }
   }
 
@@ -421,6 +434,7 @@ class Runtime : private Link::Listener {
   t_tick next_connect_ = 0;
   t_tick next_checkpoint_ = 0;
   t_tick next_reports_ = 0;
+  t_tick next_measure_ = 0;
   std::optional<t_tick> stop_requested_at_;
   t_tick next_extra_play_note_ = 0;
 

@@ -9,6 +9,7 @@ extension EventName {
   static let mapStateRestored: EventName = EventName(rawValue: "map-state.restored")
   static let mapStateDropped: EventName = EventName(rawValue: "map-state.dropped")
   static let mapStateLog: EventName = EventName(rawValue: "map-state.log")
+  static let gameLimit: EventName = EventName(rawValue: "map-state.limit")
   static let extensionFault: EventName = EventName(rawValue: "extension.fault")
 }
 
@@ -32,6 +33,8 @@ extension Announcement {
           .mapStateDropped, .warning,
           "the extension of \(shard) reports: \(String(decoding: text, as: UTF8.self).printable(limit: 300))"
         )
+      case .limit(let limit):
+        (.gameLimit, .warning, "\(shard) is \(limit.isBeyond ? "beyond" : "near") a limit: \(limit.subject)")
       case .versionMismatch(let version):
         (
           .extensionFault, .error,
@@ -62,6 +65,7 @@ extension Announcement {
     let code: ErrorCode? =
       switch event {
       case .versionMismatch: .extensionVersion
+      case .limit(let limit): limit.isBeyond ? .beyondLimit : .nearLimit
       case .discarded: .extensionMissing
       case .reduced, .full, .logged(false): .mapStateLost
       case .restored(let restore): restore.dropped > 0 ? .mapStateLost : nil

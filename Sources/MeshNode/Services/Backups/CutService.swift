@@ -98,7 +98,7 @@ final class CutService: Service {
     let (path, own) = (settings.node.dataDirectory + "/backup-state", identity.host)
     let shards = worldShards.map { (id: $0.id, name: $0.name.text) }
     var reply = CutStateReply(holdSeconds: holdSeconds)
-    (reply.file, reply.variables) = (path, collected.content.variables.count)
+    (reply.file, reply.variables) = (path, collected.content.variableCount)
     if collected.content.keptOwners > 0 { reply.keptOwners = collected.content.keptOwners }
     let write: @Sendable () throws(UVError) -> [SavedShard] = { () throws(UVError) in
       let game = collected.game

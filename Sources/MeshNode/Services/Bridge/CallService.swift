@@ -44,18 +44,7 @@ final class CallService: Service {
     return reply
   }
 
-  var warnings: [Warning] { variableWarnings + callWarnings }
-
-  private var variableWarnings: [Warning] {
-    guard let sight = shell.roles.relay, sight.variablePercent >= 80 else { return [] }
-    guard let key = sight.refusedVariable else {
-      return [Warning(.variablesNearLimit, ["percent": "\(sight.variablePercent)"])]
-    }
-    let name = String(decoding: key, as: UTF8.self).replacing("\t", with: " ").printable(limit: 80)
-    return [Warning(.variableNotShared, ["variable": name])]
-  }
-
-  private var callWarnings: [Warning] {
+  var warnings: [Warning] {
     let missed = shell.roles.relay.map { $0.misses.values.reduce($0.otherMisses, &+) } ?? 0
     let unchecked = shell.roles.relay?.lacksPermits == true ? [Warning(.permitsMissing, [:])] : []
     return missed == 0

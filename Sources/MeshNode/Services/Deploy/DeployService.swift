@@ -160,7 +160,7 @@ final class DeployService: Service {
 
   private var cost: DeployCostReply {
     let states = shell.stewardship.games.extensionStates(now: loop.now)
-    let isAtWar = shell.roles.sharedVariables(after: 0).contains(where: \.isRunningWar)
+    let isAtWar = shell.roles.multiplexer?.isAtWar == true
     return DeployCostReply(
       isAtWar: states.values.contains(.active) ? isAtWar : nil,
       hostsWithoutExtension: states.filter { $0.value != .active }.keys.sorted().map { hostName($0) })

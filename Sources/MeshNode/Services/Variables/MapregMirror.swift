@@ -7,8 +7,7 @@ import Wire
 final class MapregMirror {
   private unowned let node: any VariableSyncNode
   private let table: MapregTable
-  /// The latest version that has been turned into a change.
-  private var version: UInt32 = 0
+  private var sweep: VariableSweep = VariableSweep()
   private var onlyUpdates: Bool = false
 
   init(_ table: MapregTable, node: any VariableSyncNode) { (self.table, self.node) = (table, node) }
@@ -18,21 +17,26 @@ final class MapregMirror {
     table.tick()
     guard table.isReady else { return }
     // The last map-server may have ended before it wrote a row.
-    if onlyUpdates, !node.servesWithExtension { version = 0 }
+    if onlyUpdates, !node.servesWithExtension { sweep = VariableSweep() }
     onlyUpdates = node.servesWithExtension
-    let changes = node.unwrittenVariables(after: version)
-    version = changes.last?.version ?? version
-    send(changes.compactMap(row)[...])
+    sendNext()
   }
 
   /// Messages may have been lost, so the next tick starts from the first variable.
   func stop() {
     table.stop()
-    version = 0
+    sweep = VariableSweep()
+  }
+
+  private func sendNext() {
+    if let changes = node.unwrittenVariables(&sweep) { send(changes.compactMap(row)[...]) }
   }
 
   private func send(_ rows: ArraySlice<MapregChanges.Row>) {
-    guard !rows.isEmpty else { return }
+    guard !rows.isEmpty else {
+      if !sweep.isAtRest { sendNext() }
+      return
+    }
     let changes = MapregChanges(Array(rows.prefix(MapregChanges.rowLimit)), onlyUpdates: onlyUpdates)
     table.ask(changes.bytes) { [weak self] answer in
       if answer == nil { self?.stop() } else { self?.send(rows.dropFirst(MapregChanges.rowLimit)) }

@@ -61,11 +61,9 @@ extension VariableService: VariableSyncNode {
     }
   }
 
-  func unwrittenVariables(after version: UInt32) -> [SharedVariable] {
-    guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.isDatabaseWritable else {
-      return []
-    }
-    return shell.roles.sharedVariables(after: version)
+  func unwrittenVariables(_ sweep: inout VariableSweep) -> [SharedVariable]? {
+    guard let rathena = shell.rathena, rathena.hasOperatorDatabase, rathena.isDatabaseWritable else { return nil }
+    return shell.roles.changedVariables(&sweep)
   }
 
   var servesWithExtension: Bool {

@@ -12,8 +12,8 @@ import WorldData
 protocol VariableSyncNode: AnyObject {
   /// The state of each shard of which this host has a copy.
   var heldStates: [(shard: ShardID, state: MapShard.ShardState, isOwned: Bool)] { get }
-  /// Empty unless this host is the bridge and has the operator's database.
-  func unwrittenVariables(after version: UInt32) -> [SharedVariable]
+  /// Nil unless this host is the bridge and has the operator's database.
+  func unwrittenVariables(_ sweep: inout VariableSweep) -> [SharedVariable]?
   /// One of this host's map-servers writes the other shards' changes to its table.
   var servesWithExtension: Bool { get }
   /// This host owns a shard, and can reach a bridge that has a replica of none of them.

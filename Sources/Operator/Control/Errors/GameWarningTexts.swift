@@ -3,7 +3,7 @@ extension ErrorCode {
   static let gameWarningErrors: [ErrorCode] = [
     .bridgeSilent, .charServerDown, .loginServerDown, .nothingServed, .shardDown, .doorsClosed, .doorSilent,
     .hostWarns, .mapsLeftOut, .databaseUnchecked, .playersDoNotArrive, .treeBroken, .variablesNearLimit,
-    .variableNotShared,
+    .variableNotShared, .nearLimit, .beyondLimit,
     .webServerDown,
   ]
 
@@ -110,16 +110,33 @@ extension ErrorCode {
     "M416", "many shared variables", "shared script variables use {percent}% of their limit",
     help: "mesh-ctl explain M416", severity: .notice,
     """
-    Shards share at most 30,000 variables and array elements, with 2 MiB. Beyond that, a new variable has its own value \
-    on each shard. Move large lists from `$` arrays into SQL tables, or use one shard.
+    Shards share at most 1,500,000 variables and array elements, with 48 MiB after compression. Beyond that, the mesh \
+    refuses new variables. Delete arrays that scripts no longer need, or move large lists into SQL tables.
     """)
 
   package static let variableNotShared: ErrorCode = ErrorCode(
-    "M417", "variable not shared",
-    "the variable {variable} can differ between shards: shared variables are at their limit",
+    "M417", "variable refused", "the variable {variable} was refused: shared variables are at their limit",
     help: "mesh-ctl explain M416",
     """
-    The warning names the last variable that found no room, and others may be affected too.
+    The warning names the last variable that found no room, and others may be affected too. A script's change is \
+    undone, so all shards have the same value. A value from `OnInit` or `mapreg` stays on the shards that have loaded it.
+    """)
+
+  package static let nearLimit: ErrorCode = ErrorCode(
+    "M418", "near a limit", "the game is near a limit on {host}: {subject}", help: "mesh-ctl explain M418",
+    severity: .notice,
+    """
+    A variable, a player's session or a shard's map state uses 80% of one of the limits in \
+    docs/reference/across-shards.md and docs/reference/map-state.md. Nothing is lost yet. Make the named part \
+    smaller, or split the shard. The warning ends within 15 minutes after that.
+    """)
+
+  package static let beyondLimit: ErrorCode = ErrorCode(
+    "M419", "beyond a limit", "the game is beyond a limit on {host}: {subject}", help: "mesh-ctl explain M419",
+    """
+    The mesh could not share or keep the named part of the game. Make it smaller; docs/reference/across-shards.md and \
+    docs/reference/map-state.md list the limits. `status` shows the warning for an hour. `setup` and `deploy` refuse \
+    a game that is beyond a limit at its start, unless you add --no-trial.
     """)
 
   package static let webServerDown: ErrorCode = ErrorCode(

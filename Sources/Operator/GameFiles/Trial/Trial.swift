@@ -1,6 +1,7 @@
 package import Control
 import Glibc
 import KeyStore
+import RathenaProtocol
 package import RathenaTree
 
 /// Loads a tree in one map-server with all maps, to find its errors and the files that it opens.
@@ -53,6 +54,25 @@ package final class Trial {
         .trialFailed, ["reason": "the map-server does not start"], evidence: [error.sentence] + error.evidence,
         notes: notes(for: nil))
     }
+  }
+
+  /// Lets a map-server that has loaded begin its game, and compares that with the extension's limits. Throws beyond a
+  /// limit, and returns warnings.
+  package func measure() throws(Fault) -> [String] {
+    guard hasExtension == true else { return [] }
+    do throws(Fault) {
+      while server.timeOnline == nil {
+        server.admit()
+        usleep(5_000)
+        try server.serve()
+      }
+    } catch {
+      return ["the game was not compared with the mesh's limits: \(error.sentence)"]
+    }
+    if let limit = server.limits.first(where: \.isBeyond) {
+      throw Fault(.beyondLimit, ["host": "this machine", "subject": limit.subject], notes: ["The game is unchanged."])
+    }
+    return server.limits.map { "the game is near a limit: \($0.subject)" }
   }
 
   /// Ends the map-server. Returns the observed files that it has read.

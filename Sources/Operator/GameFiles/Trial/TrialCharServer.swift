@@ -16,6 +16,9 @@ struct TrialCharServer {
   private var isAdmitted: Bool = false
   /// When the map-server had done what it does on its admission.
   private(set) var onlineSince: ContinuousClock.Instant?
+  private var hasRestored: Bool = false
+  /// What the extension has reported until then.
+  private(set) var limits: [LimitReport] = []
 
   init() throws(Fault) { (listener, port) = try PolledSocket.listen() }
 
@@ -37,7 +40,13 @@ struct TrialCharServer {
     if hasExtension {
       // After a malformed message, the map-server does not come online in time.
       bytes.dropFirst(missing).withUnsafeBytes { rest in
-        try? cutter.cut(rest) { if case .restored = $0 { isOnline = true } }
+        var cutter: ExtensionCutter = self.cutter
+        try? cutter.cut(rest) { message in
+          if case .restored = message { hasRestored = true }
+          if case .report(let text) = message, let limit = LimitReport(text) { limits.append(limit) }
+          if case .commit = message, hasRestored { isOnline = true }
+        }
+        self.cutter = cutter
       }
     }
     if isOnline { onlineSince = .now }

@@ -79,6 +79,7 @@ final class TrialServer {
   var hasLoaded: Bool { charServer.isCalled }
   var hasExtension: Bool { charServer.hasExtension }
   var timeOnline: Duration? { charServer.onlineSince.map { .now - $0 } }
+  var limits: [LimitReport] { charServer.limits }
   var statements: [TrialStatement] { database.statements }
 
   func errors() throws(Fault) -> [LoadError] {

@@ -90,6 +90,7 @@ struct Deploy {
       console.say("trying it on a standby ...")
       try trial.check(changed: Set(publication.ruleChanges.map(\.path)))
       try guarantees.check(trial, of: publication)
+      console.say(try trial.measure(), as: "warning", limit: 3)
       if publication.needsRehearsal(of: built.world, after: world),
         let refusal = console.rehearse(built.world, against: trial).refusal
       {

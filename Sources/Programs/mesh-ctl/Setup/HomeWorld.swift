@@ -95,10 +95,14 @@ struct HomeWorld {
   private func recordFiles(isFirst: Bool, _ network: Network, _ memo: FileMemo) throws(Fault) -> TreeRecords {
     var records = try TreeRecords(of: root, isRestored: predecessor != nil, memo: memo, console)
     try records.dumpTables()
-    guard isFirst, let observer = try records.observer() else { return records }
+    guard isFirst else { return records }
+    let observer: OpenedFiles? = try records.observer()
+    let hasExtension: Bool = try ExtensionBuild.isBuilt(in: root)
+    guard observer != nil || rehearses && hasExtension else { return records }
     console.say("starting a map-server to see which files it opens ...")
     let trial = try Trial(at: console.trialSite(root, in: network), observer: observer)
     if let failure = trial.load() { records.warnUnobserved(failure) }
+    if rehearses { console.say(try trial.measure(), as: "warning", limit: 3) }
     _ = try records.add(opened: trial.end())
     return records
   }

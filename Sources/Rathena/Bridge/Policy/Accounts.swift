@@ -16,6 +16,8 @@ package struct AccountRecord: Hashable, Sendable {
 
   /// A full inbox and many companions.
   static let possessionLimit: Int = 128
+  /// Of one kind.
+  static let companionLimit: Int = 16
 
   package let player: PlayerKey
   /// The shard that the character entered last. Nil once nothing of that stay can come any more.

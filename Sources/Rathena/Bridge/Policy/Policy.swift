@@ -332,6 +332,13 @@ struct Policy {
       // An inbox is complete. An earlier companion may still be saved or deleted.
       record.possessions.removeAll { $0.kind == kind && (kind == .mail || ids.contains($0.id)) }
       record.possessions += ids.map { Possession(kind, $0) }
+      // Each summon makes a new elemental or mercenary, and those must not displace the pet.
+      let count: Int = record.possessions.count { $0.kind == kind }
+      if kind != .mail, count > AccountRecord.companionLimit,
+        let oldest = record.possessions.firstIndex(where: { $0.kind == kind })
+      {
+        record.possessions.remove(at: oldest)
+      }
     }
   }
 

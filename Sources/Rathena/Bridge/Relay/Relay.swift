@@ -30,7 +30,9 @@ struct Relay {
   /// The class of the host whose map-server was last admitted for each shard.
   private var classes: [ShardID: UInt8] = [:]
   private var kept: KeptMessages = KeptMessages()
-  private var variables: SharedVariables = SharedVariables()
+  private(set) var variables: SharedVariables = SharedVariables()
+  /// For each member that has not got all pages of variables yet.
+  private var nextPages: [StreamID: UInt16] = [:]
   /// Whether each delivered request may still be answered.
   private var requests: NewestEntries<Request, Bool> = NewestEntries(atLeast: 16_384)
   /// When a player has last invited a player on another shard.
@@ -40,7 +42,8 @@ struct Relay {
 
   func sight(_ servers: MapServers) -> RelaySight {
     var sight = counted
-    (sight.conflicts, sight.variables, sight.variableBytes) = (variables.conflicts, variables.count, variables.bytes)
+    (sight.variables, sight.variableBytes) = (variables.shelf.count, variables.shelf.bytes)
+    sight.conflicts = variables.conflicts
     (sight.variablePercent, sight.refusedVariable) = (variables.percentUsed, variables.refused)
     sight.leader = leader.flatMap { servers[$0]?.reign.shard }
     return sight
@@ -53,9 +56,7 @@ struct Relay {
     invitations[Invitation(kind: kind, character: character, shard: shard)].map { time &- $0 <= span } ?? false
   }
 
-  func variables(after version: UInt32) -> [SharedVariable] { variables.written(after: version) }
-
-  mutating func restore(_ variable: SharedVariable) { variables.restore(variable) }
+  mutating func restore(_ entry: VariableEntry) { variables.restore(entry) }
 
   mutating func adopt(_ rules: WorldRules, at time: UInt64) {
     gate.adopt(rules.permits, at: time)
@@ -81,6 +82,7 @@ struct Relay {
     let (before, after) = (Set(members), Set(serving))
     let (gone, new) = (members.filter { !after.contains($0) }, serving.filter { !before.contains($0) })
     members.removeAll { !after.contains($0) }
+    for id in gone { nextPages[id] = nil }
     for withdrawal in gone.flatMap({ kept.remove(stream: $0) }) { step.relay(withdrawal, to: members) }
     func rank(_ id: StreamID) -> (UInt8, Int, StreamID) {
       let host = servers[id]?.reign.host
@@ -93,15 +95,22 @@ struct Relay {
     for id in new {
       var hello = RelayMessage(.hello)
       (hello.source, hello.trustClass) = (id.relayNumber, rank(id).0)
-      let values = variables.written(after: 0).map {
+      let values = variables.shelf.singles.filter { !$0.value.isEmpty }.map {
         hello.trustClass == 0 ? $0.message(checkedBy: gate, at: step.time) : $0.message
       }
       for message in [hello] + kept.all + values { step.relay(message, to: [id]) }
+      nextPages[id] = 0
+      sendPages(to: id, &step)
       tellRole(id, &step)
       step.relay(RelayMessage(.ready), to: [id])
     }
     members = serving
     return new
+  }
+
+  /// A member asks for each further answer, so that no queue on the way overflows.
+  mutating func sendPages(to id: StreamID, _ step: inout Step) {
+    for message in variables.pages(from: &nextPages[id]) { step.relay(message, to: [id]) }
   }
 
   private func tellRole(_ id: StreamID, _ step: inout Step) {
@@ -193,7 +202,7 @@ struct Relay {
     {
       // The value of earlier scripts must not replace what later map-servers compute.
       let erasure = RelayMessage(topic: message.topic, .variable, target: message.target)
-      if let erased = variables.write(erasure, from: shard) { step.effects.variables.append(erased) }
+      _ = variables.write(erasure, from: shard, into: &step.effects.variables)
     }
     let isPending = message.topic == RelayTopic.variable.rawValue
     var echo = message
@@ -203,6 +212,13 @@ struct Relay {
     guard verdict == .refuse else { return nil }
     count(MissedCall("set".utf8, target: message.target), of: shard)
     return .notInScripts
+  }
+
+  /// Ends a refused write with an echo, and then gives its writer the value that all other shards have.
+  private func undo(_ message: RelayMessage, from sender: Downstream, _ step: inout Step) {
+    guard message.topic == RelayTopic.variable.rawValue else { return }
+    let absence = RelayMessage(topic: message.topic, .variable, target: message.target)
+    for answer in [message, variables[message.target]?.message ?? absence] { step.relay(answer, to: [sender.id]) }
   }
 
   private mutating func route(
@@ -250,20 +266,32 @@ struct Relay {
       kept.keep(carried: message, of: message.account)
       receivers = []
     case .variable:
-      guard variables.isWanted(message) else { return nil }
+      let stored = variables[message.target]
+      guard SharedVariables.isWanted(message, over: stored) else {
+        // An older extension reads no pages, and offers its own value of each variable that it has not heard of.
+        if let stored, stored.writer == nil, message.request == 0 { step.relay(stored.message, to: [sender.id]) }
+        return nil
+      }
       if message.trustClass > 0 {
         let rights = VariableRights(
           gate: gate, shard: sender.reign.shard, isLeader: sender.id == leader, time: step.time)
-        let verdict = rights.verdict(on: message, stored: variables[message.target]) {
+        let verdict = rights.verdict(on: message, stored: stored) {
           sessions.presence.all.contains {
             $0.reign == sender.reign && sessions.logins[$0.player.account].map(trust.hasPowers) == true
           }
         }
         guard verdict == .share else { return withhold(message, verdict, from: sender, &step) }
       }
-      guard let variable = variables.write(message, from: sender.reign.shard) else { return .noRoom }
-      step.effects.variables.append(variable)
-      (outgoing.request, receivers) = (variable.version, members)
+      let changes = step.effects.variables.count
+      guard let version = variables.write(message, from: sender.reign.shard, into: &step.effects.variables) else {
+        undo(message, from: sender, &step)
+        return .noRoom
+      }
+      // A map-server awaits the echoes before it offers more of its table, so the log keeps up.
+      if message.topic != RelayTopic.variable.rawValue, step.effects.variables.count > changes + 1 {
+        step.effects.awaitingCommit.append(sender.reign.host)
+      }
+      (outgoing.request, receivers) = (version, members)
     }
     if let receipt = message.receipt(receivers: receivers.count) {
       step.relay(receipt, to: [sender.id])

@@ -1,4 +1,3 @@
-import CLZ4
 import Hashing
 import Wire
 
@@ -22,12 +21,7 @@ package struct HistoryFile: Sendable {
       entry = Retention.Entry(kind: version.kind, at: version.at, host: version.host)
       let plain = version.state.encoded + (version.state.variables.map { [1] + $0.log } ?? [])
       size = plain.count
-      let room = LZ4_compressBound(Int32(plain.count))
-      compressed = [UInt8](unsafeUninitializedCapacity: Int(room)) { buffer, count in
-        count = plain.withUnsafeBytes {
-          Int(LZ4_compress_default($0.baseAddress, UnsafeMutableRawPointer(buffer.baseAddress), Int32($0.count), room))
-        }
-      }
+      compressed = LZ4Block.compress(plain)
     }
 
     fileprivate init(_ reader: inout Reader) throws(WireError) {
@@ -58,16 +52,7 @@ package struct HistoryFile: Sendable {
 
     /// Nil if the record does not hold a state.
     package var state: CharacterState? {
-      guard size > 0, !compressed.isEmpty else { return nil }
-      let plain = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-        count = compressed.withUnsafeBytes {
-          max(
-            0,
-            Int(
-              LZ4_decompress_safe(
-                $0.baseAddress, UnsafeMutableRawPointer(buffer.baseAddress), Int32($0.count), Int32(size))))
-        }
-      }
+      guard let plain = compressed.withUnsafeBytes({ LZ4Block.decompress($0, size: size) }) else { return nil }
       return plain.withUnsafeBytes {
         var reader = Reader($0)
         var state = try? CharacterState(&reader)

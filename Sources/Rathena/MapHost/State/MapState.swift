@@ -155,11 +155,13 @@ struct MapState {
     events.append(.restored(sight))
   }
 
-  /// Later reports are left to the map-server's own output.
+  /// Later reports are left to the map-server's own output, except those about limits.
   mutating func noteReport(_ text: [UInt8]) {
+    let limit: LimitReport? = LimitReport(text)
+    if let limit { events.append(.limit(limit)) }
     guard reports.count < MapState.reportLimit else { return }
     reports.append(text)
-    events.append(.report(text))
+    if limit == nil { events.append(.report(text)) }
   }
 
   /// A map-server without the extension serves the shard.

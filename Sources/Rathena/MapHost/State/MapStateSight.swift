@@ -1,3 +1,4 @@
+package import RathenaProtocol
 package import Wire
 
 /// Why only bosses and variables were restored.
@@ -26,6 +27,8 @@ package enum MapStateEvent: Hashable, Sendable {
   case reduced(RestoreReduction, dropped: Int)
   /// A warning of the extension. Untrusted bytes.
   case report([UInt8])
+  /// In place of a `report`.
+  case limit(LimitReport)
   case versionMismatch(UInt8)
   /// The extension has sent a malformed or oversized message, so its link is closed.
   case fault(WireError)

@@ -12,6 +12,7 @@ package enum RelayTopic: UInt8, Sendable {
   case reload = 8
   case stateAuthor = 9
   case answer = 10
+  case variablePages = 11
   case restoredPickup = 15
   case presence = 16
   case session = 17

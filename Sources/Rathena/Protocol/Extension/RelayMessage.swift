@@ -63,6 +63,9 @@ package struct RelayMessage: Hashable, Sendable {
   /// The reply if nothing was done, because the addressed character is between two map-servers.
   package static let absent: [UInt8] = [0]
 
+  /// The first byte of a `variablePages` from the bridge: a further message follows, must be asked for, or does not exist.
+  package static let (pagesFollow, pagesRemain, pagesEnd): (UInt8, UInt8, UInt8) = (0, 1, 2)
+
   /// Whether the sender understands `absent`, and then repeats the request.
   package var isRepeatable: Bool { route == .character && request >> 31 == 1 }
 

@@ -21,8 +21,8 @@ package struct ScriptNote: Hashable, Sendable {
 
 /// Reads the files of a tree within fixed limits.
 package struct ScriptSource {
-  package static let fileSizeLimit: Int = 16 << 20
-  static let totalSizeLimit: Int = 512 << 20
+  package static let fileSizeLimit: Int = 64 << 20
+  static let totalSizeLimit: Int = 1 << 30
   static let fileLimit: Int = 20_000
   static let importDepthLimit: Int = 16
 

@@ -70,6 +70,8 @@ struct Context {
 
   // Modules, which modules.hpp sets before any hook runs.
   SharedVariables* shared_variables = nullptr;
+  /// From `StartUpDraws`: the seed of the running command's draw, in a start-up event that all shards run.
+  std::function<std::uint64_t(const script_state&)> common_seed;
 };
 
 /// extension.hpp constructs it, before any module.
@@ -79,6 +81,7 @@ inline bool playing() { return context.stage == Stage::playing; }
 
 /// Warns the operator through the node.
 inline void report(std::string_view text) { context.reports.add(text); }
+inline void report_limit(const std::string& text) { context.reports.exceeded(text); }
 
 /// If `action` throws `BadRecord`, reports the consequence and the reason.
 template <typename Action>

@@ -251,7 +251,7 @@ class QueueArena {
     const RemotePlayer* remote = context.directory.find_character(character);
     if (remote == nullptr) return nullptr;
     if (guests_.size() < most_guests) return guests_.try_emplace(character, *remote).first->second.proxy.get();
-    report("Refused a battleground application: 500 players of other shards are queued");
+    report_limit("500 players of other shards are queued for battlegrounds, so an application was refused");
     return nullptr;
   }
 

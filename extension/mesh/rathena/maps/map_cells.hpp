@@ -77,7 +77,7 @@ class MapCells {
     if (!playing() && entry.loaded.empty()) entry.loaded.assign(map.cell, map.cell + map.xs * map.ys);
     touched_.insert(place);
     if (!entry.edits.add(edit) && !std::exchange(entry.is_overfull, true)) {
-      report("Scripts have made more than 4,000 changes to cells of " + place + "; later ones are not replicated");
+      report_limit("scripts have made more than 4,000 changes to cells of " + place + ", and later ones are not kept");
     }
   }
 

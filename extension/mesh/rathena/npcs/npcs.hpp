@@ -217,7 +217,12 @@ class Npcs {
     Writer shop;
     if (has_plain_goods(npc)) {
       const std::string list = encode_goods(npc);
-      if (list != entry.loaded_goods) shop.element(1, list);
+      if (list != entry.loaded_goods) {
+        shop.element(1, list);
+        const auto subject = [&npc] { return std::string("the shop '") + npc.exname + "'"; };
+        context.reports.measure(npc.u.shop.count, most_goods, "items", subject);
+        if (npc.u.shop.count > most_goods) report_limit(subject() + " has more than 1,500 items, and is not kept");
+      }
     }
     // `npcshopattach` leaves a dangling pointer when the master is unloaded, so the pointer is only compared.
     if (const NpcName* master = npc.master_nd != nullptr ? name_at(npc.master_nd) : nullptr) {

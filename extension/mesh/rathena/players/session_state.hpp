@@ -38,21 +38,18 @@ class SessionState {
     }
     if (const auto attached = AttachedTimer::encode(sd)) value.message(timer, *attached);
     value.text(own_fields, PlayerFields::encode(sd).bytes());
-    const Writer list = SessionVariables::encode(sd);
-    if (value.size() + list.size() <= most_bytes) {
-      value.message(variables, list);
-    } else {
-      report(std::string("The @ variables of ") + sd.status.name + " exceed 48,000 bytes and are not kept");
-    }
+    value.message(variables, SessionVariables::encode(sd, most_bytes - std::min(value.size(), most_bytes)));
     value.message(look, SessionLook::encode(sd)).message(grants, SessionGrants::encode(sd, stated_group));
     const Writer on_map = stays && block(sd).prev != nullptr ? Stay::encode(sd) : Writer();
     if (value.size() + on_map.size() > most_bytes_with_stay) {
-      report(std::string("The session of ") + sd.status.name + " exceeds 54,000 bytes, so a re-entry counts as a warp");
+      report_limit(std::string("the session of ") + sd.status.name +
+                   " exceeds 54,000 bytes, so a re-entry counts as a warp");
     } else if (!on_map.empty()) {
       value.message(stay, on_map);
     }
     if (value.size() + fights.size() > most_bytes_with_stay) {
-      report(std::string("The session of ") + sd.status.name + " exceeds 54,000 bytes, so its fights are not kept");
+      report_limit(std::string("the session of ") + sd.status.name +
+                   " exceeds 54,000 bytes, so its fights are not kept");
     } else {
       value.text(fight, fights.bytes());
     }

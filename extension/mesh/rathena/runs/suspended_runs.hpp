@@ -144,7 +144,7 @@ class SuspendedRuns {
   }
 
  private:
-  static constexpr std::size_t most_waits = 10000;
+  static constexpr std::size_t most_waits = 50000;
   /// The proxy answers within 30 s.
   static constexpr int32 longest_wait = 35000;
 

@@ -198,7 +198,9 @@ class LockGate : public Module {
   }
 
   static bool can_wait(const ScriptRun& run) {
-    return !context.suspended_runs.is_full() && context.script_runs.can_wait_for_lock(run);
+    if (!context.suspended_runs.is_full()) return context.script_runs.can_wait_for_lock(run);
+    report_limit("50,000 scripts are waiting, so one of '" + caller_of(*run.st) + "' goes on without its locks");
+    return false;
   }
 
   int32 wait(ScriptRun& run, SuspendedRuns::Continuation rest) {

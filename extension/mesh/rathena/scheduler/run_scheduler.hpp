@@ -143,7 +143,7 @@ class RunScheduler : public Module {
     run.st->state = RUN;
     if (!is_barred(run) || !context.script_runs.can_queue(run)) return begin(run);
     if (context.suspended_runs.is_full()) {
-      report("Ended a script of '" + caller_of(*run.st) + "': 10,000 scripts are waiting");
+      report_limit("50,000 scripts are waiting, so one of '" + caller_of(*run.st) + "' was ended");
       abandon(run);
       return SCRIPT_CMD_FAILURE;
     }

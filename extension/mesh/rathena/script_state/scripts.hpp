@@ -78,7 +78,6 @@ class Scripts : public Module {
       waiting_.note_startup();
       collect_differences(Origin::startup);
       instances_.restore(restoration);
-      globals_.restore(restoration, world_, (has_manifest_ && !is_screened_) || restoration.is_partial());
     } else if (phase == Phase::maps) {
       flags_.restore(restoration, world_);
       cells_.restore(restoration, world_);
@@ -100,7 +99,7 @@ class Scripts : public Module {
     instances_.show_windows();
     npcs_.scan();
     flags_.scan();
-    globals_.scan(budget);
+    globals_.scan();
     markets_.scan(budget);
   }
 
@@ -150,6 +149,7 @@ class Scripts : public Module {
   const Instances& instances() const { return instances_; }
   const LinkedFiles& linked_files() const { return npcs_.linked_files(); }
   NpcDirectory& directory() { return directory_; }
+  const std::uint64_t& loaded_world() const { return world_checksum_; }
   GlobalVariables& globals() { return globals_; }
   ScopedVariables& variables() { return variables_; }
   WaitingScripts& waiting() { return waiting_; }
@@ -165,7 +165,6 @@ class Scripts : public Module {
 
   void collect_differences(Origin origin) {
     instances_.survey();
-    globals_.collect(origin);
     variables_.collect(origin);
     npcs_.collect(origin);
     flags_.collect(origin);

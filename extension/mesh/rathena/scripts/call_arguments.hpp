@@ -81,8 +81,7 @@ class ScriptArray {
 
   std::uint32_t size() const {
     const std::string name = Variable{first_.u.num}.name();
-    return std::min<std::uint32_t>(script_array_highest_key(st_, nullptr, name.c_str(), first_.ref),
-                                   Argument::most_elements);
+    return script_array_highest_key(st_, nullptr, name.c_str(), first_.ref);
   }
 
  private:
@@ -123,7 +122,7 @@ struct LocalCommand {
 
   /// For a command that `summons`.
   std::uint32_t monsters_in(const Call& call) const {
-    return std::clamp<std::int64_t>(call.arguments[name == "monster" ? 5 : 7].number, 0, Argument::most_elements);
+    return std::clamp<std::int64_t>(requested_monsters(call), 0, Argument::most_elements);
   }
 
   /// The call that the running script makes.
@@ -148,7 +147,8 @@ struct LocalCommand {
     return call;
   }
 
-  /// Runs the command without a player, on behalf of the NPC `npc_id`. Throws `BadRecord` before it has any effect.
+  /// Runs the command without a player, on behalf of the NPC `npc_id`. Throws `BadRecord` before it has any effect,
+  /// or if it has only listed more than an answer can hold.
   Outcome run(const Call& call, int32 npc_id) const {
     require(call.fits(signature), "the arguments do not fit the command");
     script_code no_code{};
@@ -171,7 +171,11 @@ struct LocalCommand {
     function(st);
     Outcome outcome{true, st->state == END, st->stack->sp > st->end};
     if (outcome.has_result) outcome.result = value_of(st, *script_getdatatop(st, -1));
-    for (const auto& [index, array] : arrays) outcome.arrays[index] = changes(call.arguments[index], array);
+    for (const auto& [index, array] : arrays) {
+      require(fits_answer(array.size(), call), "its answer is too long");
+      outcome.arrays[index] = changes(call.arguments[index], array);
+    }
+    if (summons()) fits_answer(std::max<std::int64_t>(requested_monsters(call), 0), call);
     std::size_t position = Call::most_arguments;
     for (const char* variable : result_variables()) {
       const ScriptArray array(st, variable);
@@ -181,6 +185,17 @@ struct LocalCommand {
   }
 
  private:
+  std::int64_t requested_monsters(const Call& call) const { return call.arguments[name == "monster" ? 5 : 7].number; }
+
+  static bool fits_answer(std::size_t elements, const Call& call) {
+    const auto subject = [&call] {
+      return "the answer to `" + call.command + "`" + (call.npc.empty() ? "" : " of '" + call.npc + "'");
+    };
+    context.reports.measure(elements, Argument::most_elements, "elements", subject);
+    if (elements > Argument::most_elements) report_limit(subject() + " from another shard lists more than 2,000 units");
+    return elements <= Argument::most_elements;
+  }
+
   static void push(script_state* st, const Argument& argument, std::size_t index) {
     if (argument.is_array()) {
       const std::string name =

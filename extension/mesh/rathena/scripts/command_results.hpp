@@ -15,6 +15,7 @@ class CommandResults {
     for (const std::string& name : names) {
       if (!holds_result(name)) continue;
       std::vector<ScriptValue>& values = results.arrays_[name];
+      if (size_of(name) > most_elements) report_limit(name + " has more than 4,000 elements, and the rest is not kept");
       const uint32 count = std::min(size_of(name), most_elements);
       for (uint32 index = 0; index < count; ++index) values.push_back(VariableTable::read(element(name, index)));
     }

@@ -41,6 +41,9 @@ inline void set_goods(npc_data& npc, const Goods& goods, const std::vector<npc_d
   }
 }
 
+/// The longest list that fits into the packets of every kind of shop.
+inline constexpr std::size_t most_goods = 1500;
+
 inline std::string encode_goods(const npc_data& npc) {
   Writer list;
   for (uint16 index = 0; index < npc.u.shop.count; ++index) {
@@ -57,8 +60,6 @@ inline std::string encode_goods(const npc_data& npc) {
 
 /// Items that no longer exist are reported and left out.
 inline Goods decode_goods(const Reader& list, const npc_data& npc) {
-  // The longest list that fits into the packets of every kind of shop.
-  constexpr std::size_t most_goods = 1500;
   Goods goods;
   for (const Reader& entry : list.messages(1, most_goods)) {
     npc_item_list good{};

@@ -29,17 +29,12 @@ class VariableTable {
     }
   }
 
-  /// Changes the variable without a query, and notes its row.
-  void assign(Variable variable, const ScriptValue& value) {
-    const WithoutDatabase offline;
-    write(variable, value);
-    note(variable);
-  }
-
   /// The row may differ from the variable.
   void note(Variable variable) {
     if (variable.name()[1] != '@') stale_.insert(variable.uid);
   }
+
+  bool is_stale(Variable variable) const { return stale_.count(variable.uid) > 0; }
 
   static ScriptValue read(Variable variable) {
     if (!variable.is_text()) return {mapreg_readreg(variable.uid)};
@@ -49,7 +44,7 @@ class VariableTable {
 
   /// Returns whether rows remain.
   bool write_some() {
-    constexpr int rows_per_statement = 200;
+    constexpr int rows_per_statement = 500;
     std::string replaced;
     std::string deleted;
     for (int count = 0; count < rows_per_statement && !stale_.empty(); ++count) {

@@ -26,8 +26,12 @@ class ChannelDefinition {
     std::size_t count = 0;
     each_entry(channel.banned, [&](DBKey, DBData* data) {
       const auto& ban = *static_cast<const struct chan_banentry*>(db_data2ptr(data));
-      if (++count <= most_bans) value.message(9, Writer().number(1, ban.char_id).text(2, ban.char_name));
+      if (++count > most_bans) return;
+      value.message(count <= first_bans ? 9 : 11, Writer().number(1, ban.char_id).text(2, ban.char_name));
     });
+    const auto subject = [&channel] { return std::string("the channel #") + channel.name; };
+    context.reports.measure(count, most_bans, "bans", subject);
+    if (count > most_bans) report_limit(subject() + " has more than 1,000 bans, and the others hold only on one shard");
     for (uint16 index = 0; index < channel.group_count; ++index) {
       value.message(10, Writer().number(1, channel.groups[index]));
     }
@@ -45,7 +49,10 @@ class ChannelDefinition {
     settings_.char_id = value.number<uint32>(7);
     settings_.type = value.flag(8) ? CHAN_TYPE_PUBLIC : CHAN_TYPE_PRIVATE;
     require(settings_.name[0] != '\0', "a channel has no name");
-    for (const Reader& ban : value.messages(9, most_bans)) bans_[ban.number<uint32>(1)] = ban.text(2, NAME_LENGTH - 1);
+    for (const std::uint32_t field : {9, 11}) {
+      for (const Reader& ban : value.messages(field, most_bans))
+        bans_[ban.number<uint32>(1)] = ban.text(2, NAME_LENGTH - 1);
+    }
     for (const Reader& group : value.messages(10, most_groups)) groups_.push_back(group.number<uint16>(1));
   }
 
@@ -75,7 +82,9 @@ class ChannelDefinition {
   }
 
  private:
-  static constexpr std::size_t most_bans = 100;
+  static constexpr std::size_t most_bans = 1000;
+  /// Older extensions accept no more in field 9.
+  static constexpr std::size_t first_bans = 100;
   static constexpr std::size_t most_groups = 1000;
 
   Channel settings_{};

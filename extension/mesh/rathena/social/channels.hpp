@@ -40,10 +40,12 @@ class Channels : public Module {
     Writer list;
     each_channel([&](const Channel& channel) {
       if (db_size(channel.users) == 0 || channel.type != CHAN_TYPE_PRIVATE) return;
-      if (list.size() < most_list_bytes) {
-        list.message(1, ChannelDefinition::encode(channel));
+      const Writer definition = ChannelDefinition::encode(channel);
+      if (list.size() + definition.size() <= most_list_bytes) {
+        list.message(1, definition);
       } else {
-        report("Some private channels are not shared with other shards: their settings exceed 50,000 bytes");
+        report_limit(std::string("private channels have more than 50,000 bytes of settings, so #") + channel.name +
+                     " is not shared");
       }
     });
     context.relay.publish(Topic::channel_list, "channels", list.bytes());

@@ -81,7 +81,7 @@ class StandbySql : public Module {
     wrap_script_command(name, [this, is_for_logs](ScriptCommand original, script_state* st) -> int32 {
       if (is_promoted_ && (!context.other_shards.is_starting() || st->state == RERUNLINE)) return original(st);
       const char* statement = script_getstr(st, 2);
-      if (is_nodes_sql(statement) || is_harmless_sql(statement)) return assign(original, st);
+      if (is_nodes_sql(statement) || is_harmless_sql(statement)) return read(original, st);
       if (is_promoted_ && is_repetition(*st)) return push_result(st, 0);
       if (is_promoted_ && (playing() || !is_common(*st))) return original(st);
       deferred_bytes_ += strlen(statement);
@@ -89,17 +89,37 @@ class StandbySql : public Module {
       if (fits) {
         (is_common(*st) ? common_ : deferred_).push_back({caller_of(*st), statement, is_for_logs, true});
       } else {
-        report("Skipped an SQL statement: start-up scripts may write at most 16 MiB of SQL");
+        report_limit("start-up scripts write more than 16 MiB of SQL, so a statement of '" + caller_of(*st) +
+                     "' is skipped");
       }
       return push_result(st, fits ? 0 : -1);
     });
   }
 
-  /// Runs a command that may assign to a `$` variable.
+  /// Whether the running command may change a row of `mapreg`, which a standby must not.
+  bool is_kept_offline(script_state* st) const {
+    if (is_promoted_) return false;
+    const auto is_stored = [](std::string_view name) { return begins_with(name, "$") && !begins_with(name, "$@"); };
+    if (strcmpi(st->funcname, "setd") == 0) return is_stored(script_getstr(st, 2));
+    for (std::size_t index = 0; index < argument_count(st); ++index) {
+      const script_data& argument = argument_data(st, index);
+      if (data_isreference(&argument) && is_stored(Variable{argument.u.num}.name())) return true;
+    }
+    return false;
+  }
+
+  /// Runs a command that may assign to a `$` variable. Others keep their debug messages, which name a faulty script.
   int32 assign(ScriptCommand original, script_state* st) const {
-    if (is_promoted_) return original(st);
+    if (!is_kept_offline(st)) return original(st);
     const WithoutDatabase offline;
     return original(st);
+  }
+
+  int32 read(ScriptCommand original, script_state* st) const {
+    const bool hides_statement = is_kept_offline(st);
+    const int32 result = assign(original, st);
+    if (hides_statement && result != SCRIPT_CMD_SUCCESS) SqlResults::show_statement(script_getstr(st, 2));
+    return result;
   }
 
   bool is_promoted_ = false;

@@ -1,7 +1,6 @@
-// `$` and `$@` variables.
+// This process's `$` and `$@` variables, and their rows in its `mapreg` table.
 #pragma once
 
-#include "../../ledger.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/script_values.hpp"
 #include "../scripts/variable_table.hpp"
@@ -23,21 +22,20 @@ class GlobalVariables {
   void baseline() {
     read_table();
     // rAthena looks a variable up before it reads, changes or deletes it.
-    Accesses::attach(regs.vars, [this](DBMap*, DBKey key) { touch(key.i64); });
-    touch_all();
+    Accesses::attach(regs.vars, [this](DBMap*, DBKey key) {
+      if (!is_local({key.i64})) on_access(key.i64);
+    });
   }
 
-  /// A reload reads the table again, and so does plain rAthena after a stop.
+  /// A reload reads the table again, and so does plain rAthena after a stop. Only a table that lacks most rows, such as
+  /// a new host's, can take longer, and the next map-server writes the rest.
   void write_table() {
-    while (table_.write_some()) {
+    const Budget budget(std::chrono::seconds(2));
+    while (table_.write_some() && !budget.spent()) {
     }
   }
 
   void before_reload() {
-    // Another shard's restore may have changed the row of a variable that is not shared.
-    if (is_table_private_ && playing()) {
-      for (const auto& known : known_) table_.note({known.first});
-    }
     write_table();
     assigned_.clear();
     is_reloading_ = true;
@@ -45,66 +43,76 @@ class GlobalVariables {
 
   void after_reload() {
     is_reloading_ = false;
+    each([this](Variable variable) {
+      if (is_assigned(variable)) table_.note(variable);
+    });
+  }
+
+  /// Brings the `mapreg` table up to date, a few rows at a time.
+  void scan() {
+    if (gettick() >= next_table_write_ && !table_.write_some()) next_table_write_ = gettick() + table_interval;
+  }
+
+  /// Calls `visit(variable)` for each variable that is not local. `visit` may not add or remove one.
+  template <typename Visit>
+  void each(Visit visit) {
     each_entry(regs.vars, [&](DBKey key, DBData*) {
-      if (is_assigned({key.i64})) table_.note({key.i64});
+      if (!is_local({key.i64})) visit(Variable{key.i64});
     });
-    touch_all();
-    collect(Origin::startup);
   }
 
-  void collect(Origin origin) {
-    for (const int64 uid : std::exchange(touched_, {})) {
-      const std::string value = read({uid}).encode();
-      const auto known = known_.find(uid);
-      if (known == known_.end() ? value.empty() : known->second == value) continue;
-      set_or_erase(known_, uid, value);
-      if (!playing()) continue;
-      record({uid}, value, origin == Origin::play ? origin : initial_origin({uid}));
-      if (hidden_rows_.erase(uid) > 0) table_.note({uid});
+  static ScriptValue read(Variable variable) {
+    return value_of(Accesses::unobserved(regs.vars, db_i642key(variable.uid)));
+  }
+
+  /// Changes a variable at once, and its row later.
+  void assign(Variable variable, const ScriptValue& value) {
+    write(variable, value);
+    table_.note(variable);
+  }
+
+  /// A script has changed the variable, which rAthena writes to the table itself.
+  void note_change(Variable variable) {
+    if (hidden_rows_.erase(variable.uid) > 0) table_.note(variable);
+  }
+
+  /// Whether a reload has read an outdated value from the table.
+  bool has_stale_row(Variable variable) const { return table_.is_stale(variable) && !is_assigned(variable); }
+
+  bool is_table_private() const { return is_table_private_; }
+  static bool is_permanent(Variable variable) { return variable.name()[1] != '@'; }
+  /// Whether the start-up events decide the variable, and not the table.
+  bool is_from_startup(Variable variable) const { return !is_permanent(variable) || is_assigned(variable); }
+
+  /// Begins the restore. The start-up events of a standby delete no rows.
+  void note_deleted_rows() {
+    for (const auto& row : rows_) {
+      if (read({row.first}).encode().empty()) table_.note({row.first});
     }
   }
 
-  /// Without `has_records`, the table and OnInit are the start.
-  void restore(Restoration& restoration, World world, bool has_records) {
-    collect(Origin::startup);
-    std::unordered_set<int64> recorded;
-    restoration.each(RecordType::variable, [&](const Key& key, const Reader& record) {
-      require(key.map.empty(), "a global variable has no map");
-      const Variable variable = Variable::parse(key.name, "$");
-      require(!is_local(variable), "the variable is not replicated");
-      const Origin origin = Ledger::origin_of(record);
-      const ScriptValue value = ScriptValue::decode(record.message(Ledger::value_field), variable);
-      if (world == World::different && origin == Origin::startup && yields_to_startup(variable)) {
-        return context.records.erase(key);
-      }
-      recorded.insert(variable.uid);
-      const std::string encoded = value.encode();
-      write(variable, value);
-      context.records.put(key, Ledger::encode(encoded, origin));
-      if (encoded.empty()) deletions_.push_back(key);
-      plan_row(variable, encoded, origin);
-    });
-    for (const int64 uid : unrecorded(recorded)) {
-      const Variable variable{uid};
-      const Origin origin = initial_origin(variable);
-      if (has_records && (world == World::same || origin == Origin::table)) {
-        write(variable, {});
-        if (rows_.count(uid) > 0) hidden_rows_.insert(uid);
-        plan_row(variable, {}, Origin::table);
-      } else {
-        const std::string value = read(variable).encode();
-        record(variable, value, origin);
-        plan_row(variable, value, origin);
-      }
+  /// Gives a variable its value in the restore. Shards share the operator's table, so a row that differs only from
+  /// what was read earlier is not written back: the operator may have edited it.
+  void restore(Variable variable, const ScriptValue& value, bool is_from_play) {
+    const std::string encoded = value.encode();
+    if (read(variable).encode() != encoded) write(variable, value);
+    if (!is_permanent(variable)) return;
+    const auto row = std::lower_bound(rows_.begin(), rows_.end(), Row{variable.uid, 0});
+    const bool has_row = row != rows_.end() && row->first == variable.uid;
+    if (has_row ? row->second == digest_of(encoded) : encoded.empty()) return;
+    if (is_table_private_ || is_from_play || !has_row || (is_assigned(variable) && !encoded.empty())) {
+      table_.note(variable);
+    } else if (encoded.empty()) {
+      hidden_rows_.insert(variable.uid);
     }
-    rows_ = {};
   }
 
-  /// Brings the `mapreg` table up to date with the restored variables, a few rows at a time.
-  void scan(const Budget& budget) {
-    while (table_.write_some() && !budget.spent()) {
-    }
+  /// The earlier map-server may have written another value to the row since this process read it.
+  void note_recent_change(Variable variable, std::uint64_t unix_microseconds) {
+    if (static_cast<std::int64_t>(unix_microseconds / 1000) > started_at_ - clock_tolerance) table_.note(variable);
   }
+
+  void end_restore() { rows_ = std::vector<Row>(); }
 
   /// The results of built-in commands and the compiler's variables for `switch`.
   bool is_local(Variable variable) {
@@ -124,21 +132,19 @@ class GlobalVariables {
   }
 
   /// Told of each variable that may be about to change.
-  std::function<void(int64 uid)> on_access;
+  std::function<void(int64 uid)> on_access = [](int64) {};
 
  private:
   using Accesses = TableObserver<GlobalVariables, &DBMap::get>;
 
-  /// A deletion stays on record so that it reaches another host's table, and so that it outlasts a changed OnInit.
-  static constexpr std::size_t most_deletions = 10000;
+  /// A variable and the digest of its value.
+  using Row = std::pair<int64, std::size_t>;
 
-  static bool is_permanent(Variable variable) { return variable.name()[1] != '@'; }
+  static constexpr t_tick table_interval = 1000;
+  /// Between hosts, in milliseconds.
+  static constexpr std::int64_t clock_tolerance = 600000;
 
-  void touch(int64 uid) {
-    if (is_local({uid})) return;
-    touched_.insert(uid);
-    if (on_access) on_access(uid);
-  }
+  static std::size_t digest_of(const std::string& value) { return std::hash<std::string>()(value); }
 
   /// Notes which variables start-up assigns. Map-servers that share the table run `OnInit` at the same time, so
   /// rAthena's own INSERT would fail for all but one. The rows are written after the restore or the reload instead.
@@ -157,31 +163,12 @@ class GlobalVariables {
   void read_table() {
     if (std::exchange(has_read_table_, true)) return;
     each_entry(regs.vars, [&](DBKey key, DBData* data) {
-      if (is_permanent({key.i64})) rows_[key.i64] = value_of(data).encode();
+      if (is_permanent({key.i64})) rows_.emplace_back(key.i64, digest_of(value_of(data).encode()));
     });
-  }
-
-  void touch_all() {
-    for (const auto& known : known_) touched_.insert(known.first);
-    each_entry(regs.vars, [this](DBKey key, DBData*) { touch(key.i64); });
+    std::sort(rows_.begin(), rows_.end());
   }
 
   bool is_assigned(Variable variable) const { return assigned_.count(script_getvarid(variable.uid)) > 0; }
-  bool yields_to_startup(Variable variable) const { return !is_permanent(variable) || is_assigned(variable); }
-  Origin initial_origin(Variable variable) const {
-    return yields_to_startup(variable) ? Origin::startup : Origin::table;
-  }
-
-  /// What this process or its table holds without a record.
-  std::set<int64> unrecorded(const std::unordered_set<int64>& recorded) const {
-    std::set<int64> found;
-    for (const auto* values : {&known_, &rows_}) {
-      for (const auto& value : *values) {
-        if (recorded.count(value.first) == 0) found.insert(value.first);
-      }
-    }
-    return found;
-  }
 
   static ScriptValue value_of(DBData* data) {
     const auto* entry = static_cast<const mapreg_save*>(db_data2ptr(data));
@@ -189,23 +176,17 @@ class GlobalVariables {
     return entry->is_string ? ScriptValue{0, entry->u.str} : ScriptValue{entry->u.i};
   }
 
-  static ScriptValue read(Variable variable) {
-    return value_of(Accesses::unobserved(regs.vars, db_i642key(variable.uid)));
-  }
-
-  /// Changes a variable without a query, so that a restore does not wait for the database.
-  void write(Variable variable, const ScriptValue& value) {
-    const std::string encoded = value.encode();
-    if (read(variable).encode() == encoded) return;
-    set_or_erase(known_, variable.uid, encoded);
-    if (!encoded.empty()) {
+  /// Changes a variable without a query, so that the game does not wait for the database.
+  static void write(Variable variable, const ScriptValue& value) {
+    if (!value.encode().empty()) {
       skip_insert = true;
       VariableTable::write(variable, value);
       skip_insert = false;
-      // Otherwise rAthena's autosave would update the row, which `plan_row` decides about.
+      // Otherwise rAthena's autosave would update the row, which may be newer.
       static_cast<mapreg_save*>(i64db_get(regs.vars, variable.uid))->save = false;
       return;
     }
+    if (read(variable).encode().empty()) return;
     // Only rAthena can free the entry, and it runs no query if the entry has a temporary name.
     const Variable temporary{add_str(variable.is_text() ? "$@__sw_mesh$" : "$@__sw_mesh")};
     i64db_put(regs.vars, temporary.uid, i64db_get(regs.vars, variable.uid));
@@ -214,41 +195,17 @@ class GlobalVariables {
     VariableTable::write(temporary, {});
   }
 
-  void record(Variable variable, const std::string& value, Origin origin) {
-    const Key key{RecordType::variable, {}, variable.spelled()};
-    if (value.empty() && origin != Origin::play) return context.records.erase(key);
-    context.records.put(key, Ledger::encode(value, origin));
-    if (!value.empty()) return;
-    deletions_.push_back(key);
-    for (; deletions_.size() > most_deletions; deletions_.pop_front()) {
-      const std::string* stored = context.records.find(deletions_.front());
-      if (stored != nullptr && !Reader(*stored).has(Ledger::value_field)) context.records.erase(deletions_.front());
-    }
-  }
-
-  /// Shards share the operator's table, so a row that this shard has merely read is not written back.
-  void plan_row(Variable variable, const std::string& value, Origin origin) {
-    if (!is_permanent(variable)) return;
-    const auto row = rows_.find(variable.uid);
-    const bool differs = row == rows_.end() ? !value.empty() : row->second != value;
-    // After play, the earlier map-server may have changed the row since this process read it.
-    const bool is_outdated = differs && (is_table_private_ || origin != Origin::table || row == rows_.end());
-    if (is_outdated || origin == Origin::play) table_.note(variable);
-  }
-
-  std::unordered_set<int64> touched_;
-  /// The encoded value of each variable at the last `collect`.
-  std::unordered_map<int64, std::string> known_;
   /// By name id.
   std::vector<std::optional<bool>> is_local_;
   /// The ids of the `$` names that start-up has assigned.
   std::unordered_set<int32> assigned_;
-  /// The table as this process read it, until the restore.
-  std::unordered_map<int64, std::string> rows_;
+  /// The table as this process read it, in order, until the restore.
+  std::vector<Row> rows_;
   /// Rows of the table that this shard does not have as variables.
   std::unordered_set<int64> hidden_rows_;
   VariableTable table_;
-  std::deque<Key> deletions_;
+  t_tick next_table_write_ = 0;
+  const std::int64_t started_at_ = unix_now();
   /// A private table can be left from before a rollback, and a reload would bring its values back.
   const bool is_table_private_ = getenv("ATHENA_MESH_PRIVATE_DATABASE") != nullptr;
   bool has_read_table_ = false;

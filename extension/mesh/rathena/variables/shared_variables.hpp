@@ -1,8 +1,9 @@
 // Shares `$` and `$@` variables, and the `.` variables of code that exists on more than one shard.
 #pragma once
 
+#include "../../ledger.hpp"
+#include "../../variable_offers.hpp"
 #include "../scripts/other_shards.hpp"
-#include "../scripts/variable_table.hpp"
 #include "global_variables.hpp"
 #include "scoped_variables.hpp"
 
@@ -10,17 +11,19 @@ namespace mesh {
 
 /// A key is a global variable's name, or `.`, the owner, a tab and the name. The owner is `n` and an NPC, or `f` and a
 /// function. The variables of an NPC with a map are shared from the time that it is exported.
+///
+/// Only the bridge stores global variables. A variable has changed if it differs from `SharedValues::get`.
 class SharedVariables : public Module {
  public:
-  SharedVariables(GlobalVariables& globals, ScopedVariables& scoped) : globals_(globals), scoped_(scoped) {}
+  SharedVariables(GlobalVariables& globals, ScopedVariables& scoped, const std::uint64_t& world)
+      : globals_(globals), scoped_(scoped), world_(world) {}
 
   /// Whether scripts have added to the variable without its lock. The change then waits here, on top of those that arrive.
   std::function<bool(const std::string& key)> is_unlocked_counter = [](const std::string&) { return false; };
 
   void install() override {
-    table_.read_configuration();
     globals_.on_access = [this](int64 uid) {
-      if (!is_own_access_ && playing()) touched_globals_.insert(uid);
+      if (is_watching_) touched_globals_.insert(uid);
     };
     scoped_.on_assignment = [this](const std::string& place, const std::string& owner, int64 uid) {
       if (is_own_access_ || !playing() || owner.front() == 'i') return;
@@ -31,91 +34,98 @@ class SharedVariables : public Module {
     context.shared_values.spell = [](const std::string& key) {
       return is_permanent(key) ? get_str(add_str(key.substr(0, key.find('[')).c_str())) : "";
     };
+    context.shared_values.on_spelling = [](const std::string& key, const std::string& spelling) {
+      // rAthena keeps the first spelling that it sees.
+      if (!spelling.empty() && lower_case(spelling) == key.substr(0, key.find('['))) add_str(spelling.c_str());
+    };
+    context.shared_values.on_variable = [this](auto& key, auto& previous, auto& value) {
+      receive(key, previous, value);
+    };
+    context.shared_values.on_loaded = [this] { offers_.restart(); };
     context.relay.before_sending([this](bool is_urgent) { flush(is_urgent); });
-    for (const char* prefix : {"$", "."}) {
-      context.shared_values.on(prefix,
-                               [this](const std::string& key, const std::string& value) { receive(key, value); });
-    }
     context.shared_values.on(export_prefix, [this](const std::string& key, const std::string&) {
       exported_.insert('n' + key.substr(strlen(export_prefix)));
     });
-    context.relay.on(Topic::ready, [this](const RelayMessage&) { plan_seeds(); });
+  }
+
+  /// Nobody plays until the bridge has this process's values. It takes few of a volunteer's, and those slowly.
+  bool prepare(Restoration& restoration) override {
+    if (!context.shared_values.is_loaded()) return false;
+    compare_globals(restoration);
+    context.shared_values.maintain(gettick_nocache());
+    return context.relay.trust_class() != 0 || offer();
   }
 
   void restore(Phase phase, Restoration& restoration) override {
-    if (phase == Phase::variables) {
-      initial_ = read_all(true);
-    } else if (phase == Phase::done) {
-      known_ = read_all(false);
+    if (phase == Phase::early) {
       for (const Key& key : context.records.keys(RecordType::world)) {
         if (!SharedValues::owns(key)) continue;
         restoration.one(key,
                         [](const Key& found, const Reader& value) { context.shared_values.inherit(found, value); });
       }
+    } else if (phase == Phase::variables) {
+      compare_globals(restoration);
+      restore_globals();
+      initial_ = read_scoped(true);
+    } else if (phase == Phase::done) {
+      for (const auto& [key, value] : read_scoped(false)) {
+        if (context.shared_values.find(key) == nullptr) context.shared_values.assume(key, value);
+      }
+      each_value(".", [this](const std::string& key, const SharedValues::Entry& entry) { restore_scoped(key, entry); });
+      offers_.restart();
+      if (!context.relay.has_hello()) context.shared_values.measure();
     }
   }
 
   void scan(const Budget&) override {
-    const t_tick now = gettick();
     recently_written_.clear();
-    context.shared_values.maintain(now);
-    for (int count = 0; count < seeds_per_scan && !seeds_.empty() && context.relay.is_ready(); ++count) {
-      const auto seed = seeds_.extract(seeds_.begin());
-      if (context.shared_values.find(seed.key()) == nullptr) {
-        context.shared_values.propose(seed.key(), seed.mapped(), checksum());
-      }
-    }
-    if (now < next_table_write_) return;
-    const ScopedValue access(is_own_access_, true);
-    if (!table_.write_some()) next_table_write_ = now + table_interval;
+    context.shared_values.maintain(gettick());
+    offer();
   }
 
   void checkpoint() override { flush(true); }
 
-  void seal() override {
-    const ScopedValue access(is_own_access_, true);
-    while (table_.write_some()) {
-    }
-  }
-
   void before_reload() override {
     flush(true);
-    seal();
+    is_watching_ = false;
   }
 
-  /// A reload empties `$@` and `.` variables on every shard, but each shard runs only its own NPCs' OnInit.
+  /// A reload reads `$` variables from the table. It empties `$@` and `.` variables on every shard, but each shard runs
+  /// only its own NPCs' OnInit.
   void after_reload() override {
     touched_.clear();
-    seeds_.clear();
-    const Values fresh = read_all(false);
-    for (const auto& [key, value] : fresh) {
-      const SharedValues::Entry* entry = context.shared_values.find(key);
-      if (is_permanent(key)) {
-        touched_.insert(key);
-        continue;
+    Values fresh = read_scoped(false);
+    std::vector<Variable> differing;
+    globals_.each([&](Variable variable) {
+      const std::string value = GlobalVariables::read(variable).encode();
+      if (!GlobalVariables::is_permanent(variable)) {
+        fresh[variable.spelled()] = value;
+      } else if (value != context.shared_values.get(variable.spelled())) {
+        differing.push_back(variable);
       }
-      known_[key] = value;
-      if (entry == nullptr) {
-        seeds_[key] = value;
-      } else if (context.shared_values.get(key) != value || SharedValues::current(*entry).scripts == 0) {
-        context.shared_values.write(key, value, checksum());
-      }
-    }
-    for (const auto& [key, value] : Values(known_)) {
-      if (fresh.count(key) > 0) continue;
-      if (is_permanent(key)) {
-        touched_.insert(key);
-        continue;
-      }
-      known_.erase(key);
-      const SharedValues::Entry* entry = context.shared_values.find(key);
-      if (entry == nullptr || !locate(key) || locate(key)->is_guest) continue;
-      if (key.front() == '$' && SharedValues::current(*entry).scripts != 0) {
-        apply(key, context.shared_values.get(key));
-      } else {
+    });
+    for (const char* prefix : {"$", "."}) {
+      each_value(prefix, [&](const std::string& key, const SharedValues::Entry& entry) {
+        const std::optional<Location> at = SharedValues::current(entry).value.empty() ? std::nullopt : locate(key);
+        if (!at || at->is_guest || !read(*at).empty()) return;
+        if (is_permanent(key)) return differing.push_back(at->variable);
+        if (context.shared_values.find(key) == nullptr) return context.shared_values.assume(key, {});
+        if (key.front() == '$' && SharedValues::current(entry).scripts != 0)
+          return apply(*at, context.shared_values.get(key));
         context.shared_values.propose(key, {}, checksum());
-      }
+      });
     }
+    for (const Variable variable : differing) {
+      const std::string key = variable.spelled();
+      if (!globals_.has_stale_row(variable)) {
+        touched_.insert(key);
+        continue;
+      }
+      try_or_report("Ignored the shared variable " + key, [&] { apply(key, context.shared_values.get(key)); });
+    }
+    for (const auto& [key, value] : fresh) share_reloaded(key, value);
+    offers_.restart();
+    is_watching_ = true;
   }
 
   bool is_exported(const std::string& npc) const { return exported_.count('n' + npc) > 0; }
@@ -127,7 +137,6 @@ class SharedVariables : public Module {
     Values values;
     read_npc(*npc, values);
     for (const auto& [key, value] : values) {
-      known_[key] = value;
       const auto initial = initial_.find(key);
       context.shared_values.write(key, value, initial != initial_.end() && initial->second == value ? checksum() : 0);
     }
@@ -145,8 +154,6 @@ class SharedVariables : public Module {
   using Values = std::unordered_map<std::string, std::string>;
 
   static constexpr const char* export_prefix = "export\t";
-  static constexpr int seeds_per_scan = 200;
-  static constexpr t_tick table_interval = 1000;
 
   struct Location {
     Variable variable;
@@ -157,6 +164,8 @@ class SharedVariables : public Module {
 
   static std::uint64_t checksum() { return context.other_shards.scripts_checksum(); }
   static bool is_permanent(const std::string& key) { return key.front() == '$' && !begins_with(key, "$@"); }
+  /// This shard's name in `VariableOffers`.
+  static std::string shard() { return OtherShards::own_map(); }
   static std::string key_of(const std::string& owner, Variable variable) {
     return '.' + owner + '\t' + variable.spelled();
   }
@@ -181,10 +190,28 @@ class SharedVariables : public Module {
     return Location{variable, &code->local, npc != nullptr && is_guest(*npc)};
   }
 
-  std::string read(const Location& at) {
-    const ScopedValue access(is_own_access_, true);
-    if (at.scope == nullptr) return VariableTable::read(at.variable).encode();
+  static std::string read(const Location& at) {
+    if (at.scope == nullptr) return GlobalVariables::read(at.variable).encode();
     return at.scope->vars != nullptr ? ScriptValue::read(at.scope->vars, at.variable).encode() : std::string();
+  }
+
+  /// Throws `BadRecord`.
+  static ScriptValue decode(const std::string& value, Variable variable) {
+    const Reader fields(value);
+    require(!fields.has(variable.is_text() ? 1 : 2), "the value has the wrong type");
+    return {fields.integer(1), fields.text(2, Store::longest_value)};
+  }
+
+  template <typename Visit>
+  static void each_value(const char* prefix, Visit visit) {
+    context.shared_values.each(prefix, [&](const std::string& key, const SharedValues::Entry& entry) {
+      try {
+        visit(key, entry);
+      } catch (const BadRecord& error) {
+        report("Ignored the shared variable " + key + ": " + error.what());
+      }
+      return true;
+    });
   }
 
   static void read_code(const std::string& owner, const script_code* code, Values& values) {
@@ -200,13 +227,8 @@ class SharedVariables : public Module {
   }
 
   /// Without `has_all_npcs`, only what is shared.
-  Values read_all(bool has_all_npcs) {
-    const ScopedValue access(is_own_access_, true);
+  Values read_scoped(bool has_all_npcs) const {
     Values values;
-    each_entry(regs.vars, [&](DBKey key, DBData*) {
-      const Variable variable{key.i64};
-      if (!globals_.is_local(variable)) values[variable.spelled()] = VariableTable::read(variable).encode();
-    });
     each_npc([&](const npc_data& npc) {
       if (has_all_npcs || is_mapless(npc) || (is_exported(npc.exname) && !is_guest(npc))) read_npc(npc, values);
     });
@@ -216,116 +238,161 @@ class SharedVariables : public Module {
     return values;
   }
 
+  bool offer() { return offers_.advance(checksum(), shard(), world_, globals_.is_table_private()); }
+
+  /// Decides what the table and the start-up events of this process add to the bridge's global variables.
+  void compare_globals(Restoration& restoration) {
+    if (std::exchange(has_compared_, true)) return;
+    globals_.note_deleted_rows();
+    const bool has_records = !context.records.keys(RecordType::variable).empty();
+    const std::unordered_set<int64> recorded = take_records(restoration);
+    const bool knows_table = has_records || offers_.has_table(globals_.is_table_private());
+    const bool knows_startup = offers_.has_startup(shard(), world_);
+    std::vector<Variable> deleted;
+    globals_.each([&](Variable variable) {
+      const std::string key = variable.spelled();
+      const std::string value = GlobalVariables::read(variable).encode();
+      if (context.shared_values.find(key) != nullptr) return offers_.renew(key, value, checksum());
+      const bool is_known = globals_.is_from_startup(variable) ? knows_startup : knows_table;
+      if (is_known && recorded.count(variable.uid) == 0) return deleted.push_back(variable);
+      context.shared_values.assume(key, value);
+    });
+    for (const Variable variable : deleted) globals_.restore(variable, {}, false);
+  }
+
+  /// Older extensions keep a copy of all global variables in the shard's records. Returns those that the bridge lacks.
+  std::unordered_set<int64> take_records(Restoration& restoration) {
+    std::unordered_set<int64> taken;
+    restoration.each(RecordType::variable, [&](const Key& key, const Reader& record) {
+      context.records.erase(key);
+      if (context.shared_values.find(key.name) != nullptr || Ledger::origin_of(record) == Origin::startup) return;
+      const Variable variable = Variable::parse(key.name, "$");
+      require(!globals_.is_local(variable), "the variable is not replicated");
+      globals_.restore(variable, ScriptValue::decode(record.message(Ledger::value_field), variable), true);
+      taken.insert(variable.uid);
+    });
+    return taken;
+  }
+
+  void restore_globals() {
+    each_value("$", [this](const std::string& key, const SharedValues::Entry& entry) {
+      const SharedValue& shared = SharedValues::current(entry);
+      const Variable variable = locate(key)->variable;
+      const bool is_from_play = shared.scripts == 0 && shared.stamp != 0;
+      globals_.restore(variable, decode(shared.value, variable), is_from_play);
+      if (is_from_play) globals_.note_recent_change(variable, shared.stamp);
+    });
+    globals_.end_restore();
+    is_watching_ = true;
+  }
+
+  void restore_scoped(const std::string& key, const SharedValues::Entry& entry) {
+    const std::optional<Location> at = locate(key);
+    if (!at) return;
+    apply(*at, SharedValues::current(entry).value);
+    const auto initial = initial_.find(key);
+    if (!at->is_guest) offers_.renew(key, initial != initial_.end() ? initial->second : std::string(), checksum());
+  }
+
+  void share_reloaded(const std::string& key, const std::string& value) {
+    const SharedValues::Entry* entry = context.shared_values.find(key);
+    if (entry == nullptr) return context.shared_values.assume(key, value);
+    if (SharedValues::current(*entry).value == value && SharedValues::current(*entry).scripts != 0) return;
+    if (context.shared_values.is_congested()) {
+      touched_.insert(key);
+    } else {
+      context.shared_values.write(key, value, checksum());
+    }
+  }
+
+  void collect_globals() {
+    for (const int64 uid : std::exchange(touched_globals_, {})) {
+      std::string key = Variable{uid}.spelled();
+      if (GlobalVariables::read({uid}).encode() != context.shared_values.get(key)) touched_.insert(std::move(key));
+    }
+  }
+
   /// Only the net change of a round of the main loop is sent. Unless other messages or changes depend on it, a variable
   /// that keeps changing is sent once per scan.
   void flush(bool is_urgent) {
     if (context.other_shards.is_starting()) return;
-    for (const int64 uid : std::exchange(touched_globals_, {})) touched_.insert(Variable{uid}.spelled());
+    collect_globals();
     bool has_sent = false;
-    for (const std::string& key : std::exchange(touched_, {})) {
-      if (is_unlocked_counter(key) || (!is_urgent && recently_written_.count(key) > 0)) {
-        touched_.insert(key);
-      } else if (send_change(key)) {
-        recently_written_.insert(key);
+    for (auto next = touched_.begin(); next != touched_.end() && !context.shared_values.is_congested();) {
+      const auto key = next++;
+      if (is_unlocked_counter(*key) || (!is_urgent && recently_written_.count(*key) > 0)) continue;
+      if (send_change(*key, context.shared_values.get(*key))) {
+        recently_written_.insert(*key);
         has_sent = true;
       }
+      touched_.erase(key);
     }
     if (has_sent && !is_urgent && !touched_.empty()) flush(true);
   }
 
-  /// Keeps what scripts have added since the last shared value.
-  void apply_below_change(const std::string& key, const std::string& value) {
+  /// Returns whether the variable differs from `known`, and was sent. A value that is too large to share is undone.
+  bool send_change(const std::string& key, const std::string& known) {
+    bool is_sent = false;
+    try_or_report("Did not share the variable " + key, [&] {
+      const std::optional<Location> at = locate(key);
+      if (!at || read(*at) == known) return;
+      if (at->scope == nullptr) globals_.note_change(at->variable);
+      is_sent = context.shared_values.write(key, read(*at));
+      if (!is_sent) apply(*at, context.shared_values.get(key));
+    });
+    return is_sent;
+  }
+
+  void receive(const std::string& key, const std::string& previous, const std::string& value) {
     const std::optional<Location> at = locate(key);
     if (!at) return;
+    if (is_unlocked_counter(key)) return apply_below_change(key, *at, previous, value);
+    const bool is_touched =
+        touched_.erase(key) > 0 || (at->scope == nullptr && touched_globals_.count(at->variable.uid) > 0);
+    if (!is_touched || !send_change(key, previous)) apply(*at, value);
+  }
+
+  /// Keeps what scripts have added since the last shared value.
+  void apply_below_change(const std::string& key, const Location& at, const std::string& previous,
+                          const std::string& value) {
     const auto number = [](const std::string& encoded) {
       return static_cast<std::uint64_t>(Reader(encoded).integer(1));
     };
-    const auto known = known_.find(key);
-    const std::uint64_t change = number(read(*at)) - (known != known_.end() ? number(known->second) : 0);
-    apply(key, value);
+    const std::uint64_t change = number(read(at)) - number(previous);
+    apply(at, value);
     if (change == 0) return;
-    assign(*at, {static_cast<int64>(number(value) + change)});
+    apply(at, ScriptValue{static_cast<int64>(number(value) + change)}.encode());
     touched_.insert(key);
   }
 
-  bool send_change(const std::string& key) {
-    std::optional<Location> at;
-    try_or_report("Did not share the variable " + key, [&] { at = locate(key); });
-    if (!at) return false;
-    const std::string value = read(*at);
-    const auto known = known_.find(key);
-    if (known != known_.end() ? known->second == value : value.empty()) return false;
-    set_or_erase(known_, key, value);
-    context.shared_values.write(key, value);
-    return true;
-  }
-
-  void receive(const std::string& key, const std::string& value) {
-    if (const SharedValues::Entry* entry = is_permanent(key) ? context.shared_values.find(key) : nullptr) {
-      // rAthena keeps the first spelling that it sees.
-      const std::string& spelling = SharedValues::current(*entry).spelling;
-      if (lower_case(spelling) == key.substr(0, key.find('['))) add_str(spelling.c_str());
-    }
-    if (is_unlocked_counter(key)) return apply_below_change(key, value);
-    if (touched_.erase(key) > 0 && send_change(key)) return;
-    apply(key, value);
-    if (!has_seeded_) renew(key, value);
-  }
-
   void apply(const std::string& key, const std::string& value) {
-    const std::optional<Location> at = locate(key);
-    if (!at) return;
-    const Reader fields(value);
-    require(!fields.has(at->variable.is_text() ? 1 : 2), "the value has the wrong type");
-    const ScriptValue decoded{fields.integer(1), fields.text(2, Store::longest_value)};
-    set_or_erase(known_, key, decoded.encode());
-    if (read(*at) != decoded.encode()) assign(*at, decoded);
+    if (const std::optional<Location> at = locate(key)) apply(*at, value);
   }
 
-  void assign(const Location& at, const ScriptValue& value) {
+  void apply(const Location& at, const std::string& value) {
+    const ScriptValue decoded = decode(value, at.variable);
+    if (read(at) == decoded.encode()) return;
+    if (at.scope == nullptr) return globals_.assign(at.variable, decoded);
     const ScopedValue access(is_own_access_, true);
-    if (at.scope == nullptr) return table_.assign(at.variable, value);
     if (at.scope->vars == nullptr) at.scope->vars = i64db_alloc(DB_OPT_RELEASE_DATA);
-    value.write(*at.scope, at.variable);
-  }
-
-  /// A value that no script has changed during play yields to an edited OnInit, and to the operator's table.
-  void renew(const std::string& key, const std::string& value) {
-    const SharedValues::Entry* entry = context.shared_values.find(key);
-    if (entry == nullptr || SharedValues::current(*entry).scripts == 0) return;
-    const bool prefers_table = is_permanent(key) && context.relay.trust_class() == 0 && entry->writer_class != 0;
-    if (SharedValues::current(*entry).scripts == checksum() && !prefers_table) return;
-    const auto initial = initial_.find(key);
-    const std::optional<Location> at = locate(key);
-    // Another shard's NPC may have assigned a global variable.
-    if (!at || at->is_guest || (initial == initial_.end() && at->scope == nullptr)) return;
-    const std::string own = initial != initial_.end() ? initial->second : std::string();
-    if (own != value) context.shared_values.propose(key, own, checksum());
-  }
-
-  void plan_seeds() {
-    has_seeded_ = true;
-    for (const auto& [key, value] : known_) {
-      if (context.shared_values.find(key) == nullptr) seeds_[key] = value;
-    }
+    decoded.write(*at.scope, at.variable);
   }
 
   GlobalVariables& globals_;
   ScopedVariables& scoped_;
-  VariableTable table_;
-  /// What the table and the start-up events of this process produced.
+  /// The checksum of the loaded scripts and maps.
+  const std::uint64_t& world_;
+  VariableOffers offers_{context.shared_values, context.relay};
+  /// The `.` variables as the start-up events of this process left them.
   Values initial_;
-  /// The values that this process has sent or received.
-  Values known_;
-  /// Values of this process that the bridge lacks.
-  std::map<std::string, std::string> seeds_;
   std::unordered_set<int64> touched_globals_;
   std::set<std::string> touched_;
   std::unordered_set<std::string> recently_written_;
   std::unordered_set<std::string> exported_;
-  t_tick next_table_write_ = 0;
-  bool has_seeded_ = false;
-  /// rAthena's tables report the module's own reads and writes too.
+  bool has_compared_ = false;
+  /// From the restore on, except in a reload.
+  bool is_watching_ = false;
+  /// rAthena's tables report the module's own writes too.
   bool is_own_access_ = false;
 };
 

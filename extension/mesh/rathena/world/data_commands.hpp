@@ -237,7 +237,7 @@ class DataCommands : public Module {
                               slot == 1 || slot == 2 ? static_cast<std::uint32_t>(slot) : 0};
     const int32 result = original(st);
     if (change.script.size() > DataChange::longest_script) {
-      report("An item's new script is neither shared nor kept: it has more than 50,000 bytes");
+      report_limit("an item's script from `setitemscript` has more than 50,000 bytes, and is neither shared nor kept");
     } else if (has_returned_true(st)) {
       make(subject, change, *st);
     }

@@ -9,9 +9,11 @@ package struct PermanentVariable: Hashable, Sendable {
   /// As the table stores it. Empty for a deleted variable.
   package let value: [UInt8]
 
+  static func isPermanent(_ key: [UInt8]) -> Bool { key.first == UInt8(ascii: "$") && !key.starts(with: "$@".utf8) }
+
   /// Nil for another kind of value, and for one that no script has changed during play.
   init?(key: [UInt8], body: [UInt8]) throws(WireError) {
-    guard key.first == UInt8(ascii: "$"), !key.starts(with: "$@".utf8) else { return nil }
+    guard Self.isPermanent(key) else { return nil }
     let shared = try RecordFields(bytes: body)
     guard shared.numbers[2] ?? 0 == 0, !body.isEmpty else { return nil }
     let parts = key.split(separator: UInt8(ascii: "["), maxSplits: 1)
