@@ -68,16 +68,18 @@ struct Call {
   std::vector<Argument> arguments;
   /// From `PromisedIds`, for the monsters that the call summons. 0 if the receiver chooses their ids.
   std::uint32_t first_serial = 0;
+  /// Unless 0, it decides the random kinds and cells of these monsters, so that the caller knows them too.
+  std::uint32_t seed = 0;
 
   Writer encode() const {
     Writer value;
-    value.text(1, command).text(2, npc).number(4, first_serial);
+    value.text(1, command).text(2, npc).number(4, first_serial).number(5, seed);
     for (const Argument& argument : arguments) value.message(3, argument.encode());
     return value;
   }
 
   static Call decode(const Reader& value) {
-    Call call{value.text(1, 40), value.text(2, 60), {}, value.number<std::uint32_t>(4)};
+    Call call{value.text(1, 40), value.text(2, 60), {}, value.number<std::uint32_t>(4), value.number<std::uint32_t>(5)};
     for (const Reader& entry : value.messages(3, most_arguments)) call.arguments.push_back(Argument::decode(entry));
     return call;
   }

@@ -10,11 +10,17 @@ extern std::mt19937 generator;
 
 namespace mesh {
 
+class SeededDraws {
+ public:
+  explicit SeededDraws(std::uint64_t seed) : seeded_(generator, std::mt19937(static_cast<uint32>(seed))) {}
+
+ private:
+  const ScopedValue<std::mt19937> seeded_;
+};
+
 inline int32 draw_with_seed(std::uint64_t seed, ScriptCommand command, script_state* st) {
-  const std::mt19937 own = std::exchange(generator, std::mt19937(static_cast<uint32>(seed)));
-  const int32 result = command(st);
-  generator = own;
-  return result;
+  const SeededDraws draws(seed);
+  return command(st);
 }
 
 }  // namespace mesh

@@ -102,16 +102,24 @@ class StartUpCalls {
   }
 
   void run(const RelayMessage& message) {
-    std::map<std::string_view, std::uint64_t> repetitions;
+    std::map<std::string, std::uint64_t> repetitions;
     for (const std::string_view bytes : Reader(message.body).elements(1, chunk_size)) {
-      const std::uint64_t digest = Fingerprint().add_text(bytes).add(++repetitions[bytes]).value();
+      const Call call = Call::decode(Reader(bytes));
+      // Each start of the caller draws another seed.
+      const std::string same = call.seed != 0 ? without_seed(call) : std::string(bytes);
+      const std::uint64_t digest = Fingerprint().add_text(same).add(++repetitions[same]).value();
       const Key key{RecordType::world, {}, done_prefix + std::to_string(digest)};
       if (context.records.contains(key)) continue;
       require(done_count_ < most_calls, "this map-server has run 50,000 start-up calls");
-      if (!runner_(Call::decode(Reader(bytes)), message)) continue;
+      if (!runner_(call, message)) continue;
       context.records.put(key, Writer().flag(1, true));
       ++done_count_;
     }
+  }
+
+  static std::string without_seed(Call call) {
+    call.seed = 0;
+    return call.encode().bytes();
   }
 
   Runner runner_;

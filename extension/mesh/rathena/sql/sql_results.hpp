@@ -20,8 +20,10 @@ class SqlResults {
 
   static void show_error(const SqlAnswer& answer, const char* statement) {
     ShowSQL("DB error - %s\n", answer.text.c_str());
-    ShowDebug("at %s:%d - %s\n", __FILE__, __LINE__, statement);
+    show_statement(statement);
   }
+
+  static void show_statement(const char* statement) { ShowDebug("at %s:%d - %s\n", __FILE__, __LINE__, statement); }
 
   /// For rows and the database's errors.
   static int32 deliver(script_state* st, const SqlAnswer& answer) {

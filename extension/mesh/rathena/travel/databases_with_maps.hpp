@@ -21,6 +21,11 @@ class DatabasesWithMaps : public Module {
     extend(quest_db);
   }
 
+  /// Whether the world has the map on another shard. This is known before any shard runs.
+  static bool is_elsewhere(uint16 index) {
+    return std::find(other_maps_.begin(), other_maps_.end(), index) != other_maps_.end();
+  }
+
  private:
   /// The node writes one such comment for each map of another shard.
   static constexpr std::string_view marker = "// elsewhere: ";

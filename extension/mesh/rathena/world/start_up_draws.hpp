@@ -12,9 +12,12 @@ namespace mesh {
 class StartUpDraws : public Module {
  public:
   void install() override {
-    wrap_script_commands(Outlook::drawing_commands, [this](ScriptCommand original, script_state* st) {
-      return is_common_start_up(*st) ? draw(original, st) : original(st);
-    });
+    context.common_seed = [this](const script_state& st) { return next_seed(st); };
+    const auto draw = [this](ScriptCommand original, script_state* st) {
+      return is_common_start_up(*st) ? draw_with_seed(next_seed(*st), original, st) : original(st);
+    };
+    wrap_script_commands(Outlook::drawing_commands, draw);
+    wrap_script_command("getfreecell", draw);
     // Each shard shows its own players what such an event broadcasts.
     wrap_script_commands({"atcommand", "charcommand", "useatcmd"}, [this](ScriptCommand original, script_state* st) {
       const ScopedValue repeated(is_repeated_everywhere_, is_common_start_up(*st));
@@ -54,13 +57,13 @@ class StartUpDraws : public Module {
     }
   }
 
-  int32 draw(ScriptCommand original, script_state* st) {
+  std::uint64_t next_seed(const script_state& st) {
     Fingerprint place;
-    place.add(context.other_shards.scripts_checksum()).add_text(map_id2nd(st->oid)->exname).add(st->pos);
+    place.add(context.other_shards.scripts_checksum()).add_text(caller_of(st)).add(st.pos);
     // A deploy reaches the shards at different times, and standbys draw before they know any shared value.
     if (scripts_ == context.other_shards.scripts_checksum()) place.add_text(context.shared_values.get(seed_key));
     const std::uint64_t count = ++draws_[place.value()];
-    return draw_with_seed(place.add(count).value(), original, st);
+    return place.add(count).value();
   }
 
   /// Of the running start-up or reload.
