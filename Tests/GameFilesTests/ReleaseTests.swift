@@ -166,6 +166,19 @@ struct ReleaseTests {
     #expect((ScriptReload.obstacle(in: Array(script.utf8)) == nil) == isSafe)
   }
 
+  @Test func errorsOfAScriptNameItsNPC() {
+    let output = """
+      [Error]: buildin_setunitdata: Unit with ID '0' is not found.
+      [Warning]: Script command 'setunitdata' returned failure.
+      [Debug]: Source (NPC): Breeder (invisible/not on a map)
+      [Debug]: Source (NPC): Breeder is located in: npc/a.txt
+      [Error]: no script
+      [Warning]: buildin_getmapflag: Invalid map name x.
+      [Debug]: Source (NPC): Other at prontera (1,2)
+      """
+    #expect(LoadError.all(in: Array(output.utf8)).map(\.source) == ["Breeder is located in: npc/a.txt", nil])
+  }
+
   @Test func errorsOfAMapServerHaveFileAndLine() {
     let output = """
       [Status]: Loading NPC file: npc/a.txt\r[Error]: \u{7}\n\

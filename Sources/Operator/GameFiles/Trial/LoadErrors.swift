@@ -9,7 +9,13 @@ package struct LoadError: Sendable {
   /// These follow the error that they explain.
   private static let continuations: [String] = ["Occurred in file", "There is likely a syntax", "Error message:"]
 
+  private static let sourceMark: String = "Source (NPC): "
+
   private var text: [[UInt8]] = []
+  private var sourceText: [UInt8]?
+
+  /// The NPC whose script has caused the error, with its file or its place.
+  package var source: String? { sourceText.map { String(decoding: $0, as: UTF8.self).printable(limit: 200) } }
 
   package var lines: [String] { text.map { String(decoding: $0, as: UTF8.self).printable(limit: 200) } }
 
@@ -40,7 +46,7 @@ package struct LoadError: Sendable {
 
   /// The errors in a map-server's console output, in order.
   package static func all(in output: [UInt8]) -> [LoadError] {
-    var (errors, isOpen) = ([LoadError](), false)
+    var (errors, isOpen, awaitsSource) = ([LoadError](), false, false)
     for whole in RuleText.lines(output) {
       var line = Array(whole)
       if let start = RuleText.offset(of: tag, in: line) {
@@ -48,9 +54,16 @@ package struct LoadError: Sendable {
         if errors.isEmpty || !continuations.contains(where: { line.starts(with: $0.utf8) }) {
           errors.append(LoadError())
         }
-        isOpen = true
+        (isOpen, awaitsSource) = (true, true)
       } else if line.first == UInt8(ascii: "[") {
         isOpen = false
+        // rAthena names the script in debug lines, after a warning that its command has failed.
+        let isDetail: Bool =
+          RuleText.offset(of: "Debug]:", in: line) != nil || RuleText.offset(of: "returned failure", in: line) != nil
+        awaitsSource = awaitsSource && isDetail
+        if awaitsSource, let start = RuleText.offset(of: sourceMark, in: line) {
+          errors[errors.count - 1].sourceText = Array(line[(start + sourceMark.utf8.count)...].prefix(byteLimit))
+        }
       }
       guard isOpen, !line.isEmpty, errors[errors.count - 1].text.count < lineLimit else { continue }
       errors[errors.count - 1].text.append(line.prefix(byteLimit).map { max($0, 0x20) })

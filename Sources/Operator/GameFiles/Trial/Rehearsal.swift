@@ -83,12 +83,19 @@ package struct Rehearsal {
   }
 
   private mutating func compareErrors(of runs: [Run], with known: Set<[UInt8]>) {
+    var hasWarned = false
     for run in runs {
       let new = run.errors.filter { !known.contains($0.identity) }
       guard let first = new.first else { continue }
+      let count: String = Plural.of(new.count, "error")
+      let script: String = (first.source ?? first.place).map { " (script: \($0))" } ?? ""
       warnings.append(
-        "unlike a single map-server, the shard \(run.shard) reports \(Plural.of(new.count, "error")) (\(run.log)): "
-          + first.lines[0])
+        "unlike a single map-server, the shard \(run.shard) reports \(count) (\(run.log)): \(first.lines[0])\(script)")
+      hasWarned = true
     }
+    guard hasWarned else { return }
+    warnings.append(
+      "if such a script needs a map or an NPC of another shard at its start, give its NPC a map, "
+        + "and keep both maps in one shard: see docs/reference/shards.md")
   }
 }
