@@ -53,10 +53,11 @@ struct OldDatabase {
     let (shard, far) = (try mesh.shard(of: "geffen"), players[1])
     var wins: Int = 0
     func check() throws {
+      try game.meshed.awaitAnswers()
       try far.ask("win")
       wins += 1
       try expect(far, "wins", "\(wins) 1 \(wins)")
-      try game.loop.wait(for: "the change on another shard") { try players[0].ask("wins") == "\(wins) 1 0" }
+      try game.loop.wait(for: "the change on another shard") { try players[0].insist("wins") == "\(wins) 1 0" }
       for player in players { try expectSums(player, wins: wins) }
     }
     func awaitReturn(after disturbance: () throws -> Void) throws {
@@ -110,8 +111,9 @@ struct OldDatabase {
       try mesh.pin(shard, to: mesh.hosts[1])
       try game.meshed.reconnect()
       try check()
-      let counts = try mesh.rathena.query("SELECT (SELECT COUNT(*) FROM `char`), (SELECT COUNT(*) FROM guild)")
-      guard counts == ["\(variables / 3 + players.count)\t\(variables / 150)"] else { throw LabError("has \(counts)") }
+      let counts = try mesh.rathena.query(
+        "SELECT COUNT(*), COUNT(DISTINCT guild_id) FROM `char` JOIN guild USING (guild_id)")
+      guard counts == ["\(variables / 3)\t\(variables / 150)"] else { throw LabError("has \(counts)") }
     }
   }
 
