@@ -19,6 +19,8 @@ import extension_adapter
 
 # The sources that include the hook files.
 UNITS: tuple[str, ...] = ("atcommand.cpp", "script.cpp")
+# An installation has a source for each header of `units`. One source for all of them is quicker to check.
+JOINED_UNITS: str = "athena_mesh.cpp"
 # These use what is private to a unit, and cannot compile without it.
 PARTS_OF_UNITS: tuple[str, ...] = ("atcommand_access.hpp", "script_access.hpp", "own_ports.hpp")
 TIDY_SETTINGS: Path = Path(__file__).resolve().with_name("clang-tidy.yml")
@@ -101,6 +103,9 @@ def make_view(tree: Path, extension: Path, view: Path) -> None:
         own = re.sub(INSTALLED_BLOCK, b"", (custom / hook.name).read_bytes()).removeprefix(b"\xef\xbb\xbf")
         (custom / hook.name).unlink()
         (custom / hook.name).write_bytes(hook.read_bytes() + own)
+    headers = sorted(header.name for header in extension.glob("mesh/rathena/units/*.hpp"))
+    lines = [f"#include <custom/mesh/rathena/units/{name}>\n" for name in headers]
+    (view / "src/map" / JOINED_UNITS).write_text("".join(lines))
 
 
 def problems(output: str, extension: Path, view: Path) -> list[str]:
@@ -182,7 +187,7 @@ def run_checks(tree: Path, extension: Path, scratch: Path) -> Iterator[tuple[str
     view = scratch / "view"
     options = ["-I", str(view / "src"), *options_in_view(read_build(tree), tree, view)]
     make_view(tree, extension, view)
-    units = {str(view / "src/map" / unit): scratch / f"{unit}.d" for unit in UNITS}
+    units = {str(view / "src/map" / unit): scratch / f"{unit}.d" for unit in (*UNITS, JOINED_UNITS)}
     for source, rule in units.items():
         # Without the tracking, a warning in one of the tree's macros is located where the macro is used.
         command = ["g++", "-fsyntax-only", "-Wall", "-Wextra", "-ftrack-macro-expansion=0", "-MD", "-MF", str(rule)]
@@ -196,7 +201,7 @@ def run_checks(tree: Path, extension: Path, scratch: Path) -> Iterator[tuple[str
     yield "every header of extension/mesh/rathena is compiled", missed
     yield "no call bypasses the adapter", extension_adapter.check(extension, tree)
     command = [*separate_headers(view), *options]
-    yield "each header compiles alone", check(command, scratch / f"{UNITS[0]}.d", extension, view)
+    yield "each header compiles alone", check(command, scratch / f"{JOINED_UNITS}.d", extension, view)
     for source, rule in units.items():
         command = ["clang-tidy", "--quiet", f"--config-file={TIDY_SETTINGS}", source, "--", "-w", *options]
         yield f"clang-tidy accepts the extension in {Path(source).name}", check(command, rule, extension, view)

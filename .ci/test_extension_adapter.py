@@ -26,7 +26,8 @@ class Adapter(unittest.TestCase):
 
     def test_optional_features_stand_alone_and_are_documented(self) -> None:
         folder = ROOT / "extension/mesh/rathena"
-        table, modules = (folder / "optional.hpp").read_text(), (folder / "modules.hpp").read_text()
+        table = (folder / "optional.hpp").read_text()
+        modules = "".join(file.read_text() for file in folder.glob("units/*.hpp"))
         sources = "".join(file.read_text() for file in folder.rglob("*.hpp"))
         included = re.findall(r'#include "(?:.*/)?(.*)"', sources)
         features = re.findall(r'// (.*)\n#ifndef MESH_WITHOUT_(\w+)\n#include "(.*)"\n#endif', table)

@@ -8,7 +8,7 @@ SOURCES: Path = Path(__file__).resolve().parent.parent / "extension/mesh"
 
 KNOWN: dict[str, str] = {
     # The context, and the start of the extension
-    "extension.hpp": "context has_started runtime",
+    "start.hpp": "context has_started runtime",
     "atcommand_access.hpp": "entry",
     # Signal handlers
     "crash_notes.hpp": "own_stack mark_ describe_ symbols_ earlier_ frames_ escape_ is_in_step_ has_written_ "
@@ -41,7 +41,8 @@ KNOWN: dict[str, str] = {
     "departures.hpp": "before_crossing requests_ warps_ has_new_warp_ checks_cell_",
     "duel_seat.hpp": "seating_",
     "remote_maps.hpp": "published_",
-    "sessions.hpp": "on_departure on_logout changed_tables_",
+    "session_listeners.hpp": "on_departure on_logout",
+    "sessions.hpp": "changed_tables_",
 }
 
 
@@ -52,11 +53,11 @@ def mutable_globals(text: str) -> list[str]:
     while count:
         text, count = re.subn(r"(?<=\w)<[^<>;{}]*>", "", text)
     text = re.sub(r"\(\*(\w+)\)\([^()]*\)", r"* \1", text)
-    start = r"(?m)(?:^(?!(?:class|struct|enum|union|namespace|using|extern)\b)(?=\w)|\b(?=static |thread_local ))"
+    start = r"(?m)(?:^(?!(?:class|struct|enum|union|namespace|using|extern|template class)\b)(?=\w)|\b(?=static |thread_local ))"
     found: list[str] = []
     for kind, name, end in re.findall(start + r"([\w:*&\s]+\s)(\w+)( =|[;{\[]|\([^;{]*\);)", text):
         # A declared function has no parameters, or a type and a name in its first one.
-        is_function = re.match(r"\((\)|[\w:*&]+ \w)", end) and not re.search(r"\b(static|inline)\b", kind)
+        is_function = re.match(r"\((?!new )(\)|[\w:*&]+ \w)", end)
         is_constant = all(re.search(r"\bconst\b", part) for part in kind.split("*")) or "constexpr" in kind
         if not is_function and not is_constant:
             found.append(name)
@@ -79,6 +80,7 @@ class Globals(unittest.TestCase):
             "  static inline const Link* x = nullptr;",
             "    static Link* const x = new Link();",
             "    static char x[8];",
+            "    static Owner x(new Link);",
         ]:
             self.assertEqual(mutable_globals(line), ["x"], line)
 
@@ -87,6 +89,8 @@ class Globals(unittest.TestCase):
             "class X;",
             "extern int x;",
             "void x(int32 fd);",
+            "  static bool x(const Key& key);",
+            "template class X<int>;",
             "inline int x() { return f(1); }",
             "  int x = 0;  // static int y;",
             "  static constexpr int x = 1;",

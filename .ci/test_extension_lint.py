@@ -35,7 +35,7 @@ class ExtensionLint(unittest.TestCase):
     def problems(self) -> str:
         """Ends before clang-tidy, which is installed only when a tree is named."""
         checks = extension_lint.run_checks(self.root / "tree", self.root / "extension", self.root / "scratch")
-        return "\n".join(problem for _, (_, found) in zip(range(3), checks) for problem in found)
+        return "\n".join(problem for _, (_, found) in zip(range(4), checks) for problem in found)
 
     def test_only_the_extension_must_be_free_of_warnings(self) -> None:
         self.assertEqual(self.problems(), "")
@@ -44,6 +44,8 @@ class ExtensionLint(unittest.TestCase):
         self.write(HEADER, CLEAN)
         self.write("extension/mesh/rathena/b.hpp", "")
         self.assertEqual(self.problems(), "mesh/rathena/b.hpp is not included")
+        self.write("extension/mesh/rathena/units/c.hpp", '#include "../b.hpp"\n')
+        self.assertEqual(self.problems(), "")
         self.write("tree/library/library.hpp", "")
         self.assertIn("error: 'from_tree' was not declared", self.problems())
         tree = {str(file.relative_to(self.root)): file for file in self.root.glob("tree/**/*") if file.is_file()}

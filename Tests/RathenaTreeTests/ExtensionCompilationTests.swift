@@ -36,9 +36,30 @@ struct ExtensionCompilationTests {
     #expect(text.contains("does not compile") && text.contains("\nsrc/custom/mesh/version.hpp:2:"), "\(text)")
   }
 
+  @Test func theUnitsAreCompiled() throws {
+    try tree.write("release/mesh/rathena/units/a.hpp", "int known;\n")
+    #expect(try outcome() == "compiles")
+    try tree.write("release/mesh/rathena/units/a.hpp", "int known = unknown;\n")
+    let text = try outcome()
+    #expect(text.contains("\nsrc/custom/mesh/rathena/units/a.hpp:1:"), "\(text)")
+  }
+
   @Test func aTreeThatDoesNotCompileByItselfIsNotBlamedOnTheExtension() throws {
     try tree.write("src/map/atcommand.cpp", "#include <absent.h>\n")
     #expect(try outcome().hasPrefix("unchecked: the tree's own sources"))
+  }
+
+  @Test func anUpgradeIsNotMixedWithTheInstalledVersion() throws {
+    let release: String = tree.root + "/release"
+    try tree.write(
+      "release/mesh/version.hpp", "// athena-mesh-extension/1\n#include \"base.hpp\"\n#include \"same/user.hpp\"\n")
+    try tree.write("release/mesh/same/user.hpp", "#include \"../base.hpp\"\n")
+    try tree.write("release/mesh/base.hpp", "#pragma once\nint kept;\nint dropped;\n")
+    try ExtensionPlan(installing: ExtensionSources(folder: release), in: tree.root).write()
+    try tree.write("release/mesh/base.hpp", "#pragma once\nint kept;\n")
+    let result = try ExtensionCompilation(of: ExtensionSources(folder: release), in: tree.root)
+    if case .compiles = result { return }
+    Issue.record("\(result)")
   }
 
   @Test func cmakeSuppliesTheOptions() throws {

@@ -99,6 +99,44 @@ struct ExtensionTests {
     #expect(try modified("mesh/world/monsters.hpp") != first, "rsync would skip a file of the same size and time")
   }
 
+  @Test func eachUnitHasASourceInTheMapServersFolder() throws {
+    let (first, second, list) = ("src/map/athena_mesh_a.cpp", "src/map/athena_mesh_b.cpp", "src/map/CMakeLists.txt")
+    let compiled = Date.now - 3_600
+    func isNew(_ path: String) throws -> Bool {
+      let time = try FileManager.default.attributesOfItem(atPath: "\(tree.root)/\(path)")[.modificationDate] as? Date
+      return try #require(time) > compiled + 1
+    }
+    func age(_ paths: String...) throws {
+      for path in paths {
+        try FileManager.default.setAttributes([.modificationDate: compiled], ofItemAtPath: "\(tree.root)/\(path)")
+      }
+    }
+    func names() throws -> [String] {
+      try FileManager.default.contentsOfDirectory(atPath: tree.root + "/src/map").sorted()
+    }
+    try tree.write(list, "")
+    try tree.write(second, "// mine\n")
+    let before = try names()
+    try tree.write("release/mesh/rathena/units/a.hpp", "// first\n")
+    try age(list)
+    try install()
+    #expect(try tree.text(first).contains("\n#include <custom/mesh/rathena/units/a.hpp>\n"))
+    #expect(try isNew(list), "CMake must look for sources again")
+    #expect(try install().files.isEmpty)
+
+    try age(first, list)
+    try tree.write("release/mesh/world/monsters.hpp", "// other\n")
+    try install()
+    #expect(try isNew(first), "make does not notice the headers")
+    #expect(try !isNew(list))
+
+    try tree.write("release/mesh/rathena/units/b.hpp", "")
+    #expect(throws: Fault.self) { try install() }
+    try remove()
+    #expect(try names() == before)
+    #expect(try isNew(list))
+  }
+
   @Test func onlyTheMapServerIsRebuilt() throws {
     func command() -> Substring? {
       RebuildCommand.text(for: tree.root, jobs: 3).split(separator: " && ", maxSplits: 1).last

@@ -19,11 +19,7 @@ class Hook<Result (*)(Arguments...)> {
   using Wrapper = std::function<Result(Function original, Arguments...)>;
 
   /// Returns a function that calls `wrapper` with `original` and its own arguments. The result may be wrapped again.
-  static Function wrap(Function original, Wrapper wrapper) {
-    if (used_ == capacity) fail("too many wrapped functions; raise Hook::capacity");
-    slots_[used_] = {original, std::move(wrapper)};
-    return entry(used_++, std::make_index_sequence<capacity>());
-  }
+  static Function wrap(Function original, Wrapper wrapper);
 
   /// Returns a function that calls `closure`. Each lambda expression can be bound once, for the life of the process.
   template <typename Closure>
@@ -56,5 +52,13 @@ class Hook<Result (*)(Arguments...)> {
   static inline std::array<std::pair<Function, Wrapper>, capacity> slots_;
   static inline std::size_t used_ = 0;
 };
+
+// Not inline, so that `extern template` spares a unit the entries.
+template <typename Result, typename... Arguments>
+auto Hook<Result (*)(Arguments...)>::wrap(Function original, Wrapper wrapper) -> Function {
+  if (used_ == capacity) fail("too many wrapped functions; raise Hook::capacity");
+  slots_[used_] = {original, std::move(wrapper)};
+  return entry(used_++, std::make_index_sequence<capacity>());
+}
 
 }  // namespace mesh

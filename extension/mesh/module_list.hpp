@@ -42,7 +42,8 @@ class ModuleList {
   Kind& add(ModuleStage stage, Arguments&&... arguments) {
     const auto place = std::upper_bound(stages_.begin(), stages_.end(), stage) - stages_.begin();
     stages_.insert(stages_.begin() + place, stage);
-    modules_.insert(begin() + place, std::make_unique<Kind>(std::forward<Arguments>(arguments)...));
+    // `make_unique` would make the compiler instantiate a smart pointer for each kind.
+    modules_.insert(begin() + place, std::unique_ptr<Module>(new Kind(std::forward<Arguments>(arguments)...)));
     return static_cast<Kind&>(*modules_[place]);
   }
 

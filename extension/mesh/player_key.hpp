@@ -9,6 +9,9 @@
 
 namespace mesh {
 
+/// How long a restored record waits for its player, in milliseconds. Doors give up after two minutes.
+inline constexpr std::int64_t longest_absence = 5 * 60 * 1000;
+
 /// The finaliser of SplitMix64. Stored keys depend on it, so it must not change.
 inline std::uint64_t scramble(std::uint64_t value) {
   value = (value ^ value >> 30) * 0xbf58476d1ce4e5b9;

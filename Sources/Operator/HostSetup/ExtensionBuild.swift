@@ -4,7 +4,7 @@ package import RathenaTree
 
 /// Installs the extension in a tree and rebuilds the map-server.
 package struct ExtensionBuild {
-  /// Usually two sources are recompiled, but a cleaned tree needs all of them.
+  /// Usually only the extension's sources are compiled, but a cleaned tree needs all of them.
   private static let buildTime: Duration = .seconds(3 * 3_600)
   private static let logPath: String = "log/extension-build.log"
 

@@ -1,6 +1,11 @@
 // Compiled as part of atcommand.cpp.
 #pragma once
 
+#if __cplusplus < 201703L
+#error \
+    "The athena-mesh extension needs C++17, which rAthena uses since June 2023. Update rAthena or remove the extension."
+#endif
+
 #include "access/access.hpp"
 
 namespace mesh {

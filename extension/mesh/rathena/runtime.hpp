@@ -11,6 +11,8 @@
 #include "access/play_link.hpp"
 #include "access/wrap.hpp"
 #include "modules.hpp"
+#include "players/addresses.hpp"
+#include "players/following_answers.hpp"
 
 namespace mesh {
 

@@ -10,7 +10,7 @@ struct RathenaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rathena", abstract: "Check or configure an rAthena tree, or start its servers.",
     discussion: """
-      Of rAthena's sources, only `write --extension` changes anything, and only in src/custom. See docs/manual/rathena.md.
+      Only `write --extension` changes the sources: it edits src/custom and adds to src/map. See docs/manual/rathena.md.
 
         mesh-ctl rathena check /srv/rathena
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4
@@ -87,7 +87,7 @@ struct RathenaWriteCommand: ParsableCommand {
         mesh-ctl rathena write /srv/rathena --remove
 
       Shows the changes and asks for confirmation. Your own lines are kept, and so are the options of earlier runs \
-      that you do not repeat. Settings go to conf/import. Without other options, --extension changes only src/custom.
+      that you do not repeat. Settings go to conf/import. Without other options, --extension changes only sources.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -137,7 +137,8 @@ struct RathenaWriteCommand: ParsableCommand {
   var remove = false
 
   private var changesSettings: Bool {
-    let hasSettings = tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
+    let hasSettings =
+      tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
     return !hasExtension || hasSettings && !remove
   }
 
@@ -172,7 +173,9 @@ struct RathenaWriteCommand: ParsableCommand {
       let plan = changesSettings ? try ImportPlan(wishes, root: tree.folder) : nil
       var sources = try extensionPlan()
       if !remove, !noCompileCheck, sources?.files.isEmpty == false { sources = try checkedPlan(console) }
-      let settings = (plan?.files ?? []).map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) }
+      let settings = (plan?.files ?? []).map {
+        RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference)
+      }
       let rebuild = sources?.steps ?? []
       var reply = RathenaReply(
         written: false, files: settings + (sources?.files ?? []),

@@ -37,7 +37,7 @@ struct ExtensionChoice {
     }
     guard let checked = found else { return nil }
     if let obstacle = checked.obstacle { return try reducedBuild(despite: obstacle) }
-    console.say("The extension is recommended. It adds files to src/custom, and the map-server is rebuilt.")
+    console.say("The extension is recommended. It adds files to src/custom and src/map, and rebuilds the map-server.")
     console.say(ExtensionChoice.consequence)
     let answer = try console.ask("Install the extension? [Y/n] ", orGive: "--extension", command: "setup")
     return ["", "y", "yes"].contains(answer.lowercased()) ? checked.build : nil

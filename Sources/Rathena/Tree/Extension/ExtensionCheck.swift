@@ -103,6 +103,7 @@ package struct ExtensionCheck {
     // An installation backdates its sources. The manifest tells it from an edit of the operator's own commands.
     if tree.modified(ExtensionPlan.manifestPath) ?? 0 > linked {
       paths += installed.hooks.keys.sorted().map { "\(InstalledExtension.customFolder)/\($0)" }
+      paths += UnitFiles.installed(in: check.root).keys.sorted()
     }
     return paths.first { tree.modified($0) ?? 0 > linked }
   }

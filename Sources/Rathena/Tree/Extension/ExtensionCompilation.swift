@@ -31,7 +31,7 @@ package enum ExtensionCompilation: Sendable {
   /// The sources that include the hook files.
   private static let units: [String] = ["src/map/atcommand.cpp", "src/map/script.cpp"]
   private static let olderStandards: [String] = ["98", "03", "0x", "11", "1y", "14"]
-  /// Some twenty seconds on an idle machine.
+  /// A source takes some ten seconds on an idle machine.
   private static let timeLimit: Duration = .seconds(1_800)
   private static let shownErrors: Int = 5
 
@@ -95,8 +95,9 @@ package enum ExtensionCompilation: Sendable {
   {
     let folder = try TemporaryFolder()
     defer { withExtendedLifetime(folder) {} }
-    // With a real src/map, `../custom` also stays in the view.
-    try TreeView.link(tree.root, as: folder.path, except: plan.paths + ["src/map/."])
+    // From a linked folder, an include with `..` would leave the view.
+    let realFolders: [String] = plan.installedFolders.union(["src/map"]).map { $0 + "/." }
+    try TreeView.link(tree.root, as: folder.path, except: plan.paths + realFolders)
     try plan.write(into: folder.path)
     var lines: [String] = []
     do throws(ProbeFailure) {
@@ -104,7 +105,7 @@ package enum ExtensionCompilation: Sendable {
       func finish() throws(ProbeFailure) {
         while !running.isEmpty { lines += try running.removeFirst().finishCheck() }
       }
-      for unit in units {
+      for unit in units + plan.units {
         if running.count >= RebuildCommand.jobs { try finish() }
         let compiler = try Compiler(command, timeLimit: timeLimit) { false }
         try compiler.startCheck(of: "\(folder.path)/\(unit)", searchingFirst: folder.path + "/src")

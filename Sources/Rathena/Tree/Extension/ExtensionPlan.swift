@@ -3,7 +3,7 @@ import Glibc
 import KeyStore
 import WorldData
 
-/// The changes to a tree's `src/custom` that install, upgrade or remove the extension.
+/// The changes to a tree's sources that install, upgrade or remove the extension.
 package struct ExtensionPlan: Sendable {
   private struct Change: Sendable {
     /// Relative to the tree.
@@ -18,9 +18,13 @@ package struct ExtensionPlan: Sendable {
   package private(set) var steps: [String] = []
   /// The features that the installed extension lacks.
   package private(set) var omitted: [OptionalFeature] = []
+  /// The sources in `src/map` that compile the extension afterwards, relative to the tree.
+  private(set) var units: [String] = []
   private let root: String
   /// In an order that lets a repeated command finish an interrupted one.
   private var changes: [Change] = []
+  /// The folders of the extension's present files, relative to the tree.
+  private(set) var installedFolders: Set<String> = []
 
   /// - Parameter features: to leave out, besides those that the tree already omits.
   package init(installing sources: ExtensionSources, in root: String, without features: [OptionalFeature] = [])
@@ -40,8 +44,10 @@ package struct ExtensionPlan: Sendable {
     try planFiles(installed, wanted: wanted, shipped: wanted)
     let manifest = InstalledExtension.manifest(of: wanted, adapter: adapter)
     let isListed = installed.manifest.map(InstalledExtension.checksum) == InstalledExtension.checksum(manifest)
-    // Only a newer hook file makes make recompile the two sources that include the extension.
-    try planHooks(installed, wanted: sources.hooks, shipped: sources.hooks, touchesAll: !changes.isEmpty || !isListed)
+    // Only newer unit and hook files make make recompile the sources that include the extension.
+    let touchesAll: Bool = !changes.isEmpty || !isListed
+    try planUnits(wanted: UnitFiles.wanted(for: sources), touchesAll: touchesAll)
+    try planHooks(installed, wanted: sources.hooks, shipped: sources.hooks, touchesAll: touchesAll)
     // The manifest comes last, and its time is that of the installation.
     if !changes.isEmpty {
       let verb = installed.manifest == nil ? "add" : "replace"
@@ -57,6 +63,7 @@ package struct ExtensionPlan: Sendable {
     let hookNames = PrivateFile.exists("\(root)/\(InstalledExtension.folder)") ? sources?.hooks.keys : nil
     let installed = try InstalledExtension(root: root, hookNames: hookNames.map(Set.init) ?? [])
     try planHooks(installed, wanted: [:], shipped: sources?.hooks ?? [:], touchesAll: false)
+    try planUnits(wanted: [:], touchesAll: false)
     try planFiles(installed, wanted: [:], shipped: sources?.files ?? [:])
     if installed.manifest != nil {
       changes.append(Change(path: ExtensionPlan.manifestPath, content: nil, lines: ["delete"]))
@@ -67,13 +74,16 @@ package struct ExtensionPlan: Sendable {
   /// The extension's own files are only counted.
   package var files: [RathenaReply.File] {
     let verbs = ["add", "replace", "delete"]
-    let counts = verbs.compactMap { verb -> String? in
-      let count = changes.count { $0.lines == [verb] }
-      return count == 0 ? nil : "\(verb) \(Plural.of(count, "file"))"
+    var files: [RathenaReply.File] = []
+    for folder in [InstalledExtension.folder, UnitFiles.folder] {
+      let counts = verbs.compactMap { verb -> String? in
+        let count = changes.count { $0.lines == [verb] && $0.path.hasPrefix(folder + "/") }
+        return count == 0 ? nil : "\(verb) \(Plural.of(count, "file"))"
+      }
+      if !counts.isEmpty { files.append(RathenaReply.File(file: "\(root)/\(folder)", lines: counts)) }
     }
     let others = changes.filter { change in !verbs.contains { change.lines == [$0] } }
-    return (counts.isEmpty ? [] : [RathenaReply.File(file: "\(root)/\(InstalledExtension.folder)", lines: counts)])
-      + others.map { RathenaReply.File(file: "\(root)/\($0.path)", lines: $0.lines) }
+    return files + others.map { RathenaReply.File(file: "\(root)/\($0.path)", lines: $0.lines) }
   }
 
   /// The files that change, relative to the tree.
@@ -90,6 +100,10 @@ package struct ExtensionPlan: Sendable {
   package func write() throws(Fault) {
     for change in changes {
       let place = "\(root)/\(change.path)"
+      if change.path.hasPrefix(UnitFiles.folder + "/"), change.lines != ["replace"] {
+        // A tree that is built with make may lack the file.
+        _ = utimensat(AT_FDCWD, "\(root)/\(UnitFiles.cmakeList)", nil, 0)
+      }
       if let content = change.content {
         try TreeWriter.write(content, to: place, mode: 0o644)
         if change.path.hasPrefix(InstalledExtension.folder + "/"), change.path != ExtensionPlan.manifestPath {
@@ -107,7 +121,8 @@ package struct ExtensionPlan: Sendable {
   }
 
   /// Recent Makefiles recompile every object after a change to any header below `src`. So the extension's files are dated
-  /// in the year 2000, and the hook files trigger the rebuild. The time follows the content, because rsync compares times.
+  /// in the year 2000, and the unit and hook files trigger the rebuild.
+  /// The time follows the content, because rsync compares times.
   private func backdate(_ place: String, _ content: [UInt8]) throws(Fault) {
     let seconds = 946_684_800 + Int(content.withUnsafeBytes(TreeListing.check) % 31_536_000)
     let time = timespec(tv_sec: seconds, tv_nsec: 0)
@@ -127,6 +142,7 @@ package struct ExtensionPlan: Sendable {
   ) throws(Fault) {
     for name in Set(installed.files.keys).union(wanted.keys).sorted() {
       let (path, old, new) = ("\(InstalledExtension.folder)/\(name)", installed.files[name], wanted[name])
+      if old != nil { installedFolders.insert(PrivateFile.folder(of: path)) }
       guard old.map(InstalledExtension.checksum) != new.map(InstalledExtension.checksum) else { continue }
       let origin = old == nil ? .installed : installed.origin(of: name, shipped: shipped[name])
       if origin == .operators {
@@ -140,6 +156,21 @@ package struct ExtensionPlan: Sendable {
         var copy = path + ".edited"
         while PrivateFile.exists("\(root)/\(copy)") { copy += "~" }
         changes.append(Change(path: copy, content: old, lines: ["keep your edited \(name)"]))
+      }
+      changes.append(Change(path: path, content: new, lines: [old == nil ? "add" : new == nil ? "delete" : "replace"]))
+    }
+  }
+
+  private mutating func planUnits(wanted: [String: [UInt8]], touchesAll: Bool) throws(Fault) {
+    units = wanted.keys.sorted()
+    let installed: [String: [UInt8]] = UnitFiles.installed(in: root)
+    for path in Set(installed.keys).union(wanted.keys).sorted() {
+      let (old, new) = (installed[path], wanted[path])
+      guard touchesAll || old.map(InstalledExtension.checksum) != new.map(InstalledExtension.checksum) else { continue }
+      if old == nil, PrivateFile.exists("\(root)/\(path)") {
+        throw Fault(
+          .extensionFiles, ["reason": "\(root)/\(path) exists and was not installed by this command"],
+          at: "\(root)/\(path)", notes: ["Rename the file."])
       }
       changes.append(Change(path: path, content: new, lines: [old == nil ? "add" : new == nil ? "delete" : "replace"]))
     }

@@ -7,6 +7,7 @@
 namespace mesh {
 
 using PacketHandler = void (*)(int32, map_session_data*);
+extern template class Hook<PacketHandler>;
 
 /// Call from `Module::baseline`, with rAthena's handler and `[](PacketHandler original, int32 fd, map_session_data* sd)
 /// { ... }`. Packet numbers depend on the client's version, so a handler is named by its function.

@@ -68,13 +68,13 @@ struct Context {
   /// By id.
   std::map<int32, FarInstance>& far_instances;
 
-  // Modules, which modules.hpp sets before any hook runs.
+  // Modules, which their rows set before any hook runs.
   SharedVariables* shared_variables = nullptr;
   /// From `StartUpDraws`: the seed of the running command's draw, in a start-up event that all shards run.
   std::function<std::uint64_t(const script_state&)> common_seed;
 };
 
-/// extension.hpp constructs it, before any module.
+/// units/start.hpp constructs it, before any module.
 extern Context context;
 
 inline bool playing() { return context.stage == Stage::playing; }

@@ -7,6 +7,10 @@
 
 namespace mesh {
 
+extern template class Hook<ScriptCommand>;
+extern template class Hook<AtCommandFunc>;
+extern template class Hook<TimerFunc>;
+
 /// Sets the result of a wrapped script command, and returns the status of success.
 inline int32 push_result(script_state* st, int64 value) {
   push_val2(st->stack, C_INT, value, nullptr);

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "../../player_key.hpp"
-#include "../script_state/scripts.hpp"
+#include "../script_state/script_parts.hpp"
+#include "../scripts/places.hpp"
 
 namespace mesh {
 
@@ -33,7 +34,7 @@ class BattleRecords {
 
   /// Calls `apply(name, reader)` for each record.
   template <typename Apply>
-  void restore(Restoration& restoration, const Scripts& scripts, Apply apply) const {
+  void restore(Restoration& restoration, const ScriptParts& scripts, Apply apply) const {
     // An older extension has left them as they were before its own play.
     if (!scripts.has_kept_battles()) return replace_all({});
     for (const Key& key : context.records.keys(RecordType::world, kind_)) {

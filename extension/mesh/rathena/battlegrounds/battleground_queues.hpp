@@ -1,8 +1,9 @@
 // Lets players on any shard use the battleground queues, which are kept on the arenas' shards.
 #pragma once
 
-#include "../players/sessions.hpp"
+#include "../players/session_listeners.hpp"
 #include "../scripts/other_shards.hpp"
+#include "../travel/door_changes.hpp"
 #include "battleground_types.hpp"
 #include "queue_record.hpp"
 
@@ -13,7 +14,7 @@ namespace mesh {
 
 class BattlegroundQueues : public Module {
  public:
-  BattlegroundQueues(const Scripts& scripts, TeamExits& exits) : scripts_(scripts), arena_(exits) {}
+  BattlegroundQueues(const ScriptParts& scripts, TeamExits& exits) : scripts_(scripts), arena_(exits) {}
 
   void install() override {
     types_.install();
@@ -21,7 +22,8 @@ class BattlegroundQueues : public Module {
     context.relay.on(Topic::queue_news, [this](const RelayMessage& message) { receive_news(message); });
     context.relay.on(Topic::queue_members, [this](const RelayMessage& message) { receive_members(message); });
     context.relay.on(Topic::hello, [this](const RelayMessage&) { queued_.clear(); });
-    Sessions::on_departure.push_back([this](map_session_data& sd) { arena_.depart(sd, DoorChanges::is_under_way()); });
+    SessionListeners::on_departure.push_back(
+        [this](map_session_data& sd) { arena_.depart(sd, DoorChanges::is_under_way()); });
   }
 
   void baseline() override {
@@ -233,7 +235,7 @@ class BattlegroundQueues : public Module {
     }
   }
 
-  const Scripts& scripts_;
+  const ScriptParts& scripts_;
   const BattleRecords queue_records_{"@queue"};
   const BattleRecords consent_records_{"@consent"};
   BattlegroundTypes types_;

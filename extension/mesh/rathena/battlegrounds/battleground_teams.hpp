@@ -1,14 +1,14 @@
 // Keeps battleground teams, their members and the scores.
 #pragma once
 
-#include "../players/sessions.hpp"
+#include "../players/session_listeners.hpp"
 #include "team_seats.hpp"
 
 namespace mesh {
 
 class BattlegroundTeams : public Module {
  public:
-  explicit BattlegroundTeams(const Scripts& scripts) : scripts_(scripts) {}
+  explicit BattlegroundTeams(const ScriptParts& scripts) : scripts_(scripts) {}
 
   const TeamSeats& seats() const { return seats_; }
   TeamExits& exits() { return exits_; }
@@ -21,11 +21,11 @@ class BattlegroundTeams : public Module {
     });
     // A player may have joined a team in this round.
     Departures::before_crossing.emplace_back([this] { exits_.divert_all(); });
-    Sessions::on_departure.push_back([this](map_session_data& sd) {
+    SessionListeners::on_departure.push_back([this](map_session_data& sd) {
       seats_.leave(sd);
       TeamExits::hide_exit(sd);
     });
-    Sessions::on_logout.push_back([this](map_session_data& sd) {
+    SessionListeners::on_logout.push_back([this](map_session_data& sd) {
       seats_.leave(sd);
       exits_.log_out(sd);
     });
@@ -114,7 +114,7 @@ class BattlegroundTeams : public Module {
     bg_team_db[team->id] = team;
   }
 
-  const Scripts& scripts_;
+  const ScriptParts& scripts_;
   const BattleRecords teams_{"@team"};
   const BattleRecords scores_{"@score"};
   TeamExits exits_;

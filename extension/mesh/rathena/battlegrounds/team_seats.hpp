@@ -16,7 +16,7 @@ class TeamSeats {
   void install() { quits_.install(); }
 
   /// Call once the teams exist.
-  void restore(Restoration& restoration, const Scripts& scripts) {
+  void restore(Restoration& restoration, const ScriptParts& scripts) {
     records_.restore(restoration, scripts, [this](const std::string& name, const Reader& value) {
       const std::uint32_t character = decode_member(value.message(field::member)).character;
       require(name == std::to_string(character), "the key names another character");

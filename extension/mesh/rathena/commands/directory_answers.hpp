@@ -18,6 +18,7 @@ class DirectoryAnswers {
     answer("getusers", &users);
     answer("getmapusers", &map_users);
     answer("getmapguildusers", &map_users);
+    wrap_script_commands({"getmapusers", "getmapguildusers"}, &users_at_start_up);
     answer("getnpcid", &npc_id);
     answer("strnpcinfo", &guest_map);
     wrap_script_command("getunits", &units);
@@ -138,6 +139,11 @@ class DirectoryAnswers {
     return Argument::of(context.directory.count([&](const RemotePlayer& player) {
       return player.map == *name && (!guild || (guild->number != 0 && player.guild == guild->number));
     }));
+  }
+
+  /// Until the char-server has announced a map, rAthena would answer that it does not exist.
+  static int32 users_at_start_up(ScriptCommand original, script_state* st) {
+    return !playing() && StartUpAnswers::is_elsewhere(at(st, 0).text) ? push_result(st, 0) : original(st);
   }
 
   static Result npc_id(script_state* st) {

@@ -1,24 +1,23 @@
 // The module that lets scripts act on other shards. docs/internals/across-shards.md describes the design.
 #pragma once
 
-#include "../world/data_commands.hpp"
+#include "../npcs/split_duplicates.hpp"
+#include "../script_state/travelling_script.hpp"
 #include "../world/shared_wars.hpp"
-#include "directory_answers.hpp"
 #include "far_partners.hpp"
 #include "far_recruits.hpp"
 #include "group_commands.hpp"
 #include "guest_looks.hpp"
 #include "map_ids.hpp"
 #include "mapless_npcs.hpp"
-#include "script_moves.hpp"
-#include "special_routes.hpp"
+#include "special_commands.hpp"
 
 namespace mesh {
 
 class ScriptCalls : public Module {
  public:
-  ScriptCalls(ClockEvents& clock, MonsterTracker& monsters)
-      : monster_ids_(monsters), forwarding_(monster_ids_), mapless_(clock) {}
+  ScriptCalls(ClockEvents& clock, std::vector<int32>& renumbered_monsters)
+      : monster_ids_(renumbered_monsters), forwarding_(monster_ids_), mapless_(clock) {}
 
   void install() override {
     context.guests.install();
@@ -31,12 +30,13 @@ class ScriptCalls : public Module {
     GroupCommands::wrap();
     forwarding_.install();
     GroupCommands::route(forwarding_);
-    SpecialRoutes::install(forwarding_);
-    DirectoryAnswers::install();
-    ScriptMoves::install();
+    install_special_commands(forwarding_);
     mapless_.install(forwarding_);
     wars_.install(forwarding_);
-    DataCommands::keep_here(forwarding_);
+    // `DataCommands` gives their effects to other shards as changes, not as calls.
+    for (const char* name : {"setbattleflag", "addmonsterdrop", "delmonsterdrop", "setiteminfo", "setitemscript"}) {
+      forwarding_.route(name, [](script_state*) { return Whereabouts::here(); });
+    }
     wrap_at_commands({"loadnpc", "reloadnpcfile", "unloadnpcfile"}, [this](const AtCall& call) {
       if (context.other_shards.is_starting()) return call.run();
       int32 result = 0;
@@ -45,8 +45,7 @@ class ScriptCalls : public Module {
     });
   }
 
-  template <typename Reload>
-  void around_file_reload(Reload reload) {
+  void around_file_reload(const std::function<void()>& reload) {
     before_reload();
     reload();
     duplicates_.settle();
@@ -82,12 +81,14 @@ class ScriptCalls : public Module {
     if (gettick() < next_completion_) return;
     next_completion_ = gettick() + completion_interval;
     forwarding_.release_held_calls();
+    forwarding_.start_up_answers.clear();
     if (context.relay.is_ready()) context.guests.complete();
   }
 
   void before_reload() override {
     context.other_shards.begin_reload();
     monster_ids_.promised.restart();
+    forwarding_.start_up_answers.clear();
   }
 
   void after_reload() override {

@@ -1,7 +1,8 @@
 // Continues dialogues, NPC shops and progress bars after a move, a crash, a change of doors and a reload of their file.
 #pragma once
 
-#include "../players/sessions.hpp"
+#include "../../player_key.hpp"
+#include "../players/session_listeners.hpp"
 #include "../travel/door_changes.hpp"
 #include "edited_scripts.hpp"
 #include "replaced_npc_ids.hpp"
@@ -13,14 +14,14 @@ namespace mesh {
 /// character was saved in.
 class Dialogues : public Module {
  public:
-  Dialogues(Scripts& scripts, DoorChanges& doors) : scripts_(scripts) {
+  Dialogues(ScriptParts& scripts, DoorChanges& doors) : scripts_(scripts) {
     doors.before_crossing = [this](map_session_data& sd) { put_aside(sd, false); };
   }
 
   void install() override {
     open_.install();
     open_.before_showing = [this](script_state& st, map_session_data& sd) { join_sleeper(st, sd); };
-    for (auto* listeners : {&Sessions::on_logout, &Sessions::on_departure}) {
+    for (auto* listeners : {&SessionListeners::on_logout, &SessionListeners::on_departure}) {
       listeners->push_back([this](map_session_data& sd) { let_leave(sd); });
     }
   }
@@ -236,7 +237,7 @@ class Dialogues : public Module {
     return std::move(absent_.extract(absent).mapped().dialogue);
   }
 
-  Scripts& scripts_;
+  ScriptParts& scripts_;
   OpenDialogues open_;
   ReplacedNpcIds replaced_ids_;
   std::map<Key, Absent> absent_;

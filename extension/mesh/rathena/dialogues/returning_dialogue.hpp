@@ -1,7 +1,8 @@
 // Opens again what a record describes. The script runs its waiting command once more, which shows the button or menu.
 #pragma once
 
-#include "../script_state/scripts.hpp"
+#include "../script_state/script_parts.hpp"
+#include "../script_state/waiting_scripts.hpp"
 #include "open_dialogues.hpp"
 #include "volunteer_dialogues.hpp"
 
@@ -53,7 +54,7 @@ class ReturningDialogue {
   }
 
   /// Continues a script that waits for the player. Returns whether it does.
-  bool continue_script(map_session_data& sd, OpenDialogues& open, Scripts& scripts) const {
+  bool continue_script(map_session_data& sd, OpenDialogues& open, ScriptParts& scripts) const {
     if (step_ == DialogueStep::ended) show_last_page(sd, open, scripts.directory());
     if (step_ == DialogueStep::none || step_ == DialogueStep::ended) return false;
     try {
@@ -79,7 +80,7 @@ class ReturningDialogue {
   }
 
   /// Everything but the script and its page.
-  void open_rest(map_session_data& sd, OpenDialogues& open, Scripts& scripts) const {
+  void open_rest(map_session_data& sd, OpenDialogues& open, ScriptParts& scripts) const {
     // Nothing changes hands before both players have confirmed, so only the window is left.
     if (is_trading_) clif_tradecancelled(either(sd));
     if (Reader(record_).has(dialogue_field::shop)) reopen_shop(sd, open, scripts);
@@ -98,7 +99,7 @@ class ReturningDialogue {
             "it was left by a volunteer two map-servers ago");
   }
 
-  void ask_again(map_session_data& sd, OpenDialogues& open, Scripts& scripts) const {
+  void ask_again(map_session_data& sd, OpenDialogues& open, ScriptParts& scripts) const {
     namespace field = dialogue_field;
     check_author();
     const Reader value(record_);
@@ -202,7 +203,7 @@ class ReturningDialogue {
     std::tie(st.start, st.end) = earlier;
   }
 
-  void reopen_shop(map_session_data& sd, OpenDialogues& open, Scripts& scripts) const {
+  void reopen_shop(map_session_data& sd, OpenDialogues& open, ScriptParts& scripts) const {
     try_or_report(std::string("Did not reopen a shop for ") + sd.status.name, [&] {
       check_author();
       const Reader value = Reader(record_).message(dialogue_field::shop);

@@ -9,6 +9,7 @@
 #include "../travel/remote_maps.hpp"
 #include "../travel/warp_guard.hpp"
 #include "operands.hpp"
+#include "start_up_answers.hpp"
 #include "start_up_calls.hpp"
 
 namespace mesh {
@@ -23,29 +24,7 @@ class Forwarding {
   explicit Forwarding(MonsterIds& monster_ids) : monster_ids_(monster_ids) {}
 
   /// Call after all other modules have wrapped commands, so that they see the calls of other shards.
-  void install() {
-    const ScriptCommand entry = Hook<ScriptCommand>::bind([this](script_state* st) { return dispatch(st); });
-    for (const CommandRow& row : script_command_rows) {
-      if (row.kind == CommandRow::Class::local || row.method == CommandRow::Method::custom) continue;
-      ScriptCommand* slot = script_command_slot(row.name);
-      if (slot == nullptr) continue;
-      Command& command = commands_[row.name];
-      if (command.rows.empty()) {
-        command.local = {row.name, script_command_signature(slot), std::exchange(*slot, entry)};
-      }
-      command.rows.push_back(&row);
-    }
-    for (const Topic topic : {Topic::call, Topic::trusted_call}) {
-      context.relay.serve(topic, [this](const RelayMessage& message) {
-        return execute(Call::decode(Reader(message.body)), message).encode().bytes();
-      });
-    }
-    start_up.install([this](const Call& call, const RelayMessage& from) { return execute(call, from).is_found; });
-    // `RemoteMaps` is installed earlier, so it has seen the message.
-    for (const Topic topic : {Topic::map_rules, Topic::ready}) {
-      context.relay.on(topic, [this](const RelayMessage&) { release_held_calls(); });
-    }
-  }
+  void install();
 
   void release_held_calls() { held_.release(gettick()); }
 
@@ -62,6 +41,7 @@ class Forwarding {
   }
 
   StartUpCalls start_up;
+  StartUpAnswers start_up_answers;
 
  private:
   using Kind = Whereabouts::Kind;
@@ -106,11 +86,23 @@ class Forwarding {
   }
 
   int32 run(const Command& command, script_state* st) {
+    if (is_left_to_map(command, st)) return SCRIPT_CMD_SUCCESS;
     Whereabouts target = command.router ? command.router(st) : Whereabouts{};
     if (target.kind == Kind::unknown) target = follow_rows(command, st);
     if (target.kind == Kind::elsewhere) return forward(command, st, target);
     if (const std::optional<int32> result = prepare_guests(command, st)) return *result;
     return run_here(command, st, target);
+  }
+
+  /// Whether the command needs a map of another shard, which runs the same start-up event.
+  static bool is_left_to_map(const Command& command, script_state* st) {
+    if (!context.other_shards.is_starting() || !MonsterIds::runs_everywhere(*st) || is_result_used(st)) return false;
+    return std::any_of(command.rows.begin(), command.rows.end(), [st](const CommandRow* row) {
+      const bool needs_map = row->kind == CommandRow::Class::one_shard && row->operand == Operand::map;
+      const auto name = needs_map ? argument_at(st, row->argument) : std::nullopt;
+      // `unitwarp` may name a unit of this shard.
+      return name && StartUpAnswers::is_elsewhere(name->text) && std::string_view(row->name) != "unitwarp";
+    });
   }
 
   int32 run_here(const Command& command, script_state* st, const Whereabouts& target) {
@@ -210,11 +202,12 @@ class Forwarding {
     return needs_trust(command, call) ? Topic::trusted_call : Topic::call;
   }
 
-  void add_start_up_call(const Command& command, script_state* st, std::uint32_t first_serial = 0) {
+  void add_start_up_call(const Command& command, script_state* st, std::uint32_t first_serial = 0,
+                         std::uint32_t seed = 0) {
     // The target's shard runs the same start-up event.
     if (MonsterIds::runs_everywhere(*st)) return;
     Call call = call_of(command, st);
-    call.first_serial = first_serial;
+    std::tie(call.first_serial, call.seed) = std::tie(first_serial, seed);
     start_up.add(call, needs_trust(command, call));
   }
 
@@ -224,8 +217,11 @@ class Forwarding {
     const int32 map = count > 0 ? mapindex_name2idx(target.name.c_str(), nullptr) : 0;
     if (map == 0 || map >= UnitId::most_maps) return std::nullopt;
     const std::uint32_t serial = monster_ids_.promised.promise(caller_of(*st), map, count);
-    add_start_up_call(command, st, serial);
+    const std::uint32_t seed = command.local.summons() ? MonsterIds::start_up_seed(*st) : 0;
+    add_start_up_call(command, st, serial, seed);
     if (!command.local.summons()) return push_result(st, UnitId::on_map(map, serial));
+    start_up_answers.note_summons({command.local.name, {}, command.local.read_call(st).arguments, serial, seed}, map,
+                                  count);
     for (std::uint32_t index = 0; index < count; ++index) {
       mapreg_setreg(reference_uid(add_str("$@mobid"), index), UnitId::on_map(map, serial + index));
     }
@@ -234,15 +230,13 @@ class Forwarding {
 
   /// Whether a start-up event's command about a monster of another shard is left out.
   bool skips_at_start_up(const Command& command, script_state* st, bool needs_answer) {
-    std::optional<Argument> id;
-    for (const CommandRow* row : command.rows) {
-      if (row->operand == Operand::unit) id = argument_at(st, row->argument);
-    }
-    if (!id || !UnitId::map_of(id->number)) return false;
+    const std::optional<std::int64_t> id = StartUpAnswers::unit_of(command.rows, st);
+    if (!id) return false;
     if (MonsterIds::runs_everywhere(*st)) return true;
-    if (!needs_answer) return monster_ids_.promised.is_unread(id->number);
-    monster_ids_.promised.note_unread(id->number);
-    report("Skipped '" + caller_of(*st) + "' editing a monster: OnInit cannot read a monster of another shard");
+    if (!needs_answer) return monster_ids_.promised.is_unread(*id);
+    monster_ids_.promised.note_unread(*id);
+    report("Skipped '" + caller_of(*st) + "' editing a monster: OnInit gets no answer to its `" + command.local.name +
+           "` from another shard. Keep the NPC and the monster in one shard");
     return true;
   }
 
@@ -265,9 +259,15 @@ class Forwarding {
     const std::string& name = command.local.name;
     const bool is_starting = context.other_shards.is_starting();
     if (const auto result = is_starting ? summon_at_start_up(command, st, target) : std::nullopt) return *result;
+    const bool is_question = command.rows.front()->kind == CommandRow::Class::answered;
+    if (is_starting && is_question) {
+      if (const auto result = start_up_answers.answer(command.local, command.rows, target.name, st)) return *result;
+    } else if (is_starting) {
+      start_up_answers.note(command.local, command.rows, target.name, st);
+    }
     // Without the item, `delitem` ends the script before it can give a reward.
-    const bool must_wait = is_result_used(st) || command.rows.front()->kind == CommandRow::Class::answered ||
-                           name.find("delitem") != std::string::npos || awaits_monsters(command, st, target);
+    const bool must_wait = is_result_used(st) || is_question || name.find("delitem") != std::string::npos ||
+                           awaits_monsters(command, st, target);
     if (is_starting && skips_at_start_up(command, st, must_wait)) {
       return is_result_used(st) ? push_result(st, 0) : SCRIPT_CMD_SUCCESS;
     }

@@ -1,8 +1,11 @@
 // Gives scripts ids of monsters and maps that mean the same on all shards.
 #pragma once
 
+#include "../../planned_monsters.hpp"
 #include "../../promised_ids.hpp"
-#include "../monsters/monster_tracker.hpp"
+#include "../access/debug_messages.hpp"
+#include "../access/seeded_draw.hpp"
+#include "../fights/references.hpp"
 #include "../scripts/call_arguments.hpp"
 #include "../scripts/other_shards.hpp"
 
@@ -11,17 +14,16 @@ namespace mesh {
 /// Empty for an index that no map has.
 inline std::string name_of_map_index(std::int64_t index) {
   if (index <= 0 || index >= MAX_MAPINDEX) return {};
-  constexpr int32 errors_and_details = 16 | 32;
-  const int32 before = std::exchange(msg_silent, msg_silent | errors_and_details);
+  const WithoutDebugMessages silence;
   const char* name = mapindex_id2name(static_cast<uint16>(index));
-  msg_silent = before;
   return mapindex_name2idx(name, nullptr) == index ? name : "";
 }
 
 /// A monster that a script summons gets its id from the block of its map.
 class MonsterIds {
  public:
-  explicit MonsterIds(MonsterTracker& tracker) : tracker_(tracker) {}
+  /// `renumbered` is that of `MonsterTracker`.
+  explicit MonsterIds(std::vector<int32>& renumbered) : renumbered_(renumbered) {}
 
   /// Call before `Forwarding::install`.
   void install() {
@@ -47,6 +49,17 @@ class MonsterIds {
     return std::clamp<int64>(script_getnum(st, command == "monster" ? 7 : 9), 0, Argument::most_elements);
   }
 
+  /// For the monsters that the running start-up event summons. Never 0.
+  static std::uint32_t start_up_seed(const script_state& st) {
+    return static_cast<std::uint32_t>(runs_everywhere(st) ? context.common_seed(st) : rnd()) | 1;
+  }
+
+  static void change_id(mob_data& monster, int32 id) {
+    map_deliddb(&block(monster));
+    block(monster).id = id;
+    map_addiddb(&block(monster));
+  }
+
   /// Runs another shard's call, with the ids that this shard's units have here.
   Outcome run(const LocalCommand& command, Call call, int32 npc) {
     for (Argument& argument : call.arguments) {
@@ -55,6 +68,7 @@ class MonsterIds {
       }
     }
     const ScopedValue serial(first_serial_, call.first_serial);
+    const ScopedValue seed(seed_, call.seed);
     Outcome outcome = command.run(call, npc);
     publish(call, outcome);
     return outcome;
@@ -108,8 +122,11 @@ class MonsterIds {
     map_data* map = map_of(command, st);
     if (map == nullptr) return original(st);
     std::uint32_t serial = std::exchange(first_serial_, 0);
+    std::uint32_t seed = std::exchange(seed_, 0);
+    const bool lists_ids = command == "monster" || command == "areamonster";
     if (serial == 0 && context.other_shards.is_starting() && runs_everywhere(*st)) {
       serial = promised.promise(caller_of(*st), map->index, count_of(command, st));
+      if (count_of(command, st) > 0 && lists_ids) seed = start_up_seed(*st);
     }
     const auto users = std::exchange(map->users, 0);
     // The rate also scales the skills of a new clone, which has none for its appearance.
@@ -117,7 +134,7 @@ class MonsterIds {
     if (command != "clone") battle_config.mob_skill_rate = 0;
     const std::vector<int32> residents = ids_on_map(map->m, BL_MOB);
     const int32 before = npc_get_new_npc_id();
-    const int32 result = original(st);
+    const int32 result = seed != 0 && lists_ids ? summon_singly(command, original, st, seed) : original(st);
     const int32 after = npc_get_new_npc_id();
     battle_config.mob_skill_rate = rate;
     map->users += users;
@@ -137,8 +154,8 @@ class MonsterIds {
       if (timer.id > before && timer.id < after) timer.id = current(timer.id);
     });
     if (st->stack->sp > st->end) script_getdatatop(st, -1)->u.num = current(script_getdatatop(st, -1)->u.num);
-    const std::size_t listed = command == "monster" ? 5 : command == "areamonster" ? 7 : 0;
-    for (int32 index = 0; listed != 0 && index < script_getnum(st, listed + 2); ++index) {
+    const int32 listed = lists_ids ? number_at(st, PlannedMonsters::amount_position(command)) : 0;
+    for (int32 index = 0; index < listed; ++index) {
       const int64 uid = reference_uid(add_str("$@mobid"), index);
       mapreg_setreg(uid, current(mapreg_readreg(uid)));
     }
@@ -151,6 +168,23 @@ class MonsterIds {
     return result;
   }
 
+  /// Gives each monster the draws that another shard's copy of it has.
+  static int32 summon_singly(std::string_view command, ScriptCommand original, script_state* st, std::uint32_t seed) {
+    const std::size_t position = PlannedMonsters::amount_position(command);
+    const int32 count = number_at(st, position);
+    const int32 array = add_str("$@mobid");
+    int32 result = SCRIPT_CMD_SUCCESS;
+    std::vector<int64> ids;
+    replace_argument(st, position, Argument::of(1));
+    for (int32 index = 0; index < count && result == SCRIPT_CMD_SUCCESS; ++index) {
+      result = draw_with_seed(PlannedMonsters::seed_of(seed, index), original, st);
+      ids.push_back(mapreg_readreg(reference_uid(array, 0)));
+    }
+    replace_argument(st, position, Argument::of(count));
+    for (std::size_t index = 0; index < ids.size(); ++index) mapreg_setreg(reference_uid(array, index), ids[index]);
+    return result;
+  }
+
   /// Takes the id `wanted` unless that is 0 or in use.
   int32 renumber(mob_data& monster, const map_data& map, int32 wanted) {
     // A successor begins elsewhere in the block, so that it does not soon repeat the id of a dead monster.
@@ -159,10 +193,8 @@ class MonsterIds {
     for (int32 tries = 0; tries <= UnitId::per_map; ++tries) {
       const int32 id = tries == 0 && wanted != 0 ? wanted : UnitId::on_map(map.index, serial++);
       if (map_blid_exists(id)) continue;
-      map_deliddb(&block(monster));
-      block(monster).id = id;
-      map_addiddb(&block(monster));
-      tracker_.note_renumbered(id);
+      change_id(monster, id);
+      renumbered_.push_back(id);
       if (monster.guardian_data != nullptr) tell_castle(*monster.guardian_data->castle, earlier, id);
       return id;
     }
@@ -177,10 +209,11 @@ class MonsterIds {
     std::replace(castle.temp_guardians, castle.temp_guardians + castle.temp_guardians_max, earlier, id);
   }
 
-  MonsterTracker& tracker_;
+  std::vector<int32>& renumbered_;
   std::map<uint16, std::uint64_t> serials_;
   /// Of the call that `run` is running.
   std::uint32_t first_serial_ = 0;
+  std::uint32_t seed_ = 0;
 };
 
 }  // namespace mesh

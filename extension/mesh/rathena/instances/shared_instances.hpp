@@ -1,14 +1,15 @@
 // The module that makes each instance known to all shards. It runs on the shard that created it.
 #pragma once
 
-#include "../script_state/scripts.hpp"
+#include "../maps/instances.hpp"
+#include "../script_state/script_parts.hpp"
 #include "instance_commands.hpp"
 
 namespace mesh {
 
 class SharedInstances : public Module {
  public:
-  explicit SharedInstances(const Scripts& scripts) : scripts_(scripts) {}
+  explicit SharedInstances(const ScriptParts& scripts) : scripts_(scripts) {}
 
   void install() override {
     commands_.install();
@@ -70,7 +71,7 @@ class SharedInstances : public Module {
     });
   }
 
-  const Scripts& scripts_;
+  const ScriptParts& scripts_;
   InstanceLists lists_;
   InstanceMirrors mirrors_{[](int32 id, const InstanceOwner& owner) {
     InstanceRequests::send(id, owner, {"instance_destroy", {}, {Argument::of(id)}});

@@ -14,8 +14,8 @@ class MonsterTracker {
  public:
   MonsterTracker(const Spawners& spawners, const Ties& ties) : spawners_(spawners), ties_(ties) {}
 
-  /// For a new monster whose id is outside rAthena's sequence.
-  void note_renumbered(int32 id) { renumbered_.push_back(id); }
+  /// Whoever creates a monster whose id is outside rAthena's sequence adds that id here.
+  std::vector<int32>& renumbered() { return renumbered_; }
 
   /// Finds the monsters created since the last call, and returns their ids.
   std::vector<int32> discover() {

@@ -7,9 +7,6 @@
 
 namespace mesh {
 
-/// How long a restored record waits for its player. Doors give up after two minutes.
-inline constexpr t_tick longest_absence = 5 * 60 * 1000;
-
 class Players : public Module {
  public:
   void restore(Phase phase, Restoration& restoration) override {

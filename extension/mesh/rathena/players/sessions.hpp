@@ -3,7 +3,7 @@
 
 #include "../access/debug_messages.hpp"
 #include "../access/event_gate.hpp"
-#include "../script_state/scripts.hpp"
+#include "../script_state/script_parts.hpp"
 #include "../social/friend_states.hpp"
 #include "../travel/carried_scripts.hpp"
 #include "../travel/departures.hpp"
@@ -15,6 +15,7 @@
 #include "quiet_entries.hpp"
 #include "same_map_entries.hpp"
 #include "session_arrivals.hpp"
+#include "session_listeners.hpp"
 
 namespace mesh {
 
@@ -22,15 +23,7 @@ namespace mesh {
 /// variables are gone, and the login events run to set them up again.
 class Sessions : public Module {
  public:
-  using Listener = std::function<void(map_session_data&)>;
-
-  /// Called when a player is about to cross, and has not been freed yet. Only a player who crosses to this same
-  /// map-server can still have a shop or a battleground team.
-  static inline std::vector<Listener> on_departure;
-  /// Called when a player logs out.
-  static inline std::vector<Listener> on_logout;
-
-  Sessions(Players& players, const Scripts& scripts, WarpOutput& output, SessionFights fights)
+  Sessions(Players& players, const ScriptParts& scripts, WarpOutput& output, SessionFights fights)
       : players_(players), scripts_(scripts), output_(output), fights_(fights) {}
 
   void install() override {
@@ -312,7 +305,8 @@ class Sessions : public Module {
   bool on_leaving(map_session_data& sd) {
     // A logout closes the connection first. The maps prove nothing, because leaving a team is a warp inside the warp.
     const bool is_crossing = sd.state.warping && session_isActive(sd.fd) && !sd.state.autotrade;
-    for (const Listener& listener : is_crossing ? on_departure : on_logout) listener(sd);
+    const auto& listeners = is_crossing ? SessionListeners::on_departure : SessionListeners::on_logout;
+    for (const auto& listener : listeners) listener(sd);
     // Also for a player who is warped after losing the client.
     if (sd.state.warping) take_pet_loot(sd);
     if (!is_crossing) {
@@ -365,7 +359,7 @@ class Sessions : public Module {
   static inline std::unordered_set<const DBMap*> changed_tables_;
 
   Players& players_;
-  const Scripts& scripts_;
+  const ScriptParts& scripts_;
   WarpOutput& output_;
   SessionFights fights_;
   EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};

@@ -5,19 +5,20 @@
 
 #include "../../progress_notes.hpp"
 #include "../../reload_request.hpp"
-#include "../commands/script_calls.hpp"
 #include "../dialogues/dialogues.hpp"
-#include "../monsters/monsters.hpp"
 #include "../runs/suspended_runs.hpp"
-#include "../script_state/scripts.hpp"
+#include "../script_state/script_parts.hpp"
 #include "file_reload.hpp"
 
 namespace mesh {
 
 class DeployedScripts : public Module {
  public:
-  DeployedScripts(Scripts& scripts, ScriptCalls& calls, Monsters& monsters, Dialogues& dialogues)
-      : scripts_(scripts), calls_(calls), monsters_(monsters), dialogues_(dialogues) {}
+  /// Stands for `ScriptCalls::around_file_reload`.
+  using AroundReload = std::function<void(const std::function<void()>&)>;
+
+  DeployedScripts(ScriptParts& scripts, AroundReload around_reload, Module& monsters, Dialogues& dialogues)
+      : scripts_(scripts), around_reload_(std::move(around_reload)), monsters_(monsters), dialogues_(dialogues) {}
 
   void install() override {
     context.relay.on(Topic::reload, [this](const RelayMessage& message) {
@@ -76,7 +77,7 @@ class DeployedScripts : public Module {
       return false;
     }
     bool is_done = false;
-    calls_.around_file_reload([&] {
+    around_reload_([&] {
       scripts_.before_reload();
       // Monsters of the last moment must not count as those of OnInit.
       monsters_.checkpoint();
@@ -91,9 +92,9 @@ class DeployedScripts : public Module {
     return is_done;
   }
 
-  Scripts& scripts_;
-  ScriptCalls& calls_;
-  Monsters& monsters_;
+  ScriptParts& scripts_;
+  AroundReload around_reload_;
+  Module& monsters_;
   Dialogues& dialogues_;
   std::set<std::string> disabled_at_start_;
   std::optional<ReloadRequest> request_;

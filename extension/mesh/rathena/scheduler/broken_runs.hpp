@@ -2,13 +2,14 @@
 #pragma once
 
 #include "../runs/suspended_runs.hpp"
-#include "../script_state/scripts.hpp"
+#include "../script_state/script_parts.hpp"
+#include "../script_state/waiting_scripts.hpp"
 
 namespace mesh {
 
 class BrokenRuns : public Module {
  public:
-  explicit BrokenRuns(Scripts& scripts) : scripts_(scripts) {}
+  explicit BrokenRuns(ScriptParts& scripts) : scripts_(scripts) {}
 
   /// Call before the script is ended.
   void continue_loop(const ScriptRun& run) {
@@ -132,7 +133,7 @@ class BrokenRuns : public Module {
     npc_timerevent_start(&npc, 0);
   }
 
-  Scripts& scripts_;
+  ScriptParts& scripts_;
   /// The serials of waits.
   std::set<std::uint64_t> recorded_;
   std::uint64_t failures_ = 0;

@@ -1,8 +1,10 @@
 // The module that follows the runs of scripts, queues them behind suspended ones, and continues those.
 #pragma once
 
-#include "../players/sessions.hpp"
+#include "../players/session_listeners.hpp"
 #include "../runs/script_runs.hpp"
+#include "../script_state/travelling_script.hpp"
+#include "../scripts/call_arguments.hpp"
 #include "broken_runs.hpp"
 
 namespace mesh {
@@ -29,7 +31,7 @@ class RunScheduler : public Module {
     before_script_commands({"stopnpctimer", "initnpctimer"}, [](script_state* st) {
       if (!context.suspended_runs.is_empty() && !script_hasdata(st, 2)) drop_later_labels(context.script_runs.of(*st));
     });
-    for (auto* listeners : {&Sessions::on_logout, &Sessions::on_departure}) {
+    for (auto* listeners : {&SessionListeners::on_logout, &SessionListeners::on_departure}) {
       listeners->push_back([this](map_session_data& sd) { let_leave(sd); });
     }
   }

@@ -12,6 +12,7 @@
 #include "../variables/global_variables.hpp"
 #include "../variables/scoped_variables.hpp"
 #include "bound_commands.hpp"
+#include "script_parts.hpp"
 #include "waiting_scripts.hpp"
 
 namespace mesh {
@@ -30,7 +31,7 @@ inline std::uint64_t world_checksum() {
   return sum;
 }
 
-class Scripts : public Module {
+class Scripts : public ScriptParts {
  public:
   void install() override {
     globals_.install();
@@ -146,19 +147,16 @@ class Scripts : public Module {
     if (playing()) write_manifest();
   }
 
-  const Instances& instances() const { return instances_; }
-  const LinkedFiles& linked_files() const { return npcs_.linked_files(); }
-  NpcDirectory& directory() { return directory_; }
-  const std::uint64_t& loaded_world() const { return world_checksum_; }
-  GlobalVariables& globals() { return globals_; }
-  ScopedVariables& variables() { return variables_; }
-  WaitingScripts& waiting() { return waiting_; }
-  /// Whether the node has checked the restored state, or the record that would say so is missing.
-  bool may_be_from_volunteer() const { return is_screened_ || !has_manifest_; }
-  /// Whether the earlier map-server has recorded battlegrounds. Older extensions do not.
-  bool has_kept_battles() const { return has_kept_battles_; }
-  /// Call before changing an NPC outside a script.
-  void touch(npc_data& npc) { npcs_.touch(&npc); }
+  const Instances& instances() const override { return instances_; }
+  const LinkedFiles& linked_files() const override { return npcs_.linked_files(); }
+  NpcDirectory& directory() override { return directory_; }
+  const std::uint64_t& loaded_world() const override { return world_checksum_; }
+  GlobalVariables& globals() override { return globals_; }
+  ScopedVariables& variables() override { return variables_; }
+  WaitingScripts& waiting() override { return waiting_; }
+  bool may_be_from_volunteer() const override { return is_screened_ || !has_manifest_; }
+  bool has_kept_battles() const override { return has_kept_battles_; }
+  void touch(npc_data& npc) override { npcs_.touch(&npc); }
 
  private:
   static constexpr std::size_t most_startup_scripts = 5000;

@@ -3,7 +3,9 @@
 
 #include <charconv>
 
-#include "../players/sessions.hpp"
+#include "../../player_key.hpp"
+#include "../players/session_listeners.hpp"
+#include "../scripts/script_values.hpp"
 #include "shop.hpp"
 
 namespace mesh {
@@ -11,7 +13,7 @@ namespace mesh {
 class Shops : public Module {
  public:
   void install() override {
-    Sessions::on_departure.push_back([this](map_session_data& sd) { keep_for_return(sd); });
+    SessionListeners::on_departure.push_back([this](map_session_data& sd) { keep_for_return(sd); });
   }
 
   void restore(Phase phase, Restoration& restoration) override {

@@ -15,7 +15,7 @@ namespace mesh {
 
 class ScriptSql : public Module {
  public:
-  ScriptSql(RunScheduler& scheduler, const Scripts& scripts, const ClockEvents& clock)
+  ScriptSql(RunScheduler& scheduler, const ScriptParts& scripts, const ClockEvents& clock)
       : scheduler_(scheduler), scripts_(scripts), clock_(clock) {}
 
   void install() override {
@@ -189,7 +189,7 @@ class ScriptSql : public Module {
   }
 
   RunScheduler& scheduler_;
-  const Scripts& scripts_;
+  const ScriptParts& scripts_;
   const ClockEvents& clock_;
   ReplicationMarks marks_{context.relay};
   const Key time_key_{RecordType::world, {}, "sql time"};

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "../npcs/guest_npcs.hpp"
-#include "../script_state/scripts.hpp"
+#include "../script_state/script_parts.hpp"
+#include "../scripts/call_arguments.hpp"
 
 namespace mesh {
 
@@ -10,7 +11,7 @@ namespace mesh {
 /// those which its shard has not seen.
 class CommonNpcs : public Module {
  public:
-  explicit CommonNpcs(Scripts& scripts) : scripts_(scripts) {}
+  explicit CommonNpcs(ScriptParts& scripts) : scripts_(scripts) {}
 
   void install() override {
     commands_ = local_commands({"bindatcmd", "unbindatcmd", "enablenpc", "disablenpc", "unloadnpc", "npcshopitem",
@@ -152,7 +153,7 @@ class CommonNpcs : public Module {
     command->second.run({name, {}, std::move(arguments)}, block(*fake_nd).id);
   }
 
-  Scripts& scripts_;
+  ScriptParts& scripts_;
   std::map<std::string, LocalCommand> commands_;
   /// The keys of what has changed during play.
   std::set<std::string> watched_;

@@ -2,20 +2,12 @@
 #pragma once
 
 #include "../../command_line.hpp"
-#include "../forwarding/forwarding.hpp"
 #include "game_data.hpp"
 
 namespace mesh {
 
 class DataCommands : public Module {
  public:
-  /// Their effects reach other shards as changes, not as calls.
-  static void keep_here(Forwarding& forwarding) {
-    for (const char* name : {"setbattleflag", "addmonsterdrop", "delmonsterdrop", "setiteminfo", "setitemscript"}) {
-      forwarding.route(name, [](script_state*) { return Whereabouts::here(); });
-    }
-  }
-
   void install() override {
     data_.install();
     wrap("setbattleflag", &DataCommands::set_flag);

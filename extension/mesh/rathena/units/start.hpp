@@ -1,16 +1,19 @@
 // The extension's entry point. Without ATHENA_MESH_EXTENSION it does nothing.
 #pragma once
 
-#if __cplusplus < 201703L
-#error \
-    "The athena-mesh extension needs C++17, which rAthena uses since June 2023. Update rAthena or remove the extension."
-#else
-
-#include "../version.hpp"
-#include "layout_checks.hpp"
-#include "runtime.hpp"
+#include "../../version.hpp"
+#include "../layout_checks.hpp"
+#include "../maps/far_instances.hpp"
+#include "../npcs/guest_npcs.hpp"
+#include "../runs/script_waits.hpp"
+#include "../runtime.hpp"
 
 namespace mesh {
+
+template class Hook<ScriptCommand>;
+template class Hook<AtCommandFunc>;
+template class Hook<TimerFunc>;
+template class Hook<PacketHandler>;
 
 /// Like the modules, these parts are never destroyed.
 Context::Context()
@@ -26,6 +29,11 @@ Context::Context()
       far_instances(*new std::map<int32, FarInstance>) {}
 
 Context context;
+
+void Modules::add_node(std::function<void(Frame&)> deliver) {
+  addresses = &add<Addresses>(In::node);
+  answers = &add<FollowingAnswers>(In::node, std::move(deliver));
+}
 
 /// Under a node of another version: tells the node so on each connection, and otherwise runs as a stock map-server.
 inline void announce_mismatch() {
@@ -62,5 +70,3 @@ void on_at_commands_loading() {
 }
 
 }  // namespace mesh
-
-#endif

@@ -1,0 +1,11 @@
+// The module that keeps dialogues.
+#pragma once
+
+#include "../dialogues/dialogues.hpp"
+#include "../modules.hpp"
+
+namespace mesh {
+
+void Modules::add_dialogues() { dialogues_ = &add<Dialogues>(In::players, *scripts_, *doors_); }
+
+}  // namespace mesh

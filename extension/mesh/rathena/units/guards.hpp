@@ -1,0 +1,18 @@
+// The modules that guard this shard, and the core of the forwarding.
+#pragma once
+
+#include "../crashes/containment.hpp"
+#include "../crashes/suspects.hpp"
+#include "../forwarding/forwarding_code.hpp"
+#include "../modules.hpp"
+#include "../sql/standby_sql.hpp"
+
+namespace mesh {
+
+void Modules::add_guards() {
+  add<Suspects>(In::guards);
+  add<Containment>(In::guards);
+  add<StandbySql>(In::guards);
+}
+
+}  // namespace mesh

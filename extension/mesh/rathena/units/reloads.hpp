@@ -1,0 +1,15 @@
+// The modules that reload scripts.
+#pragma once
+
+#include "../modules.hpp"
+#include "../reloads/deployed_scripts.hpp"
+#include "../reloads/reload_commands.hpp"
+
+namespace mesh {
+
+void Modules::add_reloads() {
+  add<DeployedScripts>(In::reloads, *scripts_, around_file_reload_, *monsters_, *dialogues_);
+  add<ReloadCommands>(In::reloads);
+}
+
+}  // namespace mesh
