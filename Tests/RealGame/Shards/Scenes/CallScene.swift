@@ -153,6 +153,36 @@ final class CallScene: ShardScene {
         setunitdata .only, UMOB_LEVEL, .@data[UMOB_LEVEL] + 50;
         end;
       }
+      function\tscript\tParityStudy\t{
+        monster "geffen", 0, 0, "Studied", \(dummy), 3, strnpcinfo(3) + "::OnDead";
+        .@id = $@mobid[2];
+        unitkill $@mobid[0];
+        setunitdata .@id, UMOB_MAXHP, 4200;
+        getunitdata .@id, .@data;
+        setunitdata .@id, UMOB_LEVEL, .@data[UMOB_MAXHP] / 100;
+        setunitname .@id, getunitname(.@id) + " twice";
+        setarray getarg(0), .@id, .@data[UMOB_X], .@data[UMOB_Y];
+        getfreecell "geffen", .@x, .@y;
+        return mobcount("geffen", strnpcinfo(3) + "::OnDead") + " on " + mapid2name(.@data[UMOB_MAPID]) + ", dead "
+          + !unitexists($@mobid[0]) + ", free " + checkcell("geffen", .@x, .@y, CELL_CHKPASS)
+          + checkcell("geffen", 1, 1, CELL_CHKPASS) + ", exists " + (getmapusers("geffen") >= 0);
+      }
+      prontera,160,172,4\tscript\tParityStudent\t4_F_KAFRA1,{
+      OnDead:
+        end;
+      OnInit:
+        .seen$ = callfunc("ParityStudy", .monster);
+        end;
+      }
+      -\tscript\tParityFloatingStudent\t-1,{
+      OnDead:
+        end;
+      OnInit:
+        .seen$ = callfunc("ParityStudy", .monster);
+        // The other shards must not complain about the map.
+        bg_monster 0, "geffen", 60, 181, "Herald", \(dummy);
+        end;
+      }
       geffen,115,62,4\tscript\tParityBold\t4_F_KAFRA1,{
         end;
       }
@@ -171,6 +201,14 @@ final class CallScene: ShardScene {
       getunitdata getvariableofnpc(.second, "ParityBreeder"), .@second;
       getunitdata getvariableofnpc(.only, "ParityFloatingBreeder"), .@only;
       return getunitname(getvariableofnpc(.first, "ParityBreeder")) + ", " + .@second[UMOB_LEVEL] + ", " + .@only[UMOB_LEVEL];
+      """,
+      "studied": """
+      .@npc$ = getarg(0);
+      .@id = getvariableofnpc(.monster[0], .@npc$);
+      getunitdata .@id, .@data;
+      .@stays = .@data[UMOB_X] == getvariableofnpc(.monster[1], .@npc$)
+        && .@data[UMOB_Y] == getvariableofnpc(.monster[2], .@npc$);
+      return getvariableofnpc(.seen$, .@npc$) + "; " + getunitname(.@id) + ", " + .@data[UMOB_LEVEL] + ", " + .@stays;
       """,
       "users": "return getusers(1);",
       "fortify": #"setcastledata "prtg_cas01", CD_CURRENT_DEFENSE, 17;"#,
@@ -196,6 +234,14 @@ final class CallScene: ShardScene {
         },
         ShardRow("start-up-edits", "`OnInit` edits the monsters that it summons on another shard") { cast in
           try cast.ask(try cast.player("Ann", at: .prontera), "bred")
+        },
+        ShardRow("start-up-reads", "`OnInit` reads another shard's map, and the monsters that it summons there") {
+          cast in
+          let ann = try cast.player("Ann", at: .prontera)
+          let answers: [String] = try ["ParityStudent", "ParityFloatingStudent"].map {
+            try cast.ask(ann, "studied \($0)")
+          }
+          return answers.joined(separator: " | ")
         },
         ShardRow("getusers", "the answer of `getusers`") { cast in
           let players = [try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen)]
