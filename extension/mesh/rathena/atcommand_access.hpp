@@ -10,8 +10,6 @@
 
 namespace mesh {
 
-void on_at_commands_loading();
-
 AtCommandFunc* at_command_slot(const char* name) {
   AtCommandInfo* command = get_atcommandinfo_byname(name);
   return command != nullptr ? &command->func : nullptr;
@@ -22,7 +20,7 @@ const char* at_command_name(const char* alias) { return atcommand_alias_db.check
 /// The table of `@` commands is the only place in src/custom that is evaluated during start-up, before scripts load.
 inline AtCommandInfo& start_before_entry() {
   static AtCommandInfo entry;
-  on_at_commands_loading();
+  on_at_commands_loading(installed_version());
   return entry;
 }
 

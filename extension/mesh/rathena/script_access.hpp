@@ -1,6 +1,7 @@
 // Compiled as part of script.cpp.
 #pragma once
 
+#include "../version.hpp"
 #include "access/access.hpp"
 #include "access/own_fopen.hpp"
 #include "access/own_ports.hpp"
@@ -23,5 +24,7 @@ const char* script_command_signature(const ScriptCommand* slot) {
 }
 
 void show_source(script_state* st) { script_reportsrc(st); }
+
+const char* installed_version() { return version_marker; }
 
 }  // namespace mesh

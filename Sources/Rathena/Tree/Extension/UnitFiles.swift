@@ -15,7 +15,6 @@ enum UnitFiles {
       // An earlier release would remove the header, but not this file.
       let text: String = """
         \(mark) written by `mesh-ctl rathena write --extension`. Do not edit.
-        // If the linker misses a function of namespace mesh, run that command again.
         #if __has_include(<custom/mesh/\(header)>)
         #include <custom/mesh/\(header)>
         #endif

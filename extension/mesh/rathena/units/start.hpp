@@ -44,8 +44,7 @@ inline void announce_mismatch() {
   });
 }
 
-/// Runs early in start-up, and again for each `@reloadatcommand`.
-void on_at_commands_loading() {
+void on_at_commands_loading(const char* version) {
   const char* wanted = getenv("ATHENA_MESH_EXTENSION");
   if (wanted == nullptr) return;
   // Timers with this tick run before all others, which the first time is just after OnInit.
@@ -57,10 +56,10 @@ void on_at_commands_loading() {
   }
   LayoutChecks::before_scripts();
   if (wanted != std::to_string(protocol_version)) {
-    ShowError("%s is inactive: the node needs version %.10s. Install the extension again.\n", version_marker, wanted);
+    ShowError("%s is inactive: the node needs version %.10s. Install the extension again.\n", version, wanted);
     add_timer(at_once, [](int32, t_tick, int32, intptr_t) { return announce_mismatch(), 0; }, 0, 0);
   } else {
-    ShowStatus("%s is active.\n", version_marker);
+    ShowStatus("%s is active.\n", version);
     // Never destroyed, because rAthena may call into it while exiting.
     static Runtime* const runtime = new Runtime();
     runtime->install();
