@@ -203,8 +203,8 @@ final class HomeService: Service {
   }
 
   private func sendOwner() {
-    let door = settings.bridge.charDoor.flatMap {
-      $0.isEverywhere ? ThisMachine.outgoingAddress()?.addressText : $0.host
+    var door: String? {
+      settings.bridge.charDoor.flatMap { $0.isEverywhere ? ThisMachine.outgoingAddress()?.addressText : $0.host }
     }
     let address = shell.ownAddress.isIPv4 ? shell.ownAddress.addressText : door ?? ""
     send(.owner(epoch: takesPart || leadsReplication ? ownedEpoch?.rawValue : nil, address: address))
