@@ -6,6 +6,9 @@ package import RathenaTree
 
 /// Loads a tree in one map-server with all maps, to find its errors and the files that it opens.
 package final class Trial {
+  /// A million variables take some seconds.
+  private static let measuringTime: Duration = .seconds(60)
+
   let site: TrialSite
   let server: TrialServer
   private let observer: OpenedFiles?
@@ -60,14 +63,12 @@ package final class Trial {
   /// limit, and returns warnings.
   package func measure() throws(Fault) -> [String] {
     guard hasExtension == true else { return [] }
-    do throws(Fault) {
-      while server.timeOnline == nil {
-        server.admit()
-        usleep(5_000)
-        try server.serve()
-      }
-    } catch {
-      return ["the game was not compared with the mesh's limits: \(error.sentence)"]
+    let (deadline, skipped) = (ContinuousClock.now + Trial.measuringTime, "the game was not compared with the limits")
+    while server.timeOnline == nil {
+      guard .now < deadline else { return ["\(skipped): it has not begun within \(Trial.measuringTime.shown)"] }
+      server.admit()
+      usleep(5_000)
+      do throws(Fault) { try server.serve() } catch { return ["\(skipped): \(error.sentence)"] }
     }
     if let limit = server.limits.first(where: \.isBeyond) {
       throw Fault(.beyondLimit, ["host": "this machine", "subject": limit.subject], notes: ["The game is unchanged."])

@@ -48,12 +48,13 @@ class SharedVariables : public Module {
     });
   }
 
-  /// Nobody plays until the bridge has this process's values. It takes few of a volunteer's, and those slowly.
+  /// Nobody plays until the bridge has this process's values. It takes few of a volunteer's, and those slowly. An older
+  /// bridge does not answer once it is full.
   bool prepare(Restoration& restoration) override {
     if (!context.shared_values.is_loaded()) return false;
     compare_globals(restoration);
     context.shared_values.maintain(gettick_nocache());
-    return context.relay.trust_class() != 0 || offer();
+    return context.relay.trust_class() != 0 || !context.shared_values.has_pages() || offer();
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -246,7 +247,9 @@ class SharedVariables : public Module {
     globals_.note_deleted_rows();
     const bool has_records = !context.records.keys(RecordType::variable).empty();
     const std::unordered_set<int64> recorded = take_records(restoration);
-    const bool knows_table = has_records || offers_.has_table(globals_.is_table_private());
+    // A shard has no state after it has run without the extension, and the operator's table then has new rows.
+    const bool is_table_newer = !globals_.is_table_private() && !restoration.has_earlier_state();
+    const bool knows_table = has_records || (offers_.has_table(globals_.is_table_private()) && !is_table_newer);
     const bool knows_startup = offers_.has_startup(shard(), world_);
     std::vector<Variable> deleted;
     globals_.each([&](Variable variable) {
