@@ -9,7 +9,8 @@ import Testing
 final class BackupBench {
   let folder: String
   var hasOperatorKey: Bool = false
-  private var count: UInt64 = 0
+  /// Also the seconds of the last backup's time.
+  var count: UInt64 = 0
 
   init() throws {
     folder = try Lab.scratchFolder()
@@ -69,6 +70,16 @@ final class BackupBench {
         try bench.shell("cd new; find . -type f -o -empty | sort; cat npc/n.txt; stat -c %a map-server")
           == "./--help\n./conf/a.txt\n./empty\n./log\n./map-server\n./npc/n.txt\n./src/map/core.cpp\n./src/map/obj\n"
           + "./\u{b0}\u{a1} x\nnpc\n750\n")
+    }
+  }
+
+  @Test func twoBackupsInOneSecondBothStay() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let first = try bench.makeBackup()
+      bench.count -= 1
+      #expect(try bench.makeBackup().folder == first.folder + "-2")
+      #expect(Backup.all(in: bench.parent).count == 2)
     }
   }
 

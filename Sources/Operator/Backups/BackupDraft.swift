@@ -66,7 +66,9 @@ package final class BackupDraft {
     try FolderRemoval.remove(scratch)
     try PrivateFile.replace("\(folder)/\(BackupManifest.fileName)", with: manifest.bytes)
     let time = CalendarTime(manifest.at)
-    let name = "\(parent)/\(manifest.network)-\(time.dateText)-\(time.clockText.replacing(":", with: ""))Z"
+    let stem = "\(parent)/\(manifest.network)-\(time.dateText)-\(time.clockText.replacing(":", with: ""))Z"
+    // A small game can be backed up twice in a second.
+    let name: String = (1...).lazy.map { $0 == 1 ? stem : "\(stem)-\($0)" }.first { !PrivateFile.exists($0) } ?? stem
     guard rename(folder, name) == 0 else { throw TreeWriter.failure(name) }
     // No earlier backup is removed before this one would outlast a power cut.
     try PrivateFile.makeDurable(parent)
