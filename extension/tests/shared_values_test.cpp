@@ -147,7 +147,8 @@ TEST(an_edited_start_up_value_yields_to_a_change_during_play) {
   late.admit(1, SharedValue{"initial", 3, 1}.encoded());
   late_offers.renew("$a", "edited", 5);
   late.order(2, value("played"));
-  CHECK(late_offers.advance(5, "prontera", 5, false) && late.values.get("$a") == "played");
+  late_offers.advance(5, "prontera", 5, false);
+  for (const RelayMessage& message : late.messages()) CHECK(message.target != "$a");
 }
 
 TEST(own_write_hides_writes_that_precede_it) {

@@ -38,7 +38,8 @@ class MapTerrains {
       std::vector<char> types(static_cast<std::size_t>(cached->width * cached->height));
       unsigned long size = types.size();
       if (decode_zip(types.data(), &size, cached->cells.data(), cached->cells.size()) != 0) return nullptr;
-      return &last_.emplace(Terrain{name, cached->width, cached->height, std::move(types)});
+      last_ = Terrain{name, cached->width, cached->height, std::move(types)};
+      return &*last_;
     }
     return nullptr;
   }
