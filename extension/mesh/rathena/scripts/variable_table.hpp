@@ -5,16 +5,9 @@
 
 #include <common/cli.hpp>
 
-#include "../access/debug_messages.hpp"
 #include "script_values.hpp"
 
 namespace mesh {
-
-/// While it exists, rAthena changes a `$` variable only in its memory, and its debug message about that is hidden.
-class WithoutDatabase {
-  const ScopedValue<Sql*> handle_{mmysql_handle, nullptr};
-  const WithoutDebugMessages silence_;
-};
 
 /// Several map-servers may share the table, where rAthena's own INSERT would fail for all but the first.
 class VariableTable {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../sql_statement.hpp"
+#include "../access/debug_messages.hpp"
 #include "../access/wrap.hpp"
 #include "../commands/mapless_npcs.hpp"
 #include "../runs/sql_link.hpp"
@@ -9,6 +10,12 @@
 #include "sql_results.hpp"
 
 namespace mesh {
+
+/// While it exists, rAthena changes a `$` variable only in its memory, and its debug message about that is hidden.
+class WithoutDatabase {
+  const ScopedValue<Sql*> handle_{mmysql_handle, nullptr};
+  const WithoutDebugMessages silence_{};
+};
 
 class StandbySql : public Module {
  public:
