@@ -217,7 +217,8 @@ struct Relay {
   /// Ends a refused write with an echo, and then gives its writer the value that all other shards have.
   private func undo(_ message: RelayMessage, from sender: Downstream, _ step: inout Step) {
     guard message.topic == RelayTopic.variable.rawValue else { return }
-    let absence = RelayMessage(topic: message.topic, .variable, target: message.target)
+    var absence: RelayMessage = message
+    absence.body = []
     for answer in [message, variables[message.target]?.message ?? absence] { step.relay(answer, to: [sender.id]) }
   }
 
