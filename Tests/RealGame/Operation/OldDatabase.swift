@@ -47,7 +47,8 @@ struct OldDatabase {
   func play() throws {
     try fill()
     try timed("`setup` and two joins") { try game.startMesh() }
-    game.record("setup", problems: [], tolerating: KnownLine.lostLinks)
+    // `setup` has stopped the plain servers.
+    game.record("setup", problems: [], tolerating: [.bridgeLost, .charServerLost])
     try mesh.pinTowns()
     let players = try game.meshed.newPlayers([.poor(at: .prontera), .poor(at: .geffen)])
     let (shard, far) = (try mesh.shard(of: "geffen"), players[1])
@@ -89,7 +90,7 @@ struct OldDatabase {
       try timed("a crash") { try awaitReturn { try mesh.killMapServer(of: shard) } }
       try check()
     }
-    game.test("bridge-restart", tolerating: KnownLine.lostLinks) {
+    game.test("bridge-restart", expecting: [.bridgeLost]) {
       try mesh.settle()
       try noteLongestTurn()
       try Host.stopNodes(of: [mesh.home])
@@ -103,7 +104,7 @@ struct OldDatabase {
       }
     }
     game.test("limits") { try exceedLimit(far) }
-    game.test("backup", tolerating: KnownLine.lostLinks) {
+    game.test("backup") {
       let folder = mesh.home.machine.folder + "/../backups"
       let backup: BackupReply = try timed("a backup") { try mesh.home.control(json: ["backup", folder]) }
       try timed("a restore") { try mesh.restore(backup.path) }
