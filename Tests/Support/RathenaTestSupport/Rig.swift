@@ -76,9 +76,7 @@ struct Rig {
     for send in effects.downstream {
       downstream[send.stream, default: []].append([UInt8](buffer.bytes(of: send.message)))
     }
-    recordedRequests = (recordedRequests + effects.journal.compactMap(\.request)).filter {
-      !effects.succeeded.contains($0)
-    }
+    recordedRequests = (recordedRequests + effects.journal.compactMap(\.request)).filter { !effects.succeeded.contains($0) }
     for entry in effects.journal { journal.append((entry.refusal, [UInt8](buffer.bytes(of: entry.message)))) }
     events += effects.events
     savesAlong += effects.comeAlong.count
