@@ -10,6 +10,7 @@
 #include "../mesh/command_line.hpp"
 #include "../mesh/command_uses.hpp"
 #include "../mesh/data_change.hpp"
+#include "../mesh/database_order.hpp"
 #include "../mesh/dialogue_page.hpp"
 #include "../mesh/directory.hpp"
 #include "../mesh/echo.hpp"
@@ -32,6 +33,7 @@
 #include "../mesh/sql_channel.hpp"
 #include "../mesh/sql_statement.hpp"
 #include "../mesh/storage_loans.hpp"
+#include "../mesh/typed_reload.hpp"
 #include "../mesh/variable_locks.hpp"
 #include "../mesh/variable_use.hpp"
 #include "../mesh/war.hpp"
@@ -239,7 +241,11 @@ inline void parse(std::string_view bytes) {
   parse_world(bytes);
   parse_claim(bytes);
   std::istringstream request{std::string(bytes)};
-  if (const auto reload = mesh::ReloadRequest::parse(request)) mesh::ReloadRequest::names(reload->paths, request.str());
+  if (const auto reload = mesh::ReloadRequest::parse(request)) {
+    mesh::ReloadRequest::names(reload->paths, request.str());
+    mesh::DatabaseOrder::of(reload->databases);
+  }
+  mesh::TypedReloads::subject_of("reload", bytes);
   parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);
   expect(mesh::find_written_text(bytes, {0x9a, 4}, bytes.substr(bytes.size() / 2, 2)).size() <= bytes.size());

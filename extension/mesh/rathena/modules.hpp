@@ -8,6 +8,7 @@
 namespace mesh {
 
 class Addresses;
+class ChangedData;
 class ClockEvents;
 class Dialogues;
 class DoorChanges;
@@ -86,6 +87,7 @@ struct Modules : ModuleList {
   Module* monsters_ = nullptr;
   std::vector<int32>* renumbered_monsters_ = nullptr;
   Players* players_ = nullptr;
+  ChangedData* changed_data_ = nullptr;
   WarpOutput* output_ = nullptr;
   DoorChanges* doors_ = nullptr;
   Dialogues* dialogues_ = nullptr;

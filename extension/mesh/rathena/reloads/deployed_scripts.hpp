@@ -1,4 +1,4 @@
-// Reloads the scripts that a deploy has changed. docs/internals/distribution.md describes the exchange with the node.
+// Reloads the files that a deploy has changed. docs/internals/distribution.md describes the exchange with the node.
 #pragma once
 
 #include <sstream>
@@ -8,6 +8,8 @@
 #include "../dialogues/dialogues.hpp"
 #include "../runs/suspended_runs.hpp"
 #include "../script_state/script_parts.hpp"
+#include "../world/changed_data.hpp"
+#include "database_reload.hpp"
 #include "file_reload.hpp"
 
 namespace mesh {
@@ -17,8 +19,13 @@ class DeployedScripts : public Module {
   /// Stands for `ScriptCalls::around_file_reload`.
   using AroundReload = std::function<void(const std::function<void()>&)>;
 
-  DeployedScripts(ScriptParts& scripts, AroundReload around_reload, Module& monsters, Dialogues& dialogues)
-      : scripts_(scripts), around_reload_(std::move(around_reload)), monsters_(monsters), dialogues_(dialogues) {}
+  DeployedScripts(ScriptParts& scripts, AroundReload around_reload, Module& monsters, Dialogues& dialogues,
+                  ChangedData& changed_data)
+      : scripts_(scripts),
+        around_reload_(std::move(around_reload)),
+        monsters_(monsters),
+        dialogues_(dialogues),
+        changed_data_(changed_data) {}
 
   void install() override {
     context.relay.on(Topic::reload, [this](const RelayMessage& message) {
@@ -26,6 +33,7 @@ class DeployedScripts : public Module {
       request_ = ReloadRequest::parse(body);
       requested_at_ = gettick();
       has_waited_ = false;
+      is_announced_ = false;
       require(request_.has_value(), "the request to reload is malformed");
       edited_ = EditedScripts(request_->paths);
     });
@@ -38,9 +46,14 @@ class DeployedScripts : public Module {
   }
 
   void after_timers() override {
+    if (request_ && !request_->databases.empty() && !std::exchange(is_announced_, true)) {
+      // The notice leaves at the end of this round.
+      context.relay.send(Topic::reload, Destination::server(0), request_->notice_of_start());
+      return;
+    }
     if (request_ && must_wait()) return;
     const std::optional<ReloadRequest> request = std::exchange(request_, std::nullopt);
-    if (request) context.relay.send(Topic::reload, Destination::server(0), request->answer(reload(request->paths)));
+    if (request) context.relay.send(Topic::reload, Destination::server(0), request->answer(reload(*request)));
   }
 
  private:
@@ -61,7 +74,23 @@ class DeployedScripts : public Module {
     return true;
   }
 
-  bool reload(const std::vector<std::string>& paths) {
+  /// Scripts come last, because they may name new items and monsters.
+  bool reload(const ReloadRequest& request) {
+    const std::string obstacle = request.databases.empty() ? std::string() : reload_databases(request.databases);
+    if (!obstacle.empty()) report("The deployed databases cannot be reloaded in place: " + obstacle);
+    return obstacle.empty() && reload_scripts(request.paths);
+  }
+
+  /// Returns why the map-server must be replaced, or an empty text.
+  std::string reload_databases(const std::vector<std::string>& names) {
+    const std::optional<DatabaseOrder> order = DatabaseOrder::of(names);
+    if (!order) return "this version of the extension does not know one of them";
+    return databases_.load(*order, [this](Database database, const std::function<void()>& load) {
+      changed_data_.around_load(database, load);
+    });
+  }
+
+  bool reload_scripts(const std::vector<std::string>& paths) {
     // A script that no list names is not part of the game. The others load in their original order.
     std::set<std::uint32_t> numbers;
     for (std::uint32_t number = 0; number < npc_src_files.size(); ++number) {
@@ -96,11 +125,14 @@ class DeployedScripts : public Module {
   AroundReload around_reload_;
   Module& monsters_;
   Dialogues& dialogues_;
+  ChangedData& changed_data_;
+  DatabaseReload databases_;
   std::set<std::string> disabled_at_start_;
   std::optional<ReloadRequest> request_;
   t_tick requested_at_ = 0;
   EditedScripts edited_;
   bool has_waited_ = false;
+  bool is_announced_ = false;
 };
 
 }  // namespace mesh

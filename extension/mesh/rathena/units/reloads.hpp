@@ -1,4 +1,4 @@
-// The modules that reload scripts.
+// The modules that reload scripts and databases.
 #pragma once
 
 #include "../modules.hpp"
@@ -8,8 +8,8 @@
 namespace mesh {
 
 void Modules::add_reloads() {
-  add<DeployedScripts>(In::reloads, *scripts_, around_file_reload_, *monsters_, *dialogues_);
-  add<ReloadCommands>(In::reloads);
+  add<DeployedScripts>(In::reloads, *scripts_, around_file_reload_, *monsters_, *dialogues_, *changed_data_);
+  add<ReloadCommands>(In::reloads, *changed_data_);
 }
 
 }  // namespace mesh

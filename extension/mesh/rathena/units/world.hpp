@@ -12,7 +12,7 @@ namespace mesh {
 
 void Modules::add_world() {
   add<StartUpDraws>(In::world);
-  add<DataCommands>(In::world);
+  changed_data_ = &add<DataCommands>(In::world);
   add<CommonNpcs>(In::world, *scripts_);
   add<WorldSpawns>(In::world);
   add<SharedDaylight>(In::world);

@@ -2,11 +2,12 @@
 #pragma once
 
 #include "../../command_line.hpp"
+#include "changed_data.hpp"
 #include "game_data.hpp"
 
 namespace mesh {
 
-class DataCommands : public Module {
+class DataCommands : public Module, public ChangedData {
  public:
   void install() override {
     data_.install();
@@ -47,6 +48,22 @@ class DataCommands : public Module {
   }
 
   void before_timers(std::int64_t) override { data_.catch_up(); }
+
+  void around_load(Database database, const std::function<void()>& load) override {
+    data_.around_load(database, load);
+    if (database == Database::battle && changes_.may_write()) end_outdated_flags();
+  }
+
+  bool affects_reload_of(Database database) const override {
+    if (database == Database::monsters) return data_.has_changes(Kind::drop) || data_.has_other_rates();
+    if (database != Database::items) return data_.has_changes(Kind::flag);
+    const auto is_applied = [this](const DatabaseOrder::Setting& setting) {
+      return setting.database == Database::items && !changes_.get(DataSubject::of_flag(setting.name).name()).empty();
+    };
+    const std::vector<DatabaseOrder::Setting> settings = DatabaseOrder::settings();
+    return data_.has_changes(Kind::item) || data_.has_changes(Kind::item_script) ||
+           std::any_of(settings.begin(), settings.end(), is_applied);
+  }
 
  private:
   using Cause = WorldChanges::Cause;

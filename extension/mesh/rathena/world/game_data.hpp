@@ -2,13 +2,14 @@
 #pragma once
 
 #include "../../data_change.hpp"
+#include "../../database_order.hpp"
 #include "../../progress_notes.hpp"
 #include "../../world_changes.hpp"
 #include "../scripts/call_arguments.hpp"
 
 namespace mesh {
 
-/// Changes are made by rAthena's own commands. As in rAthena, only a reload of its database takes one back.
+/// Changes are made by rAthena's own commands. As in rAthena, only a command that reloads its database takes one back.
 class GameData {
  public:
   using Kind = DataSubject::Kind;
@@ -86,8 +87,28 @@ class GameData {
     }
     change_items(items);
     // An addition may have arrived before the removal that makes room for it.
-    if (reloads_monsters || !change_drops(drops)) reload_monsters();
+    if (reloads_monsters || !change_drops(drops)) load_monsters([] { mob_reload(); });
   }
+
+  /// For a deploy. As at a start, a database loads without the changed flags, and the changes are then made again.
+  void around_load(Database database, const std::function<void()>& load) {
+    catch_up();
+    if (database == Database::monsters) {
+      load_monsters(load);
+      // An item's highest drop rate is among its properties.
+      return change_items(start_again({Kind::item}));
+    }
+    set_flags({});
+    load();
+    note_configuration(database == Database::battle);
+    set_flags(applied(DataSubject::prefix_of(Kind::flag)));
+    if (database == Database::items) change_items(start_again({Kind::item, Kind::item_script}));
+  }
+
+  bool has_changes(Kind kind) const { return !wanted_.names(DataSubject::prefix_of(kind)).empty(); }
+
+  /// Whether the monster database was loaded with other flags than the game has now.
+  bool has_other_rates() const { return flags_of_rates() != applied(DataSubject::prefix_of(Kind::flag)); }
 
  private:
   struct Step {
@@ -125,11 +146,16 @@ class GameData {
     }
   }
 
-  void reload_monsters() {
+  Changes flags_of_rates() const {
     const std::string name = DataSubject{Kind::rates}.name();
     const std::optional<Step> rates = step_of(name, wanted_.get(name));
-    set_flags(rates ? rates->change.flags : Changes());
-    mob_reload();
+    return rates ? rates->change.flags : Changes();
+  }
+
+  void load_monsters(const std::function<void()>& load) {
+    const std::string name = DataSubject{Kind::rates}.name();
+    set_flags(flags_of_rates());
+    load();
     set_flags(applied(DataSubject::prefix_of(Kind::flag)));
     note(name, wanted_.get(name));
     if (!change_drops(start_again({Kind::drop}))) report("Did not add a drop: the monster has no room for it here");
