@@ -725,13 +725,18 @@ private struct HostRig {
     let request = RelayMessage(topic: 8, .server, body: Array("17\nnpc/a b.txt\nnpc/c.txt\n".utf8))
     #expect(rig.written.last == ExtensionMessage.relay(request).encoded())
 
-    for flag: UInt8 in [0, 1] {
+    rig.handle(.reload(HostRig.shard, ReloadRequest(number: 17, scripts: [], databases: ["battle", "items"])))
+    let withDatabases = RelayMessage(topic: 8, .server, body: Array("17 battle items\n".utf8))
+    #expect(rig.written.last == ExtensionMessage.relay(withDatabases).encoded())
+
+    for flag: UInt8 in [0, 1, 2] {
       rig.say(ExtensionMessage.relay(RelayMessage(topic: 8, .server, body: [flag] + Array("17".utf8))).encoded())
     }
     let answers = rig.host.events.compactMap {
       if case .reloaded(HostRig.shard, let answer) = $0 { answer } else { nil }
     }
-    #expect(answers == [false, true].map { ReloadAnswer(number: 17, isDone: $0) })
+    let states: [ReloadAnswer.State] = [.declined, .done, .begun]
+    #expect(answers == states.map { ReloadAnswer(number: 17, state: $0) })
   }
 
   @Test func theExtensionLearnsAPlayersAddress() {

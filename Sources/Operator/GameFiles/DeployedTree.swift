@@ -64,8 +64,8 @@ package struct DeployedTree: Sendable {
     if isInstalled, !rereadsSettings { return Outcome(root: root) }
     do throws(Fault) {
       let before = rereadsSettings ? nil : mark.flatMap { try? store.release($0.release) }?.release
-      if let root, before?.rules == release.base, before?[ReleasePath.program] == release[ReleasePath.program] {
-        try replaceScripts(of: release, in: root)
+      if let root, let before, canReplaceFiles(from: before, to: release, in: root) {
+        try replaceFiles(of: release, in: root)
       } else {
         try rebuild(for: release, obstacle: obstacle)
       }
@@ -86,7 +86,16 @@ package struct DeployedTree: Sendable {
     return UInt64(number).map { Mark(release: $0, build: String(text.dropFirst(number.count + 1))) }
   }
 
-  private func replaceScripts(of release: Release, in root: String) throws(Fault) {
+  /// Not if a file of settings also holds a password, which the release lacks.
+  private func canReplaceFiles(from before: Release, to release: Release, in root: String) -> Bool {
+    guard before.rules == release.base, before[ReleasePath.program] == release[ReleasePath.program] else {
+      return false
+    }
+    let installer = ReleaseInstaller(store, root: root, interConfiguration: interConfiguration, includesProgram: true)
+    return release.reloadedDatabases.isEmpty || installer.replaceableFiles(from: before, to: release) != nil
+  }
+
+  private func replaceFiles(of release: Release, in root: String) throws(Fault) {
     unlink(markPath)
     for file in release.reloads.compactMap({ release[$0] }) {
       try TreeWriter.write(store.content(of: file), to: "\(root)/\(file.path)", mode: 0o600, isDurable: false)

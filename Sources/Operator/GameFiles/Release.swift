@@ -28,7 +28,7 @@ package struct Release: Hashable, Sendable {
   package var previous: UInt64 = 0
   /// The digest of the game rules, as in the world.
   package var rules: Digest
-  /// A map-server with the rules `base` reaches this release by reloading the scripts `reloads`, unless that is empty.
+  /// A map-server with the rules `base` reaches this release by reloading the files `reloads`, unless that is empty.
   package var base: Digest
   package var reloads: [String] = []
   /// Sorted by the bytes of their paths.
@@ -40,6 +40,25 @@ package struct Release: Hashable, Sendable {
   }
 
   package subscript(path: String) -> File? { files.first { $0.path == path } }
+
+  /// The scripts among `reloads`.
+  package var reloadedScripts: [String] { reloads.filter { ReloadableDatabase(path: $0) == nil } }
+  /// The names of the databases that read the other files.
+  package var reloadedDatabases: [String] { ReloadableDatabase.names(reading: reloads) }
+
+  /// Turns `base` into its stored form, and back. Up to version 0.3.0, a node takes every path in `reloads` for a
+  /// script. Such a node, or any that assigns the paths to other databases, finds a base that no map-server has, and
+  /// replaces its map-servers.
+  private func masked(_ digest: Digest) -> Digest {
+    let lines: [String] = reloads.compactMap { path in ReloadableDatabase(path: path).map { "\($0.rawValue) \(path)\n" }
+    }
+    guard !lines.isEmpty else { return digest }
+    let mask: [UInt8] = Digest(ofFile: Array(lines.joined().utf8)).withBytes { [UInt8]($0) }
+    var bytes: [UInt8] = digest.withBytes { [UInt8]($0) }
+    for index in bytes.indices { bytes[index] ^= mask[index] }
+    guard let result = bytes.withUnsafeBytes({ Digest(bytes: $0) }) else { preconditionFailure("the size is the same") }
+    return result
+  }
 
   /// Why no host would accept it.
   package var flaw: String? {
@@ -56,8 +75,8 @@ package struct Release: Hashable, Sendable {
     if !zip(files, files.dropFirst()).allSatisfy({ $0.path.utf8.lexicographicallyPrecedes($1.path.utf8) }) {
       return "a path is listed twice or out of order"
     }
-    let areScripts = reloads.allSatisfy { ReleasePath.kind(of: $0) == .rule && self[$0] != nil }
-    return reloads.count <= Release.reloadLimit && areScripts ? nil : "a script to reload is not among the files"
+    let areRules = reloads.allSatisfy { ReleasePath.kind(of: $0) == .rule && self[$0] != nil }
+    return reloads.count <= Release.reloadLimit && areRules ? nil : "a file to reload is not among the files"
   }
 
   package var body: [UInt8] {
@@ -68,7 +87,7 @@ package struct Release: Hashable, Sendable {
       writer.u64(version)
       writer.u64(previous)
       writer.digest(rules)
-      writer.digest(base)
+      writer.digest(masked(base))
       writer.varint(UInt64(reloads.count))
       for path in reloads { writer.text(path) }
       writer.varint(UInt64(files.count))
@@ -94,6 +113,7 @@ package struct Release: Hashable, Sendable {
           address: try reader.digest()))
     }
     try reader.expectEnd()
+    base = masked(base)
     guard flaw == nil else { throw .invalid }
   }
 }

@@ -120,10 +120,22 @@ package struct ReleaseDraft {
     }
     guard let deployed else { return release }
     release.previous = deployed.version
-    if programChanges(since: deployed).isEmpty, reloadObstacle(changes.map(\.path), since: deployed, store) == nil {
+    if reloadedDatabases(changes, since: deployed, store) != nil {
       (release.base, release.reloads) = (deployed.rules, changes.map(\.path))
     }
     return release
+  }
+
+  /// The names of the databases whose reload takes a map-server from the deployed release to this draft. It is empty if
+  /// only scripts change, and `nil` if a reload is not enough.
+  package func reloadedDatabases(_ changes: [TreeListing.Difference], since deployed: Release, _ store: ReleaseStore)
+    -> [String]?
+  {
+    let paths: [String] = changes.map(\.path)
+    guard programChanges(since: deployed).isEmpty, reloadObstacle(paths, since: deployed, store) == nil else {
+      return nil
+    }
+    return ReloadableDatabase.names(reading: paths)
   }
 
   /// Why running map-servers cannot reload these files.
@@ -133,11 +145,26 @@ package struct ReleaseDraft {
     _ paths: [String], since deployed: Release, to target: Release? = nil, _ store: ReleaseStore
   ) -> String? {
     guard paths.count <= Release.reloadLimit else { return "more than \(Release.reloadLimit) files change" }
+    func stored(_ path: String, in release: Release) -> [UInt8]? {
+      release[path].flatMap { try? store.content(of: $0) }
+    }
+    func next(_ path: String) -> [UInt8]? {
+      if let target { return stored(path, in: target) }
+      return contents[path] ?? files.first { $0.path == path }.flatMap { try? store.content(of: $0) }
+    }
     for path in paths {
-      guard ReleasePath.isScript(path) || ownScripts.contains(path) else { return "\(path) is not a script" }
-      func content(in release: Release) -> [UInt8]? { release[path].flatMap { try? store.content(of: $0) } }
-      guard let old = content(in: deployed), let new = target == nil ? contents[path] : target.flatMap(content) else {
+      let isDatabase: Bool = ReloadableDatabase(path: path) != nil
+      guard isDatabase || ReleasePath.isScript(path) || ownScripts.contains(path) else {
+        return "\(path) cannot be reloaded"
+      }
+      guard let old = stored(path, in: deployed), let new = next(path) else {
         return "\(path) is added, removed or not stored"
+      }
+      if isDatabase {
+        if let reason = ReloadableDatabase.obstacle(in: path, from: old, to: new, read: next) {
+          return "\(path) \(reason)"
+        }
+        continue
       }
       if let reason = ScriptReload.obstacle(in: new) { return "\(path) \(reason)" }
       if let reason = ScriptReload.obstacle(in: old) { return "the deployed \(path) \(reason)" }

@@ -44,9 +44,9 @@ package struct ReleaseInstaller: Sendable {
       if let reason = obstacle(store.path(of: file.address)) { throw Fault(.releaseRefused, ["reason": reason]) }
     }
     let backup: String?
-    if let installed, let scripts = replaceableScripts(from: installed, to: release) {
+    if let installed, let files = replaceableFiles(from: installed, to: release) {
       backup = nil
-      for file in scripts { try TreeWriter.write(store.content(of: file), to: "\(root)/\(file.path)", mode: 0o644) }
+      for file in files { try TreeWriter.write(store.content(of: file), to: "\(root)/\(file.path)", mode: 0o644) }
     } else {
       backup = try copyRules(of: release)
     }
@@ -71,9 +71,9 @@ package struct ReleaseInstaller: Sendable {
     return backup
   }
 
-  /// The scripts to reload, if nothing else differs and the host has not edited them. This saves three readings of
-  /// the tree.
-  private func replaceableScripts(from installed: Release, to release: Release) -> [Release.File]? {
+  /// The files to reload, if nothing else differs and they hold no edits or passwords of the host. This saves three
+  /// readings of the tree.
+  func replaceableFiles(from installed: Release, to release: Release) -> [Release.File]? {
     guard release.base == installed.rules, !release.reloads.isEmpty, release.version != installed.version,
       release.reloads.allSatisfy({ installed[$0].flatMap(ownContent) != nil })
     else { return nil }

@@ -28,7 +28,7 @@ final class DeployService: Service {
   private var machine: DeployMachine = DeployMachine(receivesFiles: false, isComplete: true)
   /// The release that `mesh-ctl deploy` announced last.
   private var loadedVersion: UInt64?
-  /// The last release that has changed only scripts.
+  /// The last release that running map-servers can reload.
   private var scriptRelease: UInt64?
 
   init(_ shell: Shell, supervisor: Supervisor?) {
@@ -230,7 +230,8 @@ extension DeployService: ReleaseReceiverNode {
 
   func releaseIsStored(_ release: Release) {
     if !release.reloads.isEmpty { scriptRelease = release.version }
-    supervisor?.reloadPlan = ReloadPlan(from: release.base, to: release.rules, scripts: release.reloads)
+    supervisor?.reloadPlan = ReloadPlan(
+      from: release.base, to: release.rules, scripts: release.reloadedScripts, databases: release.reloadedDatabases)
   }
 
   func releaseIsInstalled(_ release: Release, then done: @escaping () -> Void) {

@@ -2,17 +2,25 @@ import Hashing
 import RathenaProtocol
 import Wire
 
-/// The scripts whose reload takes a map-server from one set of rules to the next.
+/// The scripts and databases whose reload takes a map-server from one set of rules to the next.
 struct ReloadPlan {
   let from: Digest
   let to: Digest
   let scripts: [String]
+  /// The names that the extension's `DatabaseReload` knows.
+  let databases: [String]
+
+  /// Nothing can be reloaded, so map-servers are replaced.
+  var isEmpty: Bool { scripts.isEmpty && databases.isEmpty }
 }
 
-/// Keeps track of the editions that running map-servers reach by reloading scripts instead of being replaced.
+/// Keeps track of the editions that running map-servers reach by reloading files instead of being replaced.
 struct ScriptReloads {
-  /// A map-server with the extension of version 0.1.0 never answers.
+  /// The extension of version 0.1.0 never answers, and up to 0.3.0 it does not answer a request with databases.
   static let answerTime: UInt64 = Nanoseconds.seconds(10)
+  /// Added once the extension has begun with databases. A map-server that hangs is killed much earlier, so this only
+  /// ends the wait for an answer that was lost with its link.
+  static let loadingTime: UInt64 = Nanoseconds.seconds(300)
 
   /// By shard, the editions that do not count for it.
   private var skipped: [ShardID: UInt32] = [:]
@@ -22,16 +30,20 @@ struct ScriptReloads {
 
   func isPending(_ shard: ShardID) -> Bool { pending[shard] != nil }
 
-  mutating func begin(_ scripts: [String], of shard: ShardID, now: Now) -> ReloadRequest {
+  mutating func begin(_ plan: ReloadPlan, of shard: ShardID, now: Now) -> ReloadRequest {
     precondition(!isPending(shard))
     skipped[shard, default: 0] &+= 1
     pending[shard] = (now.wall, now.monotonic &+ ScriptReloads.answerTime)
-    return ReloadRequest(number: now.wall, scripts: scripts)
+    return ReloadRequest(number: now.wall, scripts: plan.scripts, databases: plan.databases)
   }
 
-  /// Returns false for an answer that nobody waits for.
+  /// Returns whether the answer ends a reload.
   mutating func take(_ answer: ReloadAnswer, of shard: ShardID) -> Bool {
-    guard pending[shard]?.number == answer.number else { return false }
+    guard let request = pending[shard], request.number == answer.number else { return false }
+    guard answer.state != .begun else {
+      pending[shard] = (request.number, request.deadline &+ ScriptReloads.loadingTime)
+      return false
+    }
     if answer.isDone { pending[shard] = nil } else { giveUp(shard) }
     return true
   }
@@ -43,7 +55,7 @@ struct ScriptReloads {
     return late
   }
 
-  /// The next process loads the new scripts anyway.
+  /// The next process loads the new files anyway.
   mutating func processEnded(of shard: ShardID) { pending[shard] = nil }
 
   private mutating func giveUp(_ shard: ShardID) {

@@ -19,7 +19,7 @@ package enum SupervisorEvent: Sendable {
   case tooMany(Int)
   /// Of this host's own, and all map-servers are replaced.
   case otherFiles
-  /// The answer to a request to reload deployed scripts. Without success, the map-server is replaced.
+  /// The answer to a request to reload deployed files. Without success, the map-server is replaced.
   case reloaded(shard: String, isDone: Bool)
   /// A reload found game rules that are not the world's.
   case rulesDiffer(String)
@@ -42,8 +42,8 @@ package enum SupervisorEvent: Sendable {
       "the map-server of \(shard) cannot be started: \(fault.sentence)" + fault.notes.map { "; \($0)" }.joined()
     case .noPort(let shard): "the map-server of \(shard) waits: no port is free for it"
     case .otherFiles: "rAthena has other files in conf/import, or another map-server: those that run here are replaced"
-    case .reloaded(let shard, true): "the map-server of \(shard) has reloaded the deployed scripts"
-    case .reloaded(let shard, false): "the map-server of \(shard) cannot reload the deployed scripts, so it is replaced"
+    case .reloaded(let shard, true): "the map-server of \(shard) has reloaded the deployed files"
+    case .reloaded(let shard, false): "the map-server of \(shard) cannot reload the deployed files, so it is replaced"
     case .rulesDiffer(let difference):
       "map-servers were not reloaded: \(difference). None can start here until you undo the change or publish a new world"
     case .buildMeasured(let text, _): "rAthena build: \(text)"

@@ -24,7 +24,7 @@ struct DeployForecast {
         .map { "\($0.shown) lacks the extension" },
       game == nil || isMixed ? "the hosts run different versions of athena-mesh" : nil,
     ]
-    var (method, reason): (DeployCost.Method, String) = (.reload, "only scripts change")
+    var (method, reason): (DeployCost.Method, String) = (.reload, "all changes can be reloaded")
     if let first = reasons.compactMap(\.self).first { (method, reason) = (.replace, first.printable(limit: 400)) }
     if !changesGame { (method, reason) = (.keep, "their files stay the same") }
     return DeployCost(

@@ -1,4 +1,4 @@
-/// A node's request that its map-server reloads scripts (`docs/internals/distribution.md`).
+/// A node's request that its map-server reloads files (`docs/internals/distribution.md`).
 ///
 /// It travels as a relay message, because an earlier extension ignores an unknown topic but ends the link at an unknown
 /// kind of message.
@@ -6,27 +6,41 @@ package struct ReloadRequest: Hashable, Sendable {
   package let number: UInt64
   /// Relative to the tree.
   package let scripts: [String]
+  package let databases: [String]
 
-  package init(number: UInt64, scripts: [String]) { (self.number, self.scripts) = (number, scripts) }
+  package init(number: UInt64, scripts: [String], databases: [String] = []) {
+    (self.number, self.scripts, self.databases) = (number, scripts, databases)
+  }
 
-  /// The number, then one path per line. `nil` if that is too much for a message.
+  /// The number and the databases, then one path per line. `nil` if that is too much for a message.
+  ///
+  /// An extension that cannot reload databases would skip an unknown path, but it rejects such a first line.
   package var relayed: RelayMessage? {
-    let body = (["\(number)"] + scripts).flatMap { $0.utf8 + [UInt8(ascii: "\n")] }
+    let firstLine: String = (["\(number)"] + databases).joined(separator: " ")
+    let body: [UInt8] = ([firstLine] + scripts).flatMap { $0.utf8 + [UInt8(ascii: "\n")] }
     return body.count <= RelayMessage.bodyLimit ? RelayMessage(.reload, body: body) : nil
   }
 }
 
-/// The extension's answer to a `ReloadRequest`: one byte, which is 1 if it has reloaded, and the request's number as text.
+/// The extension's answer to a `ReloadRequest`: one byte with the state, and the request's number as text.
 package struct ReloadAnswer: Hashable, Sendable {
-  package let number: UInt64
-  package let isDone: Bool
+  package enum State: UInt8, Sendable {
+    case declined, done
+    /// Another answer follows.
+    case begun
+  }
 
-  package init(number: UInt64, isDone: Bool) { (self.number, self.isDone) = (number, isDone) }
+  package let number: UInt64
+  package let state: State
+
+  package var isDone: Bool { state == .done }
+
+  package init(number: UInt64, state: State) { (self.number, self.state) = (number, state) }
 
   package init?(_ message: RelayMessage) {
-    guard message.topic == RelayTopic.reload.rawValue, let flag = message.body.first, flag <= 1,
+    guard message.topic == RelayTopic.reload.rawValue, let flag = message.body.first, let state = State(rawValue: flag),
       let number = UInt64(String(decoding: message.body.dropFirst(), as: UTF8.self))
     else { return nil }
-    self.init(number: number, isDone: flag == 1)
+    self.init(number: number, state: state)
   }
 }
