@@ -10,6 +10,7 @@ namespace mesh {
 namespace command {
 enum : std::uint16_t {
   login = 0x2af8,
+  own_maps = 0x2afa,
   entry_accepted = 0x2afd,
   user_count = 0x2b00,
   save_character = 0x2b01,
@@ -86,7 +87,7 @@ class Frame {
   /// Whether an outgoing frame needs a checkpoint in its batch. Only the handshake, queries, chat and presence do not.
   bool carries_value() const {
     switch (command()) {
-      case 0x2afa:
+      case command::own_maps:
       case 0x2afc:
       case 0x2afe:
       case 0x2aff:

@@ -104,6 +104,10 @@ class Module {
   /// Before databases and scripts are loaded. Wrap script commands and `@` commands here.
   virtual void install() {}
 
+  /// After `install`, and before scripts are loaded. A template skips it, and each of its forks calls it. So read the
+  /// environment and use SQL connections from here on only.
+  virtual void configure() {}
+
   /// After OnInit and before any timer. Note what the scripts alone produce, and wrap timers here.
   virtual void baseline() {}
 

@@ -15,6 +15,7 @@
 #include "../mesh/directory.hpp"
 #include "../mesh/echo.hpp"
 #include "../mesh/far_sources.hpp"
+#include "../mesh/fork_request.hpp"
 #include "../mesh/instance_list.hpp"
 #include "../mesh/kept_answers.hpp"
 #include "../mesh/ledger.hpp"
@@ -246,6 +247,7 @@ inline void parse(std::string_view bytes) {
     mesh::DatabaseOrder::of(reload->databases);
   }
   mesh::TypedReloads::subject_of("reload", bytes);
+  if (const auto fork = mesh::ForkRequest::parse(bytes)) fork->value_of("--map-config");
   parse_script_state(bytes);
   mesh::is_harmless_sql(bytes);
   expect(mesh::find_written_text(bytes, {0x9a, 4}, bytes.substr(bytes.size() / 2, 2)).size() <= bytes.size());

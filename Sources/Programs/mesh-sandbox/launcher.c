@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "sandbox.h"
+#include "template_link.h"
 
 static const char usage[] =
     "Usage: mesh-sandbox [OPTION]... -- PROGRAM [ARGUMENT]...\n"
@@ -26,6 +27,15 @@ static const char usage[] =
     "  --socket PATH   Allow connecting to Unix sockets. Before Landlock 9 this allows every path.\n"
     "  --max-abi N     Use no Landlock version above N, to test the behaviour of an older kernel.\n"
     "  --probe         Check that the kernel supports the sandbox, and print the Landlock version.\n"
+    "  --unconfined    As the first option: use no sandbox.\n"
+    "\n"
+    "A template is a map-server that has loaded the game's databases, and forks the others.\n"
+    "\n"
+    "  --listen PATH   PROGRAM is a template. Its standard input listens at PATH.\n"
+    "  --from PATH     Let the template at PATH fork, instead of running PROGRAM.\n"
+    "  --report FILE   Write the fork's process id to FILE, and exit. Without a template, run PROGRAM.\n"
+    "\n"
+    "Without --report, the fork is on trial: it can open no sockets, and is killed when standard input closes.\n"
     "\n"
     "With --trial, PROGRAM has no network, and sees all files read-only. All its processes are killed when it ends,\n"
     "or when standard input closes. mesh-ctl tries map-servers this way.\n"
@@ -36,9 +46,10 @@ static const char usage[] =
     "  --write PATH    Allow real writes.\n"
     "  --port N        Allow connecting to this TCP port of 127.0.0.1.\n"
     "  --no-isolation  Only kill the processes. This needs no user namespaces.\n"
+    "  --listen PATH   As the first option: PROGRAM is a template.\n"
     "\n"
     "A folder includes everything below it. Paths that do not exist are skipped.\n"
-    "Exit codes: 64 wrong usage, 125 no sandbox, 126 PROGRAM cannot be executed, otherwise that of PROGRAM.\n";
+    "Exit codes: 64 wrong usage, 124 no fork, 125 no sandbox, 126 PROGRAM cannot be executed, or that of PROGRAM.\n";
 
 _Noreturn void fail(const char *what, const char *path) {
   fprintf(stderr, "mesh-sandbox: %s%s: %s\n", what, path, strerror(errno));
@@ -76,55 +87,101 @@ static int drop_capabilities(void) {
   return (int)syscall(SYS_capset, &header, reduced);
 }
 
-// `options` holds pairs of option and value. Returns the Landlock version in use.
-static int enter_sandbox(char **options, int count, int highest_abi) {
-  int abi = file_rules_abi();
+typedef struct {
+  // Pairs of option and value.
+  char **options;
+  int count;
+  bool is_confined;
+  int abi;
+  const char *listen, *from, *report;
+  // Of Landlock, or -1.
+  int rules;
+  bool allows_unix_sockets;
+} launch;
+
+static void make_rules(launch *plan) {
+  const int abi = file_rules_abi();
   if (abi < 0) fail("Landlock is not available", "");
-  if (abi > highest_abi) abi = highest_abi;
-  const int rules = file_rules_create(abi);
-  if (rules < 0) fail("cannot create Landlock rules", "");
-  bool allows_unix_sockets = false;
-  for (int index = 0; index < count; index += 2) {
-    const int kind = grant_of_option(options[index]);
+  if (plan->abi > abi) plan->abi = abi;
+  plan->rules = file_rules_create(plan->abi);
+  if (plan->rules < 0) fail("cannot create Landlock rules", "");
+  for (int index = 0; index < plan->count; index += 2) {
+    const int kind = grant_of_option(plan->options[index]);
     if (kind < 0) continue;
-    if (kind == GRANT_SOCKET) allows_unix_sockets = true;
-    const char *path = options[index + 1];
+    if (kind == GRANT_SOCKET) plan->allows_unix_sockets = true;
+    const char *path = plan->options[index + 1];
     // The program could not open a missing or inaccessible path either.
-    if (file_rules_grant(rules, abi, (grant_kind)kind, path) < 0 && errno != ENOENT && errno != EACCES) {
+    if (file_rules_grant(plan->rules, plan->abi, (grant_kind)kind, path) < 0 && errno != ENOENT && errno != EACCES) {
       fail("cannot allow ", path);
     }
   }
+}
+
+static void enter_sandbox(const launch *plan) {
   // The node's control socket recognises sandboxed clients by this limit: Linux does not use it, children inherit it,
   // and raising it needs a capability.
   const struct rlimit mark = {0, 0};
   if (setrlimit(RLIMIT_LOCKS, &mark) < 0) fail("cannot mark the process", "");
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) fail("cannot forbid new privileges", "");
   if (drop_capabilities() < 0) fail("cannot drop capabilities", "");
-  if (file_rules_enforce(rules) < 0) fail("cannot enforce Landlock rules", "");
+  if (file_rules_enforce(plan->rules) < 0) fail("cannot enforce Landlock rules", "");
   if (syscall(CALL_CLOSE_RANGE, 3, ~0u, 0) < 0) fail("cannot close inherited files", "");
-  if (call_filter_enforce(abi, allows_unix_sockets) < 0) fail("cannot install the seccomp filter", "");
-  return abi;
+  const program_role role = plan->listen != NULL ? ROLE_TEMPLATE : ROLE_ALONE;
+  if (call_filter_enforce(call_filter_make(plan->abi, plan->allows_unix_sockets, role, getpid())) < 0) {
+    fail("cannot install the seccomp filter", "");
+  }
+}
+
+// Returns only if the program is to be run instead.
+static void fork_from_template(const launch *plan, char **arguments) {
+  const bool is_trial = plan->report == NULL;
+  forked_server server;
+  if (fork_request(&server, plan->from, is_trial, arguments, plan->rules) < 0) {
+    fprintf(stderr, "mesh-sandbox: the template has not forked (%s), so the map-server loads alone\n", strerror(errno));
+    if (is_trial) _exit(EXIT_NO_FORK);
+    return;
+  }
+  const program_role role = is_trial ? ROLE_FORK_ON_TRIAL : ROLE_FORK;
+  const call_filter filter = plan->is_confined
+                                 ? call_filter_make(plan->abi, plan->allows_unix_sockets, role, server.process)
+                                 : (call_filter){.count = 0};
+  is_trial ? fork_attend(&server, &filter) : fork_hand_over(&server, &filter, plan->report);
+  _exit(EXIT_SUCCESS);
+}
+
+// `value` is NULL at the end of the words.
+static void read_option(launch *plan, const char *option, const char *value) {
+  const char **path = strcmp(option, "--listen") == 0   ? &plan->listen
+                      : strcmp(option, "--from") == 0   ? &plan->from
+                      : strcmp(option, "--report") == 0 ? &plan->report
+                                                        : NULL;
+  const bool is_abi = strcmp(option, "--max-abi") == 0;
+  if (path == NULL && !is_abi && grant_of_option(option) < 0) misuse("unknown option ", option);
+  if (value == NULL) misuse("a value is missing after ", option);
+  if (path != NULL) *path = value;
+  if (!is_abi) return;
+  char *rest = NULL;
+  const long number = strtol(value, &rest, 10);
+  if (*rest != '\0' || number < 1 || number > 1000) misuse("--max-abi needs 1 to 1000, not ", value);
+  plan->abi = (int)number;
 }
 
 int main(int count, char **arguments) {
   if (count > 1 && strcmp(arguments[1], "--trial") == 0) return trial_run(arguments + 2);
-  int highest_abi = 1000;
-  int end = 1;
+  launch plan = {.is_confined = count < 2 || strcmp(arguments[1], "--unconfined") != 0, .abi = 1000, .rules = -1};
+  int end = plan.is_confined ? 1 : 2;
+  plan.options = arguments + end;
   for (; end < count && strcmp(arguments[end], "--") != 0 && strcmp(arguments[end], "--probe") != 0; end += 2) {
-    const char *option = arguments[end];
-    if (strcmp(option, "--help") == 0 || strcmp(option, "-h") == 0) return fputs(usage, stdout) < 0;
-    const bool is_abi = strcmp(option, "--max-abi") == 0;
-    if (!is_abi && grant_of_option(option) < 0) misuse("unknown option ", option);
-    if (end + 1 == count) misuse("a value is missing after ", option);
-    if (!is_abi) continue;
-    char *rest = NULL;
-    const long value = strtol(arguments[end + 1], &rest, 10);
-    if (*rest != '\0' || value < 1 || value > 1000) misuse("--max-abi needs 1 to 1000, not ", arguments[end + 1]);
-    highest_abi = (int)value;
+    if (strcmp(arguments[end], "--help") == 0 || strcmp(arguments[end], "-h") == 0) return fputs(usage, stdout) < 0;
+    read_option(&plan, arguments[end], arguments[end + 1]);
+    plan.count += 2;
   }
   const bool is_probe = end < count && strcmp(arguments[end], "--probe") == 0;
   if (!is_probe && end + 1 >= count) misuse("no program given", "");
-  const int abi = enter_sandbox(arguments + 1, end - 1, highest_abi);
-  if (is_probe) _exit(dprintf(STDOUT_FILENO, "%d\n", abi) < 0);
+  if (plan.is_confined) make_rules(&plan);
+  if (plan.from != NULL && !is_probe) fork_from_template(&plan, arguments + end + 2);
+  if (plan.listen != NULL && dup2(template_listen(plan.listen), STDIN_FILENO) < 0) fail("cannot pass ", plan.listen);
+  if (plan.is_confined) enter_sandbox(&plan);
+  if (is_probe) _exit(dprintf(STDOUT_FILENO, "%d\n", plan.abi) < 0);
   execute(arguments + end + 1);
 }

@@ -22,12 +22,15 @@
 #include <unistd.h>
 
 #include "sandbox.h"
+#include "template_link.h"
 
 typedef struct {
   bool is_isolated;
   place places[PLACE_LIMIT];
   size_t place_count;
   port_list ports;
+  // The socket of a template, or 0.
+  int listener;
   char **program;
 } trial;
 
@@ -57,6 +60,10 @@ static void add_option(trial *plan, const char *option, const char *value) {
 }
 
 static void read_options(trial *plan, char **words) {
+  if (words[0] != NULL && words[1] != NULL && strcmp(words[0], "--listen") == 0) {
+    plan->listener = template_listen(words[1]);
+    words += 2;
+  }
   plan->is_isolated = *words == NULL || strcmp(*words, "--no-isolation") != 0;
   if (!plan->is_isolated) words++;
   for (; *words != NULL && strcmp(*words, "--") != 0; words += 2) {
@@ -118,7 +125,7 @@ static void isolate(trial *plan) {
       prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) {
     fail("cannot drop privileges", "");
   }
-  if (call_filter_enforce_for_trial() < 0) fail("cannot install the seccomp filter", "");
+  if (call_filter_enforce(call_filter_make_for_trial()) < 0) fail("cannot install the seccomp filter", "");
 }
 
 static int wait_for(pid_t child) {
@@ -138,7 +145,8 @@ static _Noreturn void keep(trial *plan, int link) {
   const pid_t child = fork();
   if (child < 0) fail("cannot start ", plan->program[0]);
   if (child > 0) _exit(wait_for(child));
-  if (dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO) < 0) fail("cannot open ", "/dev/null");
+  const int input = plan->listener != 0 ? plan->listener : open("/dev/null", O_RDONLY | O_CLOEXEC);
+  if (dup2(input, STDIN_FILENO) < 0) fail("cannot open ", "/dev/null");
   if (plan->is_isolated && syscall(CALL_CLOSE_RANGE, 3, ~0u, 0) < 0) fail("cannot close inherited files", "");
   execute(plan->program);
 }

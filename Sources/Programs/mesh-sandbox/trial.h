@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { PLACE_LIMIT = 1024, PORT_LIMIT = 4 };
+enum { PLACE_LIMIT = 1024, PORT_LIMIT = 40 };
 
 // For one path, a later kind covers an earlier one.
 typedef enum { PLACE_SCRATCH, PLACE_HIDE, PLACE_READ, PLACE_WRITE } place_kind;

@@ -9,6 +9,7 @@
 #include "access/client_holds.hpp"
 #include "access/link.hpp"
 #include "access/play_link.hpp"
+#include "access/spare_sockets.hpp"
 #include "access/wrap.hpp"
 #include "modules.hpp"
 #include "players/addresses.hpp"
@@ -28,6 +29,10 @@ class Runtime : private Link::Listener {
     sigaction(SIGINT, &action, nullptr);
     for (auto& module : modules_) module->install();
     wrap_commands();
+  }
+
+  void configure() {
+    for (auto& module : modules_) module->configure();
   }
 
   /// Replaces rAthena's loop, so that the extension acts only between a round of timers and a round of packets.
@@ -130,7 +135,7 @@ class Runtime : private Link::Listener {
     const t_tick now = gettick_nocache();
     if (now >= next_connect_) {
       next_connect_ = now + connect_interval;
-      connect_(INVALID_TIMER, now, 0, 0);
+      SpareSockets::offer_to([&] { connect_(INVALID_TIMER, now, 0, 0); });
     }
     if (context.stage == Stage::standby) return connect_interval;
     if (!can_checkpoint() || (!questions_.all_answered() && now < start_up_deadline_)) return checkpoint_interval;
@@ -149,12 +154,12 @@ class Runtime : private Link::Listener {
                        [this](auto& module) { return module->prepare(*restoration_); });
   }
 
-  /// Moves all timers by the time spent frozen, which keeps their order.
+  /// Moves all timers by the time spent frozen.
   void postpone_timers() {
     const t_tick now = gettick_nocache();
     const t_tick frozen = now - std::exchange(frozen_at_, now);
     if (frozen <= 0) return;
-    for (int32 id = 0; const TimerData* timer = get_timer(id); ++id) const_cast<TimerData*>(timer)->tick += frozen;
+    postpone_all_timers(frozen);
     for (auto& module : modules_) module->postpone(frozen);
   }
 

@@ -23,8 +23,17 @@ script_data* push_val2(script_stack* stack, c_op type, int64 value, reg_db* owne
 int32 script_instancegetid(script_state* st, e_instance_mode mode);
 const char* search_timer_func_list(TimerFunc function);
 e_guild_storage_log storage_guild_log_read_sub(map_session_data* sd, std::vector<guild_log_entry>& log, uint32 max);
+// Only a template needs these, so a fork of rAthena that has changed them still builds.
+[[gnu::weak]] int32 inter_config_read(const char* path);
+[[gnu::weak]] int32 log_sql_init();
+[[gnu::weak]] int32 map_config_read(const char* path);
+[[gnu::weak]] int32 map_sql_close();
+[[gnu::weak]] int32 map_sql_init();
 
 namespace mesh {
+
+inline const bool can_repeat_configuration =
+    &::inter_config_read && &::log_sql_init && &::map_config_read && &::map_sql_close && &::map_sql_init;
 
 // mesh-ctl reads this list to explain the compiler's errors.
 // clang-format off
@@ -33,22 +42,23 @@ enum class Adapted {
   battle_config_read, battle_get_master, battle_get_value, battle_set_value, bg_queue_clear, bg_queue_join_multi,
   bg_queue_leave, bg_queue_on_accept_invite, bg_search_name, bg_search_queue, bg_send_dot_remove, bg_team_join,
   buyingstore_close, buyingstore_create, buyingstore_getdb, buyingstore_searchall,
-  cashshop_buylist, cashshop_reloaddb, channel_clean, channel_create, channel_delete, channel_get_db, channel_gjoin,
-  channel_haspc, channel_join, channel_name2channel, channel_pccheckgroup, chat_changechatowner, chat_createnpcchat,
-  chat_createpcchat, chat_deletenpcchat, chat_joinchat, chrif_authreq, chrif_changemapserver, chrif_isconnected,
-  chrif_req_login_operation, chrif_save, chrif_save_scdata, chrif_search, chrif_skillcooldown_save, clan_getavailablesd,
-  clan_member_left, clan_search, clif_additem, clif_authfail_fd, clif_barter_extended_open, clif_barter_open,
-  clif_bg_queue_apply_notify, clif_bg_queue_apply_result, clif_bg_queue_entry_init, clif_bg_queue_lobby_notify,
-  clif_bladestop, clif_broadcast_obtain_special_item, clif_cashshop_result, clif_cashshop_show, clif_changechatstatus,
-  clif_changed_dir, clif_changemap, clif_channel_msg, clif_clan_onlinecount, clif_cutin, clif_devotion,
-  clif_displaymessage, clif_divorced, clif_friendslist_toggle_sub, clif_getip, clif_getport, clif_guild_belonginfo,
-  clif_guild_emblem_area, clif_guild_masterormember, clif_guild_memberlogin_notice, clif_guild_notice,
-  clif_guild_storage_log, clif_instance_changestatus, clif_instance_create, clif_instance_info, clif_instance_status,
-  clif_macro_detector_request, clif_map_property, clif_npc_market_open, clif_npcbuysell, clif_party_dead,
-  clif_party_info, clif_party_invite_reply, clif_party_job_and_level, clif_party_leaderchanged, clif_party_member_info,
-  clif_progressbar_npc, clif_rental_time, clif_sale_amount, clif_scriptclose, clif_scriptmes,
-  clif_search_store_info_ack, clif_search_store_info_click_ack, clif_search_store_info_failed, clif_sitting, clif_spawn,
-  clif_tradecancelled, clif_updatestatus, clif_wedding_effect, clif_wis_message, compare_item,
+  cashshop_buylist, cashshop_reloaddb, channel_clean, channel_create, channel_delete,
+  channel_get_db, channel_gjoin, channel_haspc, channel_join, channel_name2channel, channel_pccheckgroup,
+  chat_changechatowner, chat_createnpcchat, chat_createpcchat, chat_deletenpcchat, chat_joinchat, chrif_authreq,
+  chrif_changemapserver, chrif_isconnected, chrif_req_login_operation, chrif_save, chrif_save_scdata, chrif_search,
+  chrif_skillcooldown_save, clan_getavailablesd, clan_member_left, clan_search, clif_additem, clif_authfail_fd,
+  clif_barter_extended_open, clif_barter_open, clif_bg_queue_apply_notify, clif_bg_queue_apply_result,
+  clif_bg_queue_entry_init, clif_bg_queue_lobby_notify, clif_bladestop, clif_broadcast_obtain_special_item,
+  clif_cashshop_result, clif_cashshop_show, clif_changechatstatus, clif_changed_dir, clif_changemap, clif_channel_msg,
+  clif_clan_onlinecount, clif_cutin, clif_devotion, clif_displaymessage, clif_divorced, clif_friendslist_toggle_sub,
+  clif_getip, clif_getport, clif_guild_belonginfo, clif_guild_emblem_area, clif_guild_masterormember,
+  clif_guild_memberlogin_notice, clif_guild_notice, clif_guild_storage_log, clif_instance_changestatus,
+  clif_instance_create, clif_instance_info, clif_instance_status, clif_macro_detector_request, clif_map_property,
+  clif_npc_market_open, clif_npcbuysell, clif_party_dead, clif_party_info, clif_party_invite_reply,
+  clif_party_job_and_level, clif_party_leaderchanged, clif_party_member_info, clif_progressbar_npc, clif_rental_time,
+  clif_sale_amount, clif_scriptclose, clif_scriptmes, clif_search_store_info_ack, clif_search_store_info_click_ack,
+  clif_search_store_info_failed, clif_sitting, clif_spawn, clif_tradecancelled, clif_updatestatus, clif_wedding_effect,
+  clif_wis_message, compare_item,
   db_data2ptr, db_i642key, decode_zip, delete_timer, distance, do_close, do_final_mob, do_timer, duel_accept,
   duel_create, duel_exist, duel_get_duelid, duel_invite, duel_leave,
   flush_fifo, flush_fifos,
@@ -60,19 +70,19 @@ enum class Adapted {
   hom_init_timers,
   instance_addusers, instance_delusers, instance_destroy, instance_generate_mapname, instance_reqinfo,
   instance_search_db_name, instance_startidletimer, intif_request_guild_storage, intif_send_guild_storage,
-  intif_wis_reply, is_atcommand, itemdb_isstackable2, itemdb_reload,
+  intif_wis_reply, is_atcommand, itemdb_isstackable2, itemdb_parse_roulette_db, itemdb_reload,
   job_name,
-  mail_getattachment, make_connection, map_addblock, map_addflooritem, map_addiddb, map_addinstancemap, map_addmap2db,
-  map_blid_exists, map_charid2sd, map_clearflooritem, map_delblock, map_deliddb, map_delinstancemap, map_eraseipport,
-  map_flag_gvg2, map_foreachinallarea, map_foreachincell, map_foreachinmap, map_foreachmob, map_foreachpc,
-  map_get_new_object_id, map_getcell, map_getmapdata, map_id2bl, map_id2boss, map_id2cd, map_id2hd, map_id2mc,
-  map_id2md, map_id2nd, map_id2sd, map_iwall_exist, map_iwall_nextxy, map_iwall_remove, map_iwall_set,
-  map_mapindex2mapid, map_mapname2ipport, map_msg_reload, map_nick2sd, map_quit, map_removemapdb, map_reqnickdb,
-  map_search_freecell, map_setcell, map_setgatcell, map_setipport, map_usercount, mapindex_addmap, mapindex_getmapname,
-  mapindex_name2idx, mapindex_removemap, mapit_alloc, mapit_first, mapit_free, mapit_next, mapreg_readreg,
-  mapreg_readregstr, mapreg_setreg, mapreg_setregstr, mob_add_spawn, mob_clear_spawninfo, mob_db_load, mob_is_clone,
-  mob_reload, mob_set_dynamic_viewdata, mob_spawn, mob_spawn_dataset, mob_target, mobdb_checkid, mobdb_searchname,
-  mobskill_use, msg_checklangtype, mvptomb_create,
+  mail_getattachment, make_connection, make_listen_bind, map_addblock, map_addflooritem, map_addiddb,
+  map_addinstancemap, map_addmap2db, map_blid_exists, map_charid2sd, map_clearflooritem, map_delblock, map_deliddb,
+  map_delinstancemap, map_eraseipport, map_flag_gvg2, map_foreachinallarea, map_foreachincell, map_foreachinmap,
+  map_foreachmob, map_foreachpc, map_get_new_object_id, map_getcell, map_getmapdata, map_id2bl, map_id2boss, map_id2cd,
+  map_id2hd, map_id2mc, map_id2md, map_id2nd, map_id2sd, map_iwall_exist, map_iwall_nextxy, map_iwall_remove,
+  map_iwall_set, map_mapindex2mapid, map_mapname2ipport, map_msg_reload, map_nick2sd, map_quit, map_reloadnpc,
+  map_removemapdb, map_reqnickdb, map_search_freecell, map_setcell, map_setgatcell, map_setipport, map_usercount,
+  mapindex_addmap, mapindex_getmapname, mapindex_name2idx, mapindex_removemap, mapit_alloc, mapit_first, mapit_free,
+  mapit_next, mapreg_readreg, mapreg_readregstr, mapreg_reload, mapreg_setreg, mapreg_setregstr, mob_add_spawn,
+  mob_clear_spawninfo, mob_db_load, mob_is_clone, mob_reload, mob_set_dynamic_viewdata, mob_spawn, mob_spawn_dataset,
+  mob_target, mobdb_checkid, mobdb_searchname, mobskill_use, msg_checklangtype, mvptomb_create,
   npc_addsrcfile, npc_buysellsel, npc_check_areanpc, npc_checknear, npc_delsrcfile, npc_duplicate4instance,
   npc_event_dequeue, npc_event_do, npc_event_doall, npc_get_new_npc_id, npc_instanceinit, npc_movenpc, npc_name2id,
   npc_parse_duplicate, npc_parsesrcfile, npc_parseview, npc_read_event_script, npc_script_event, npc_scriptcont,

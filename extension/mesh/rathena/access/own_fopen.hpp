@@ -10,6 +10,7 @@ extern "C" FILE* _IO_fopen(const char* path, const char* mode);
 
 // The parentheses keep a fork's macro of this name away.
 extern "C" FILE*(fopen)(const char* path, const char* mode) {
-  FILE* other = mesh::replace_file != nullptr && strcmp(mode, "rb") == 0 ? mesh::replace_file(path) : nullptr;
+  const auto replace = strcmp(mode, "rb") == 0 ? mesh::replace_file : mesh::replace_settings;
+  FILE* other = replace != nullptr && mode[0] == 'r' ? replace(path) : nullptr;
   return other != nullptr ? other : _IO_fopen(path, mode);
 }

@@ -2,7 +2,7 @@
 // runs several map-servers on a machine, and its hosts do not get the password of such a console. So under the mesh
 // these listeners are bound to loopback, and to any free port if theirs is taken.
 //
-// A program's own bind() takes precedence over the C library's. Compiled as part of script.cpp only.
+// A program's own bind() and socket() take precedence over the C library's. Compiled as part of script.cpp only.
 #pragma once
 
 #include <netinet/in.h>
@@ -13,6 +13,13 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+
+#include "spare_sockets.hpp"
+
+extern "C" int socket(int family, int type, int protocol) noexcept {
+  const int spare = mesh::SpareSockets::take();
+  return spare >= 0 ? spare : static_cast<int>(syscall(SYS_socket, family, type, protocol));
+}
 
 extern "C" int bind(int descriptor, const sockaddr* address, socklen_t size) noexcept {
   const auto bind_to = [descriptor](const void* place, socklen_t length) {

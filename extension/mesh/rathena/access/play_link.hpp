@@ -10,14 +10,14 @@ namespace mesh {
 class PlayLink {
  public:
   PlayLink() {
-    if (is_offered_ && !PlaySessions::suit_this_tree) {
+    if (is_offered() && !PlaySessions::suit_this_tree) {
       ShowStatus("athena-mesh: this tree has changed socket_data, so each player keeps a socket.\n");
     }
   }
 
   /// Call once per round, while the char-link is open. `login` is that link's first frame, with the password.
   void connect(std::string_view login) {
-    if (fd_ >= 0 || !is_offered_ || !PlaySessions::suit_this_tree || gettick_nocache() < next_connect_) return;
+    if (fd_ >= 0 || !is_offered() || !PlaySessions::suit_this_tree || gettick_nocache() < next_connect_) return;
     next_connect_ = gettick_nocache() + connect_interval;
     sockaddr_in node{};
     socklen_t size = sizeof node;
@@ -48,6 +48,8 @@ class PlayLink {
   }
 
  private:
+  static bool is_offered() { return getenv("ATHENA_MESH_PLAY_LINK") != nullptr; }
+
   static constexpr t_tick connect_interval = 1000;
   static constexpr std::size_t largest_write = 512 << 10;
   /// In one round. The node kills a map-server that is silent for 10 s.
@@ -102,7 +104,6 @@ class PlayLink {
 
   const RecvFunc receive_ = Hook<RecvFunc>::bind([this](int32 fd) { return receive(fd); });
   const ParseFunc parse_ = Hook<ParseFunc>::bind([this](int32 fd) { return parse(fd); });
-  const bool is_offered_ = getenv("ATHENA_MESH_PLAY_LINK") != nullptr;
   Outbox outbox_;
   PlaySessions sessions_{outbox_, [this] { keep_pace(); }};
   Budget patience_{longest_wait};

@@ -105,6 +105,11 @@ inline TimerFunc timer_function(const char* name) {
   return nullptr;
 }
 
+/// Keeps the timers' order.
+inline void postpone_all_timers(t_tick time) {
+  for (int32 id = 0; const TimerData* timer = get_timer(id); ++id) const_cast<TimerData*>(timer)->tick += time;
+}
+
 /// Calls `visit(id, timer)` for each running timer. `visit` must not add timers.
 template <typename Visit>
 void each_timer(Visit visit) {

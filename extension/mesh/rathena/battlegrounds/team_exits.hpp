@@ -104,8 +104,8 @@ class TeamExits {
                               : allows_return(member.entry_point.map) || find_map(member.sd->status.save_point.map)) {
       return;
     }
-    for (int32 id = 0; id < instance_start && battle_config.feature_bgqueue; ++id) {
-      if (!allows_return(::map[id].index)) continue;
+    for (const int16 id : ListedMaps::own()) {
+      if (!battle_config.feature_bgqueue || !allows_return(::map[id].index)) continue;
       member.entry_point = {};
       member.entry_point.map = exits_[character].substitute = ::map[id].index;
       return;

@@ -11,6 +11,8 @@ namespace mesh {
 /// The list is a file, because it must hold before the first player or timer, also after a restart of the node.
 class Containment : public Module {
  public:
+  void configure() override { path_ = getenv("ATHENA_MESH_MEASURES"); }
+
   void baseline() override {
     on_script_start([this](script_state& st) { started(st); });
   }
@@ -88,7 +90,7 @@ class Containment : public Module {
     if (sd != nullptr) clif_displaymessage(sd->fd, "This NPC is out of order.");
   }
 
-  const char* path_ = getenv("ATHENA_MESH_MEASURES");
+  const char* path_ = nullptr;
   std::string text_;
   Measures measures_;
   bool may_have_sleepers_ = false;

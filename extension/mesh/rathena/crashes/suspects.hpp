@@ -20,7 +20,7 @@ inline const npc_data* source_npc(const script_state& st) {
 /// Almost everything is read from rAthena's own state after the fault, so play pays nothing for it.
 class Suspects : public Module {
  public:
-  void install() override {
+  void configure() override {
     if (const char* mark = getenv("ATHENA_MESH_CRASH_MARK")) CrashNotes::install(mark, &describe);
   }
 

@@ -15,10 +15,7 @@ namespace mesh {
 class SqlLink {
  public:
   /// False under an older node, and in a deploy's trial.
-  static bool is_offered() {
-    static const bool is_set = getenv("MESH_SQL") != nullptr;
-    return is_set;
-  }
+  static bool is_offered() { return getenv("MESH_SQL") != nullptr; }
 
   /// Returns the query's id. A blocking query is then answered, and another one if the database is near and free.
   std::uint32_t ask(std::uint32_t& turn, const SqlQuery& query) {

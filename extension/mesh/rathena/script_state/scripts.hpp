@@ -27,7 +27,7 @@ inline std::uint64_t world_checksum() {
     file.seekg(0).read(text.data(), static_cast<std::streamsize>(text.size()));
     sum += Fingerprint().add_text(text).value();
   }
-  for (int32 id = 0; id < instance_start; ++id) sum += Fingerprint().add_text(::map[id].name).value();
+  for (const int16 id : ListedMaps::own()) sum += Fingerprint().add_text(::map[id].name).value();
   return sum;
 }
 
@@ -41,7 +41,6 @@ class Scripts : public ScriptParts {
     cells_.install();
     commands_.install();
     waiting_.install();
-    markets_.protect_table();
     instances_.install();
     wrap_script_command("instance_create", [this](ScriptCommand original, script_state* st) {
       const int32 result = original(st);
@@ -55,6 +54,11 @@ class Scripts : public ScriptParts {
       after_reload();
       return result;
     });
+  }
+
+  void configure() override {
+    globals_.note_start();
+    markets_.protect_table();
   }
 
   void baseline() override {

@@ -5,6 +5,7 @@
 #include "../../fingerprint.hpp"
 #include "../../npc_index.hpp"
 #include "../access/wrap.hpp"
+#include "../maps/listed_maps.hpp"
 #include "npc_goods.hpp"
 #include "script_files.hpp"
 #include "script_values.hpp"
@@ -34,7 +35,7 @@ class OtherShards {
 
   /// A map by which other shards can address this one, whichever map-server serves it.
   static std::string own_map() {
-    for (int32 id = 0; id < instance_start; ++id) {
+    for (const int16 id : ListedMaps::own()) {
       if (!is_template(id)) return ::map[id].name;
     }
     return {};

@@ -1,10 +1,9 @@
 // Lets the databases that name maps load on a shard as they do on a single map-server.
 #pragma once
 
-#include <common/cli.hpp>
-#include <fstream>
 #include <new>
 
+#include "../maps/listed_maps.hpp"
 #include "remote_maps.hpp"
 
 namespace mesh {
@@ -14,22 +13,21 @@ namespace mesh {
 /// therefore resolves to a map slot on which nobody stands.
 class DatabasesWithMaps : public Module {
  public:
+  /// Runs once, when the quests have been loaded. Set it before `install`.
+  static inline std::function<void()> after_quests;
+
   void install() override {
-    read_other_maps();
-    if (other_maps_.empty()) return;
+    if (ListedMaps::elsewhere().empty() && !after_quests) return;
     extend(achievement_db);
     extend(quest_db);
   }
 
   /// Whether the world has the map on another shard. This is known before any shard runs.
   static bool is_elsewhere(uint16 index) {
-    return std::find(other_maps_.begin(), other_maps_.end(), index) != other_maps_.end();
+    return std::count(ListedMaps::elsewhere().begin(), ListedMaps::elsewhere().end(), index) > 0;
   }
 
  private:
-  /// The node writes one such comment for each map of another shard.
-  static constexpr std::string_view marker = "// elsewhere: ";
-
   /// rAthena calls these two functions before and after each load.
   template <typename Database>
   struct Extended final : Database {
@@ -41,6 +39,7 @@ class DatabasesWithMaps : public Module {
     void loadingFinished() override {
       hide_other_maps();
       Database::loadingFinished();
+      if (std::is_same_v<Database, decltype(quest_db)> && after_quests) std::exchange(after_quests, nullptr)();
     }
   };
 
@@ -52,21 +51,13 @@ class DatabasesWithMaps : public Module {
     new (&database) Extended<Database>();
   }
 
-  static void read_other_maps() {
-    std::ifstream file(MAP_CONF_NAME);
-    for (std::string line; std::getline(file, line);) {
-      if (line.rfind(marker, 0) != 0) continue;
-      if (const uint16 index = mapindex_name2idx(line.c_str() + marker.size(), nullptr)) other_maps_.push_back(index);
-    }
-  }
-
   static void show_other_maps() {
     static map_data nowhere;
     static mapcell cell;
     if (std::exchange(is_showing_, true)) return;
     nowhere.m = RemoteMaps::spare_slot;
     nowhere.cell = &cell;
-    for (const uint16 index : other_maps_) {
+    for (const uint16 index : ListedMaps::elsewhere()) {
       if (map_mapindex2mapid(index) >= 0) continue;
       // At a reload, the map's entry holds the address of its map-server.
       const std::optional<MapAddress> address = address_of_map(index);
@@ -87,7 +78,6 @@ class DatabasesWithMaps : public Module {
     }
   }
 
-  static inline std::vector<uint16> other_maps_;
   static inline std::vector<std::pair<uint16, MapAddress>> shown_;
   static inline bool is_showing_ = false;
 };

@@ -66,6 +66,21 @@ class RemoteMaps : public Module {
     return spare_slot;
   }
 
+  /// A forked map-server would also announce its empty slots.
+  void sent_frame(Frame& frame) override {
+    constexpr std::size_t header = 4;
+    if (frame.command() != command::own_maps || instance_start == 0) return;
+    const std::size_t entry = (frame.size() - header) / instance_start;
+    std::size_t size = header;
+    for (int32 id = 0; id < instance_start; ++id) {
+      if (::map[id].cell == nullptr) continue;
+      memmove(frame.data() + size, frame.data() + header + id * entry, entry);
+      size += entry;
+    }
+    frame.set(2, static_cast<std::uint32_t>(size), 2);
+    frame.truncate(size);
+  }
+
   void install() override {
     context.relay.on(Topic::hello, [](const RelayMessage&) { published_.clear(); });
     context.relay.on(Topic::map_rules, [](const RelayMessage& message) {

@@ -9,8 +9,8 @@ namespace mesh {
 /// While this object exists, rAthena takes each map of another shard for an empty local map. No script may run.
 class StandInMaps {
  public:
-  StandInMaps() : first_(map_num), cells_(std::size_t{side} * side) {
-    if (first_ > RemoteMaps::spare_slot) return;
+  StandInMaps() : count_(map_num), cells_(std::size_t{side} * side) {
+    if (count_ > RemoteMaps::spare_slot) return;
     mapcell walkable{};
     walkable.walkable = 1;
     // A warp to a random cell therefore ends in this row.
@@ -28,20 +28,22 @@ class StandInMaps {
 
   ~StandInMaps() {
     for (const auto& [index, address] : remotes_) {
-      ::map[first_].index = index;
-      map_removemapdb(&::map[first_]);
+      ::map[last_].index = index;
+      map_removemapdb(&::map[last_]);
       map_setipport(index, address.ip, address.port);
     }
-    while (map_num > first_) {
-      map_data& slot = ::map[--map_num];
+    for (int16 id = 0; id <= last_; ++id) {
+      map_data& slot = ::map[id];
+      if (slot.cell != cells_.data()) continue;
       slot.cell = nullptr;
       slot.m = slot.xs = slot.ys = 0;
       slot.index = 0;
       slot.name[0] = '\0';
     }
+    map_num = count_;
   }
 
-  bool has(const block_list& place) const { return place.m >= first_; }
+  bool has(const block_list& place) const { return place.m >= 0 && ::map[place.m].cell == cells_.data(); }
 
   static bool is_random(const block_list& place) { return place.y == random_row; }
 
@@ -52,8 +54,9 @@ class StandInMaps {
 
   /// If the world has more maps than a process can hold, the rest share the last slot, without a name.
   void add(uint16 index) {
-    const auto id = static_cast<int16>(std::min<int32>(map_num, RemoteMaps::spare_slot));
-    map_num = id + 1;
+    while (last_ < RemoteMaps::spare_slot && ::map[last_].cell != nullptr) ++last_;
+    const int16 id = last_;
+    map_num = std::max(map_num, id + 1);
     map_data& slot = ::map[id];
     safestrncpy(slot.name, id < RemoteMaps::spare_slot ? mapindex_id2name(index) : "", sizeof slot.name);
     slot.initMapFlags();
@@ -64,7 +67,8 @@ class StandInMaps {
     map_addmap2db(&slot);
   }
 
-  int32 first_;
+  int32 count_;
+  int16 last_ = 0;
   std::vector<mapcell> cells_;
   std::map<uint16, MapAddress> remotes_;
 };

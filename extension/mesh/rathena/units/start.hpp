@@ -7,6 +7,8 @@
 #include "../npcs/guest_npcs.hpp"
 #include "../runs/script_waits.hpp"
 #include "../runtime.hpp"
+#include "../start/game_template.hpp"
+#include "../travel/databases_with_maps.hpp"
 
 namespace mesh {
 
@@ -62,7 +64,11 @@ void on_at_commands_loading(const char* version) {
     ShowStatus("%s is active.\n", version);
     // Never destroyed, because rAthena may call into it while exiting.
     static Runtime* const runtime = new Runtime();
+    ListedMaps::read();
+    const bool is_template = GameTemplate::reload_list() != nullptr;
+    if (is_template) DatabasesWithMaps::after_quests = [] { GameTemplate::serve(), runtime->configure(); };
     runtime->install();
+    if (!is_template) runtime->configure();
     add_timer(
         at_once, [](int32, t_tick, int32, intptr_t) -> int32 { LayoutChecks::after_scripts(), runtime->run(); }, 0, 0);
   }

@@ -19,6 +19,9 @@ class GlobalVariables {
     }
   }
 
+  /// The table has just been read.
+  void note_start() { started_at_ = unix_now(); }
+
   void baseline() {
     read_table();
     // rAthena looks a variable up before it reads, changes or deletes it.
@@ -205,7 +208,7 @@ class GlobalVariables {
   std::unordered_set<int64> hidden_rows_;
   VariableTable table_;
   t_tick next_table_write_ = 0;
-  const std::int64_t started_at_ = unix_now();
+  std::int64_t started_at_ = 0;
   /// A private table can be left from before a rollback, and a reload would bring its values back.
   const bool is_table_private_ = getenv("ATHENA_MESH_PRIVATE_DATABASE") != nullptr;
   bool has_read_table_ = false;
