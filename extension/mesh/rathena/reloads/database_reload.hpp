@@ -27,6 +27,7 @@ class DatabaseReload {
     const ProgressNotes notes;
     difference_.clear();
     const std::map<t_itemid, uint32> prices = copied_prices();
+    note_sold_items();
     bool affects_players = false;
     while (const std::optional<Database> database = order.take()) {
       around(*database, [&] { read(*database, order); });
@@ -36,13 +37,19 @@ class DatabaseReload {
     if (affects_players) each_player(&recalculate);
     for (const auto& [id, price] : prices) {
       const auto item = item_db.find(id);
-      if (item != nullptr && item->value_buy != price) difference_ = "a shop has the old price of " + item->name;
+      if (item != nullptr && item->value_buy != price) difference_ = "a shop has the old price of " + shown(item->name);
     }
     return difference_;
   }
 
  private:
+  /// The highest drop rate of an item that no monster drops, but that a shop's definition names.
+  static constexpr int32 only_sold = -1;
+
   static bool has_scripts() { return fake_nd != nullptr; }
+
+  /// rAthena pads some names with NULs.
+  static std::string shown(const std::string& name) { return name.substr(0, name.find('\0')); }
 
   template <typename Visit>
   static void each_player(Visit visit) {
@@ -67,6 +74,15 @@ class DatabaseReload {
       if (takes_zeny && good.value == item.value_buy) prices[good.nameid] = good.value;
     });
     return prices;
+  }
+
+  void note_sold_items() {
+    for (const auto& [id, item] : item_db) {
+      if (item->maxchance == only_sold) sold_.insert(id);
+    }
+    each_good([this](const npc_data&, const npc_item_list& good, const item_data& item) {
+      if (item.maxchance > 0) sold_.insert(good.nameid);
+    });
   }
 
   static void recalculate(map_session_data& sd) {
@@ -131,7 +147,7 @@ class DatabaseReload {
     }
     for (const auto& [id, name] : names) {
       const auto item = item_db.find(id);
-      if (item == nullptr || item->name != name) difference_ = "the item " + name + " is removed or renamed";
+      if (item == nullptr || item->name != name) difference_ = "the item " + shown(name) + " is removed or renamed";
     }
   }
 
@@ -147,16 +163,16 @@ class DatabaseReload {
     }
     do_final_mob(true);
     mob_db_load(true);
-    each_good([](const npc_data&, const npc_item_list&, item_data& item) {
-      constexpr int32 only_sold = -1;
-      if (item.maxchance == 0) item.maxchance = only_sold;
-    });
+    for (const t_itemid id : sold_) {
+      const auto item = item_db.find(id);
+      if (item != nullptr && item->maxchance == 0) item->maxchance = only_sold;
+    }
     std::map<const s_mob_db*, uint16> earlier_levels;
     for (const auto& [kind, is_clone] : kinds) {
       const std::shared_ptr<s_mob_db> fresh = mob_db.find(kind->id);
       // Spawn lines have copied the names.
       if (!is_clone && (fresh == nullptr || names_of(*fresh) != names_of(*kind))) {
-        difference_ = "the monster " + kind->sprite + " is removed or renamed";
+        difference_ = "the monster " + shown(kind->sprite) + " is removed or renamed";
       }
       if (fresh != nullptr) {
         const bool has_same_stats = std::memcmp(&fresh->status, &kind->status, sizeof kind->status) == 0;
@@ -183,6 +199,7 @@ class DatabaseReload {
   }
 
   std::string difference_;
+  std::set<t_itemid> sold_;
   /// Earlier versions of items, whose scripts wait for a player or a timer.
   std::vector<std::shared_ptr<item_data>> running_items_;
 };
