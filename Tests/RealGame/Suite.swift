@@ -278,6 +278,7 @@ struct Suite {
       } play: { game in
         try DeployTests(game)?.playOptions()
         try WorkspaceTests(game)?.playQuick()
+        try DeployTests(game)?.playDatabases()
         if game.options.isFull { try WorkspaceTests(game)?.playLong() }
       },
       Suite("overload", .quick) { _ in

@@ -220,6 +220,18 @@ final class GameClient {
   @discardableResult
   func hear(_ marker: String) throws -> String { try take("\"\(marker)\"") { $0.text(after: marker) } }
 
+  /// Gives a reload command, and waits for its end. If nothing has changed, the mesh wants the command twice.
+  func forceReload(_ part: String) throws {
+    say("@reload\(part)")
+    let hasRun: Bool = try take("the answer to @reload\(part)") { (packet: GamePacket) -> Bool? in
+      if packet.text(after: "Nothing to reload") != nil { return false }
+      return packet.text(after: "reloaded") != nil ? true : nil
+    }
+    guard !hasRun else { return }
+    say("@reload\(part)")
+    try hear("reloaded")
+  }
+
   /// Consumes, without waiting, every packet for which `pick` has a value.
   func takeAll<Value>(_ pick: (GamePacket) -> Value?) -> [Value] {
     defer { inbox.removeAll { pick($0) != nil } }

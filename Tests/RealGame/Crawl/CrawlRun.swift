@@ -207,7 +207,10 @@ final class CrawlRun {
     // All map-servers then create this variable at once, and some of them share a `mapreg` table.
     for master in masters { try master.ask("crawl_forget $crawl_default 0") }
     try game.loop.run(for: 2)
-    for master in masters { master.say("@reloadscript") }
+    let patience: Double = game.loop.patience
+    game.loop.patience = Mesh.loadingLimit
+    defer { game.loop.patience = patience }
+    for master in masters { try master.forceReload("script") }
     try game.loop.wait(for: "the reload", upTo: Mesh.loadingLimit, every: 0.5) {
       masters.allSatisfy { (try? $0.catchUp()) != nil }
     }

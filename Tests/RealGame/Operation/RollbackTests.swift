@@ -57,8 +57,7 @@ struct RollbackTests {
       try mesh.home.startNode()
       try expectDump()
       // This reads the other host's own table.
-      player.say("@reloadscript")
-      try player.hear("reloaded")
+      try player.forceReload("script")
       try expect(player, "110 5")
     }
     game.test("newer-database-put-back", tolerating: KnownLine.lostLinks) {

@@ -131,9 +131,22 @@ struct WorkspaceTests {
         try mesh.move(shard, to: mesh.home)
         try mesh.settle()
         try expect(edition: live)
-        players[0].say("@reloadmotd")
+        try players[0].forceReload("motd")
         try players[0].hear("mesh-ctl deploy")
       }
+    }
+    game.test("workspace.needless-reload") {
+      // A reload of the scripts would spawn other monsters.
+      let before: [String] = try keptMonsters()
+      players[0].discardInbox()
+      for command in ["@reloadscript", "@reloaditemdb", "@reloadskilldb", "@reloadquestdb"] {
+        players[0].say(command)
+        let advice: String = try players[0].hear("Nothing to reload")
+        guard advice.contains("mesh-ctl deploy") else { throw LabError("\(command) answers \(advice)") }
+      }
+      guard try keptMonsters() == before else { throw LabError("a shard has reloaded its scripts") }
+      let lines: [String] = players[0].takeAll { $0.text(after: "reloaded") }
+      guard lines.isEmpty else { throw LabError("a command has run after all") }
     }
   }
 
@@ -183,9 +196,9 @@ struct WorkspaceTests {
       for player in players { _ = try player.insist("zeny") }
       game.loop.patience = 120
       try withUndeployedEdit { live in
-        players[0].say("@reloadscript")
+        players[0].discardInbox()
+        try players[0].forceReload("script")
         try players[0].hear("mesh-ctl deploy")
-        try players[0].hear("reloaded")
         for player in players {
           player.discardInbox()
           player.say("@edition")
@@ -211,7 +224,7 @@ struct WorkspaceTests {
 
   private func replace(round: Int) throws {
     try mesh.settle()
-    try tree.append("\nbase_exp_rate: \(100 + round)\n", to: "conf/import/battle_conf.txt")
+    try tree.append("\nparty_update_interval: \(1_000 + round)\n", to: "conf/import/battle_conf.txt")
     try deploy(expecting: .replace)
   }
 
@@ -232,6 +245,15 @@ struct WorkspaceTests {
     let screens = zip(players, loads).map { $0.loads - $1 }
     guard screens.allSatisfy({ $0 == (method == .replace ? 1 : 0) }) else {
       throw LabError("the players have seen \(screens) loading screens")
+    }
+  }
+
+  private func keptMonsters() throws -> [String] {
+    try players.map { (player: GameClient) throws -> String in
+      _ = try player.insist("zeny")
+      _ = player.takeAll { $0.text(after: "kept is ") }
+      player.say("@edition")
+      return try player.hear("kept is ")
     }
   }
 

@@ -141,8 +141,8 @@ final class CommandScene: ShardScene {
       let before = try cast.ask(bob, verb)
       loop.patience = CommandScene.reloadLimit
       defer { loop.patience = patience }
-      gm.say("@reload\(part)")
-      try gm.hear("reloaded")
+      // The GM's shard does not know what a volunteer's script has changed.
+      try gm.forceReload(part)
       try cast.pause(2)
       // A map-server that is still reloading answers afterwards.
       return "from \(before) to \(try cast.ask(bob, verb))"

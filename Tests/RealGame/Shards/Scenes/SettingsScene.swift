@@ -148,8 +148,13 @@ final class SettingsScene: ShardScene {
     loop.patience = reloadLimit
     defer { loop.patience = patience }
     players[0].discardInbox()
-    players[0].say("@reload\(part)")
-    try players[0].hear("reloaded")
+    if part == "script" {
+      try players[0].forceReload(part)
+    } else {
+      // A reload that ends changes runs at the first command.
+      players[0].say("@reload\(part)")
+      try players[0].hear("reloaded")
+    }
     try cast.pause(part == "script" ? 2 : 0.4)
     // A map-server that is still reloading answers afterwards.
     for player in players { try cast.ask(player, "zeny") }
