@@ -190,21 +190,16 @@ class LockGate : public Module {
   }
 
   int32 wait_after_command(ScriptRun& run) {
-    if (!can_wait(run)) return locks_.go_without(run), SCRIPT_CMD_SUCCESS;
+    if (!context.script_runs.can_wait_for_lock(run)) return locks_.go_without(run), SCRIPT_CMD_SUCCESS;
     pop_stack(run.st, run.st->start, run.st->end);
     RunScheduler::insert_pause(*run.st);
     run.st->state = RUN;
     return wait(run, &do_nothing);
   }
 
-  static bool can_wait(const ScriptRun& run) {
-    if (!context.suspended_runs.is_full()) return context.script_runs.can_wait_for_lock(run);
-    report_limit("50,000 scripts are waiting, so one of '" + caller_of(*run.st) + "' goes on without its locks");
-    return false;
-  }
-
   int32 wait(ScriptRun& run, SuspendedRuns::Continuation rest) {
-    if (!can_wait(run)) return locks_.go_without(run), rest();
+    if (!context.script_runs.can_wait_for_lock(run)) return locks_.go_without(run), rest();
+    if (scheduler_.ends_for_lack_of_room(run)) return SCRIPT_CMD_SUCCESS;
     const auto is_over = [this, &run, patience = gettick_nocache() + longest_wait_with_locks] {
       if (gettick_nocache() >= patience) let_go(run);
       return locks_.reserve(run) || context.script_runs.must_finish(run) ||

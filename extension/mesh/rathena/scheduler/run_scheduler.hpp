@@ -104,6 +104,14 @@ class RunScheduler : public Module {
     run.end_script();
   }
 
+  /// Call before a run is suspended. Going on instead of waiting could give a prize twice.
+  bool ends_for_lack_of_room(ScriptRun& run) {
+    if (!context.suspended_runs.is_full()) return false;
+    report_limit("50,000 scripts are waiting, so one of '" + caller_of(*run.st) + "' was ended");
+    abandon(run);
+    return true;
+  }
+
  private:
   static constexpr const char* pause_command = "query_sql";
   static constexpr int32 barred_sleep = 20;
@@ -144,11 +152,7 @@ class RunScheduler : public Module {
   int32 enqueue(ScriptRun& run) {
     run.st->state = RUN;
     if (!is_barred(run) || !context.script_runs.can_queue(run)) return begin(run);
-    if (context.suspended_runs.is_full()) {
-      report_limit("50,000 scripts are waiting, so one of '" + caller_of(*run.st) + "' was ended");
-      abandon(run);
-      return SCRIPT_CMD_FAILURE;
-    }
+    if (ends_for_lack_of_room(run)) return SCRIPT_CMD_FAILURE;
     context.suspended_runs.enqueue(run, [this, &run, was_hidden = run.npc()->is_invisible]() -> int32 {
       // rAthena starts no script of a disabled NPC for a player.
       const npc_data* npc = run.npc();
