@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../call.hpp"
+#include "../../planned_monsters.hpp"
 #include "other_shards.hpp"
 
 namespace mesh {
@@ -185,7 +186,9 @@ struct LocalCommand {
   }
 
  private:
-  std::int64_t requested_monsters(const Call& call) const { return call.arguments[name == "monster" ? 5 : 7].number; }
+  std::int64_t requested_monsters(const Call& call) const {
+    return call.arguments[PlannedMonsters::amount_position(name)].number;
+  }
 
   static bool fits_answer(std::size_t elements, const Call& call) {
     const auto subject = [&call] {
