@@ -88,6 +88,20 @@ class NpcIndex {
     }
   }
 
+  /// Takes the NPCs of a file from another text, which may differ only in their code. Fails without any change if that
+  /// text names other NPCs.
+  bool replace_code(std::uint32_t file, std::string_view text) {
+    NpcIndex other;
+    other.add_file(file, text);
+    const auto is_in_file = [file](const NpcDefinition& definition) { return definition.file == file; };
+    const auto first = std::find_if(definitions_.begin(), definitions_.end(), is_in_file);
+    const auto end = std::find_if_not(first, definitions_.end(), is_in_file);
+    const auto is_same = [](const NpcDefinition& left, const NpcDefinition& right) { return left.name == right.name; };
+    if (!std::equal(first, end, other.definitions_.begin(), other.definitions_.end(), is_same)) return false;
+    std::move(other.definitions_.begin(), other.definitions_.end(), first);
+    return true;
+  }
+
   const NpcDefinition* find(const std::string& name) const {
     const auto found = numbers_.find(name);
     return found != numbers_.end() ? &definitions_[found->second] : nullptr;

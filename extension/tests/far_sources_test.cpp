@@ -81,3 +81,19 @@ TEST(a_taken_id_stands_for_the_newest_monster) {
   ids.note_summoned(10, 10);
   CHECK(ids.actual(10) == 10);
 }
+
+TEST(a_file_takes_other_code_only_for_the_same_npcs) {
+  const std::string first = "-\tscript\tA\t-1,{ end; }\n";
+  const std::string longer = "-\tscript\tA\t-1,{ sleep 1; end; }\n";
+  const std::string second = "-\tscript\tB\t-1,{ end; }\n";
+  NpcIndex index;
+  index.add_file(0, first + second);
+  index.add_file(1, "payon,1,1,0\tduplicate(B)\tC\t1\n");
+  const NpcDefinition before = *index.find("A");
+  for (const std::string& text : {longer, second + longer, longer + second + "-\tscript\tD\t-1,{ end; }\n"}) {
+    CHECK(!index.replace_code(0, text) && index.find("A")->digest == before.digest);
+  }
+  CHECK(index.replace_code(0, longer + second));
+  CHECK(index.find("A")->digest != before.digest && index.find("B")->start == longer.size() + 2);
+  CHECK(index.size() == 3 && index.number_of(*index.find("C")) == 2);
+}

@@ -1,6 +1,7 @@
 // The map-server's main loop under a node: standby, restore, checkpoints and the planned exit.
 #pragma once
 
+#include <malloc.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -46,6 +47,7 @@ class Runtime : private Link::Listener {
     frozen_at_ = gettick_nocache();
     for (auto& module : modules_) module->baseline();
     context.at_command_wrappers.apply();
+    malloc_trim(0);
     context.stage = Stage::standby;
     while ((!should_stop_ || plays_on()) && global_core->is_running()) {
       t_tick pause = playing() ? run_timers() : stand_by();

@@ -10,6 +10,8 @@ namespace mesh {
 class MapFlags {
  public:
   void install() {
+    // An instance without map flags takes a slot whose flags rAthena has never allocated.
+    for (int32 slot = map_num; slot < MAX_MAP_PER_SERVER; ++slot) ::map[slot].initMapFlags();
     before_script_commands(
         {"setmapflag", "removemapflag", "setmapflagnosave", "pvpon", "pvpoff", "gvgon", "gvgoff", "gvgon3", "gvgoff3"},
         [this](script_state* st) { touch(map_named(script_getstr(st, 2))); });
@@ -22,8 +24,6 @@ class MapFlags {
   }
 
   void baseline() {
-    // An instance without map flags takes a slot whose flags rAthena has never allocated.
-    for (int32 slot = map_num; slot < MAX_MAP_PER_SERVER; ++slot) ::map[slot].initMapFlags();
     for (int32 flag = 0; flag < MF_MAX; ++flag) {
       const char* constant = script_get_constant_str("MF_", flag);
       names_.push_back(constant != nullptr ? lower_case(constant) : std::to_string(flag));

@@ -140,7 +140,7 @@ class Npcs {
             touch(npc);
             Entry& entry = entries_.at(block(*npc).id);
             apply(aspect, entry, *npc, value);
-            entry.recorded[aspect] = unknown;
+            entry.note(aspect, unknown);
           });
     }
   }
@@ -155,15 +155,29 @@ class Npcs {
   static constexpr std::uint32_t duplicate_field = 2;
 
   struct Entry {
-    NpcName name;
+    /// The directory keeps it until `remove`.
+    const NpcName& name;
     int32 source_id;
     NpcLook loaded_look;
     std::string loaded_goods = {};
     /// The presence record of a run-time duplicate.
     std::string creation = {};
     NpcTimer timer = {};
-    std::array<std::string, aspect_count> recorded = {};
+    /// By aspect, and only as long as needed, because most NPCs never have a record.
+    std::vector<std::string> recorded = {};
     bool is_touched = false;
+
+    std::string_view record_of(Aspect aspect) const {
+      return aspect < recorded.size() ? recorded[aspect] : std::string_view();
+    }
+
+    /// Returns whether the value is new.
+    bool note(Aspect aspect, std::string_view value) {
+      if (record_of(aspect) == value) return false;
+      if (aspect >= recorded.size()) recorded.resize(aspect + 1);
+      recorded[aspect] = value;
+      return true;
+    }
   };
   using Entries = std::map<int32, Entry>;
 
@@ -183,8 +197,8 @@ class Npcs {
   }
 
   void remove(Entries::iterator entry) {
-    directory_.forget(entry->first, entry->second.source_id);
     ids_.erase(entry->second.name);
+    directory_.forget(entry->first, entry->second.source_id);
     entries_.erase(entry);
   }
 
@@ -201,9 +215,7 @@ class Npcs {
   }
 
   void set(Entry& entry, Aspect aspect, const std::string& value, Origin origin) {
-    if (entry.recorded[aspect] == value) return;
-    entry.recorded[aspect] = value;
-    ledgers_[aspect].set(entry.name.place, entry.name.name, value, origin);
+    if (entry.note(aspect, value)) ledgers_[aspect].set(entry.name.place, entry.name.name, value, origin);
   }
 
   void record(Entry& entry, npc_data& npc, Origin origin) {
@@ -211,7 +223,7 @@ class Npcs {
     const bool may_lag = playing() && !is_sealed_;
     set(entry, look, NpcLook(npc).encode(entry.loaded_look), origin);
     if (!may_lag || !entry.timer.may_lag(npc)) set(entry, timer, entry.timer.encode(npc, is_sealed_), origin);
-    if (!playing() && !entry.recorded[timer].empty()) startup_timers_.insert(block(npc).id);
+    if (!playing() && !entry.record_of(timer).empty()) startup_timers_.insert(block(npc).id);
     set(entry, room, encode_waiting_room(npc), origin);
     if (!is_shop(npc)) return;
     Writer shop;
@@ -240,7 +252,7 @@ class Npcs {
   void record_unloaded(Entries::iterator position, Origin origin) {
     Entry& entry = position->second;
     for (const Aspect aspect : {look, timer, room, goods}) {
-      entry.recorded[aspect].clear();
+      entry.note(aspect, {});
       ledgers_[aspect].forget(entry.name.place, entry.name.name);
     }
     if (entry.creation.empty()) {

@@ -55,6 +55,12 @@ class OtherShards {
     return *index_;
   }
 
+  /// Call in a fork that knows its script files. It shares the template's index, unless the files differ.
+  void check_inherited_index() {
+    far_sources_.reset();
+    if (index_ && !adopt_index()) index_.reset();
+  }
+
   const FarSources& far_sources() {
     const auto is_far = [](const std::string& name) { return foreign_map(name).has_value(); };
     if (!far_sources_) far_sources_.emplace(npcs(), is_far);
@@ -109,26 +115,42 @@ class OtherShards {
   }
 
  private:
-  /// The node's own script differs between shards.
+  /// Of the node's own script, which differs between shards.
+  static constexpr std::uint64_t no_digest = 0;
+
   static std::uint64_t digest_of(const std::string& file) {
     const bool is_nodes_own = std::string_view(file).substr(0, 1000).find("-\tscript\tMeshShops\t") != file.npos;
-    return is_nodes_own ? 0 : Fingerprint().add_text(file).value();
+    return is_nodes_own ? no_digest : Fingerprint().add_text(file).value();
+  }
+
+  /// Whether the template's index fits this process's files.
+  bool adopt_index() {
+    if (npc_src_files.size() != digests_.size()) return false;
+    files_ = npc_src_files;
+    for (std::uint32_t number = 0; number < files_.size(); ++number) {
+      const std::string text = read_script_file(files_[number]);
+      if (digest_of(text) != digests_[number]) return false;
+      if (digests_[number] == no_digest && !index_->replace_code(number, text)) return false;
+    }
+    return true;
   }
 
   void read_files() {
     index_.emplace();
     files_ = npc_src_files;
+    digests_.clear();
     checksum_ = 0;
     for (std::uint32_t number = 0; number < files_.size(); ++number) {
       const std::string text = read_script_file(files_[number]);
       index_->add_file(number, text);
-      checksum_ += digest_of(text);
+      checksum_ += digests_.emplace_back(digest_of(text));
     }
   }
 
   std::optional<NpcIndex> index_;
   std::optional<FarSources> far_sources_;
   std::vector<std::string> files_;
+  std::vector<std::uint64_t> digests_;
   std::uint64_t checksum_ = 0;
   bool exist_ = false;
   const bool are_announced_ = getenv("ATHENA_MESH_OTHER_SHARDS") != nullptr;

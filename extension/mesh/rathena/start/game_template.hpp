@@ -14,6 +14,7 @@
 #include "../access/wrap.hpp"
 #include "../maps/listed_maps.hpp"
 #include "../reloads/database_reload.hpp"
+#include "../scripts/other_shards.hpp"
 
 namespace mesh {
 
@@ -29,6 +30,8 @@ class GameTemplate {
     close_listener();
     map_sql_close();
     if (const char* obstacle = ForkServer::obstacle()) ForkServer::refuse(obstacle);
+    // Forks share this index.
+    context.other_shards.npcs();
     malloc_trim(0);
     const t_tick frozen_at = gettick_nocache();
     std::streamoff done = 0;
@@ -37,6 +40,7 @@ class GameTemplate {
     postpone_all_timers(gettick_nocache() - frozen_at);
     seed_random_numbers();
     read_configuration(process.request());
+    context.other_shards.check_inherited_index();
     remove_other_maps();
     open_sql();
     read_tables();

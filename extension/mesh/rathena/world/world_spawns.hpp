@@ -42,7 +42,8 @@ class WorldSpawns : public Module {
     for (const auto& [id, kind] : mob_db) {
       // rAthena pads the name with NULs.
       const std::string name = lower_case(kind->sprite.substr(0, kind->sprite.find('\0')));
-      if (mobdb_checkid(id) != 0) ids[name] = ids[std::to_string(id)] = id;
+      // `mobdb_checkid` would write to each kind's reference count, and so copy the template's pages.
+      if (mob_is_clone(id) == 0) ids[name] = ids[std::to_string(id)] = id;
     }
     mob_clear_spawninfo();
     for (const SpawnDefinition& line : context.other_shards.npcs().spawns()) {
