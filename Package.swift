@@ -46,7 +46,8 @@ let folders: [String: [String]] = [
   "Sources/Core": ["Wire", "Hashing", "SecureChannel", "ScriptPermits", "WorldData", "NodeCore", "HomeFailover"],
   "Sources/Rathena": ["ScriptAnalysis"],
   "Sources/Operator": [
-    "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring", "Dashboard",
+    "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring",
+    "Dashboard",
     "HostReports",
     "Summary", "GameSQL", "Backups", "HomeHost",
   ],
@@ -56,7 +57,9 @@ let folders: [String: [String]] = [
     "mesh-node", "mesh-ctl", "mesh-logs", "mesh-sandbox", "mesh-sim", "mesh-sql", "mesh-standin", "mesh-summary",
     "mesh-home",
   ],
-  "Tests/Support": ["MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames"],
+  "Tests/Support": [
+    "MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames",
+  ],
   "Tests/Benchmarks": ["mesh-bench"],
 ]
 
@@ -169,7 +172,8 @@ let package = Package(
       path: "Sources/Rathena/Tree"),
     shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
-    bulk("GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL"]),
+    bulk(
+      "GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL"]),
     bulk(
       "Backups",
       [
@@ -236,12 +240,13 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
         "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Monitoring", "Dashboard",
-        "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database",
+        "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime",
       ]),
     program(
       "mesh-home",
       [
-        "HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "EventLoop", "Wire",
+        "HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "EventLoop",
+        "Wire",
         deque,
       ], isBulk: true),
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"], isBulk: true),
@@ -267,7 +272,7 @@ let package = Package(
       "mesh-real-game",
       [
         "MeshLab", "Control", "RathenaProtocol", "RathenaMapHost", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData",
-        "GeneratedFrames",
+        "GeneratedFrames", "GameFiles",
       ],
       path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c", "results.tsv"]),
 
@@ -291,7 +296,9 @@ let package = Package(
     tests("RathenaProtocolTests", rathenaModules + ["RathenaTestSupport"]),
     tests("RathenaDoorTests", rathenaModules + ["RathenaTestSupport", "AllocationCounter"]),
     tests("RathenaMapHostTests", rathenaModules + ["MapShard", "RathenaTestSupport", "AllocationCounter"]),
-    tests("RathenaBridgeTests", rathenaModules + ["GeneratedFrames", "ScriptAnalysis", "WorldData", "RathenaFirewall", "RathenaTestSupport"]),
+    tests(
+      "RathenaBridgeTests",
+      rathenaModules + ["GeneratedFrames", "ScriptAnalysis", "WorldData", "RathenaFirewall", "RathenaTestSupport"]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests(
       "StandInTests",
@@ -318,7 +325,10 @@ let package = Package(
     tests("GameSQLTests", ["GameSQL", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
     tests(
       "HomeFailoverTests",
-      ["HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "MeshLab", "ProcessLaunch", "Wire"],
+      [
+        "HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "MeshLab", "ProcessLaunch",
+        "Wire",
+      ],
       exclude: ["sql_client.c"]),
     tests("MonitoringTests", ["Monitoring", "Control", "Wire"]),
     tests("EnrolmentTests", ["Enrolment", "SecureChannel", "KeyStore", "Configuration", "Control", "MeshLab", "Wire"]),
@@ -340,13 +350,15 @@ let package = Package(
         "NodeRuntime", "Gossip",
         "MapShard", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "WorldData",
-        "Hashing", "Wire",
+        "Hashing", "Wire", "GameFiles", "HostSetup",
       ]),
   ]
 )
 
 for target in package.targets {
-  if let folder = folders.first(where: { $0.value.contains(target.name) })?.key { target.path = "\(folder)/\(target.name)" }
+  if let folder = folders.first(where: { $0.value.contains(target.name) })?.key {
+    target.path = "\(folder)/\(target.name)"
+  }
 }
 
 // MESH_TESTS="WireTests GossipTests": only these tests and what they need are built, which takes a fraction of the time.

@@ -92,7 +92,7 @@ private let allowedImports: [String: Set<String>] = [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
     "Monitoring", "Dashboard", "Synchronization",
-    "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database",
+    "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime",
   ],
   "Fuzz": [
     "GameLogs", "GameSQL", "GameFiles", "HostReports",

@@ -4,6 +4,7 @@ import Hashing
 import RathenaTree
 import Testing
 import Wire
+import WorldData
 
 struct DatabaseReloadTests {
   private static let readers: [String: String] = [

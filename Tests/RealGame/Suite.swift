@@ -261,7 +261,10 @@ struct Suite {
       Suite("two-games", .quick, plan: { _ in TwoGames.plan }, play: { try TwoGames($0).play() }),
       Suite("rollback", .quick, plan: { _ in RollbackTests.plan }, play: { try RollbackTests(game: $0).play() }),
       Suite("shops", .quick) { _ in
-        ShopSurvival.plan(hosts: [0, 1], shards: true)
+        // This suite covers the map-servers that load the game by themselves.
+        var plan: GamePlan = ShopSurvival.plan(hosts: [0, 1], shards: true)
+        plan.settings.append("supervisor.template=false")
+        return plan
       } play: { game in
         try ShopSurvival(game).play()
       },
@@ -309,6 +312,7 @@ struct Suite {
       } play: { game in
         try HomeFaultRun.playLarge(game)
       },
+      Suite("small-hosts", .full, plan: { _ in SmallHosts.plan }) { try SmallHosts($0).play() },
       Suite("old-database", .full, plan: { _ in OldDatabase.plan }) { try OldDatabase($0, variables: 300_000).play() },
       Suite("demo", .full, plan: { _ in DemoTests.plan }, play: { DemoTests(game: $0).play() }),
       Suite("generated-frames", .full) { _ in

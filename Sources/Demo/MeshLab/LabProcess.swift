@@ -43,6 +43,12 @@ package final class LabProcess {
     }
   }
 
+  /// For a process that another one has made a child of this one.
+  package init(name: String, adopting identifier: pid_t, logPath: String) {
+    (self.name, self.identifier, self.logPath) = (name, identifier, logPath)
+    _ = LabTraces.all.withLock { $0.processes.insert(identifier) }
+  }
+
   deinit { kill() }
 
   package var isRunning: Bool {

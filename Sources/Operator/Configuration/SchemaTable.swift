@@ -255,7 +255,11 @@ extension Schema {
     ),
     Setting(
       "supervisor.warm_standby", \.supervisor.warmStandbys, .number(.count, 0...64), .live,
-      "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves rAthena's startup time at failover and needs as much memory as a map-server without players (docs/manual/sizing.md). None is started if that would leave less than a quarter of memory free."
+      "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves a map-server's startup time at failover, and needs as much memory as one without players (docs/manual/sizing.md). None is started if that would leave less than a quarter of memory free."
+    ),
+    Setting(
+      "supervisor.template", \.supervisor.usesTemplate, .truth, .restart,
+      "Whether the host loads the game's maps and databases once, and forks its map-servers from that template. Forks start in seconds and share most of their memory. This needs the extension, and a map-server without threads."
     ),
     Setting(
       "supervisor.sandbox", \.supervisor.sandbox, words(SandboxPolicy.self), .restart,

@@ -145,6 +145,7 @@ package struct Settings: Sendable {
     package var receives: ReceivedFiles = .nothing
     /// Map-servers that this host keeps loaded for shards of others.
     package var warmStandbys = 64
+    package var usesTemplate: Bool = true
     package var sandbox: SandboxPolicy = .wanted
     /// Further paths that sandboxed map-servers may read, write or connect to.
     package var sandboxReadable: [String] = []

@@ -8,22 +8,19 @@ package struct ThisMachine {
   package let cores: Int
   package let memoryBytes: UInt64
 
-  package init(
-    cores: Int = sysconf(Int32(_SC_NPROCESSORS_ONLN)),
-    memoryBytes: UInt64 = UInt64(sysconf(Int32(_SC_PHYS_PAGES)) * sysconf(Int32(_SC_PAGESIZE)))
-  ) {
-    (self.cores, self.memoryBytes) = (cores, memoryBytes)
-  }
+  package init(cores: Int, memoryBytes: UInt64) { (self.cores, self.memoryBytes) = (cores, memoryBytes) }
 
-  /// Without the extension only a single shard behaves like one map-server. With it, home must still be able to run all
-  /// shards alone, and more than 12 spread the load no better.
-  package func shardCount(hasExtension: Bool) -> Int {
-    hasExtension ? max(1, min(12, 2 * cores, Int(memoryBytes / 2_000_000_000))) : 1
+  /// For a game with the extension. Home must be able to run all shards alone, and more than 12 spread the load no
+  /// better. Forked shards cost little, so each of three small hosts can have one.
+  package func shardCount(forks: Bool) -> Int {
+    let (reserved, each): (UInt64, UInt64) = forks ? (500_000_000, 400_000_000) : (0, 2_000_000_000)
+    return max(1, min(12, max(forks ? 3 : 1, 2 * cores), Int((max(memoryBytes, reserved) - reserved) / each)))
   }
 
   /// The `host_requirements` that this machine misses, with values that it meets. It already runs the game.
+  /// Machines that are sold with the same memory report different amounts, so the value leaves a margin.
   package func lowered(_ requirements: Settings.HostRequirements) -> [(key: String, value: String)] {
-    let tenths = min(20, memoryBytes / 100_000_000)
+    let tenths = min(15, memoryBytes / 125_000_000)
     return (cores < requirements.cpuCores ? [("host_requirements.min_cpu_cores", "1")] : [])
       + (memoryBytes < requirements.memoryBytes
         ? [("host_requirements.min_memory_gb", "\(tenths / 10).\(tenths % 10)")] : [])

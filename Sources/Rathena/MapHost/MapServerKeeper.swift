@@ -51,7 +51,7 @@ package struct MapServerKeeper {
   package private(set) var lastProcess: ProcessNumber
   /// How long the last one took to load everything, in nanoseconds; 0 before the first.
   package private(set) var loadingTime: UInt64 = 0
-  private var isStopping = false
+  package private(set) var isStopping = false
   private var hasSaidStopped = false
   private var refusedWishes = 0
   private var armed: Deadline?

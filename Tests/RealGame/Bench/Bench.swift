@@ -18,6 +18,7 @@ final class Bench: ParityDisturber {
   /// The first one serves, and the others are standbys.
   private var mapServers: [BenchMapServer] = []
   private var started: Int = 0
+  private var template: BenchTemplate?
 
   /// For a suite that plays on the bench.
   static func plan(with contents: [SceneContent]) -> GamePlan {
@@ -122,9 +123,13 @@ final class Bench: ParityDisturber {
 
   private func startMapServer(_ program: String = Rathena.Server.map.rawValue) throws {
     started += 1
+    // Another program is of an earlier release, which cannot be a template.
+    let forks: Bool = program == Rathena.Server.map.rawValue
+    if forks, template == nil { template = try BenchTemplate(program, in: game, environment: clock.environment) }
     mapServers.append(
       try BenchMapServer(
-        program, number: started, of: game.mesh, link: try node.addLink(), environment: clock.environment))
+        program, number: started, of: game.mesh, link: try node.addLink(), environment: clock.environment,
+        template: forks ? template : nil))
   }
 
   @discardableResult

@@ -90,10 +90,13 @@ final class Game {
   /// The quickstart's commands.
   func startMesh() throws {
     Report.note("`setup` begins")
+    try mesh.rathena.machine.limitMemory(to: plan.memoryLimit)
     try mesh.setUp()
     Report.note("home runs on the mesh")
     for trustClass in plan.hosts {
-      try mesh.join(network.addMachine("host\(mesh.hosts.count + 1)"), trustClass: trustClass)
+      let machine: Machine = try network.addMachine("host\(mesh.hosts.count + 1)")
+      try machine.limitMemory(to: plan.memoryLimit)
+      try mesh.join(machine, trustClass: trustClass)
     }
     Report.note("\(plan.hosts.count) hosts have joined")
     try mesh.settle()

@@ -29,6 +29,8 @@ struct GamePlan {
   var rehearses: Bool = false
   /// Of rAthena's servers. Unless it is root, it has rights only on the game's database, as most operators set it up.
   var databaseUser: String = "game"
+  /// In bytes, for each host of the mesh from `setup` on.
+  var memoryLimit: Int?
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"
 

@@ -9,6 +9,8 @@ final class Machine {
   /// The machine's line to a simulated internet; `nil` on a switch.
   let site: LabSite?
   private let ownAddress: String
+  /// Holds the commands that start from then on.
+  private(set) var memoryGroup: MemoryGroup?
 
   init(name: String, folder: String, namespace: LabNamespace, address: String, site: LabSite?) throws {
     (self.name, self.folder, self.namespace, ownAddress, self.site) = (name, folder, namespace, address, site)
@@ -18,9 +20,13 @@ final class Machine {
   /// At which others reach the machine.
   var address: String { site?.address ?? ownAddress }
 
+  func limitMemory(to bytes: Int?) throws {
+    if let bytes { memoryGroup = try MemoryGroup(named: name, bytes: bytes) }
+  }
+
   /// The words that run a command on this machine, in `directory`.
   func command(_ words: [String], in directory: String) -> [String] {
-    ["nsenter", "--net=/run/netns/\(namespace.name)", "env", "-C", directory] + words
+    (memoryGroup?.entry ?? []) + ["nsenter", "--net=/run/netns/\(namespace.name)", "env", "-C", directory] + words
   }
 
   /// Starts a server that nobody waits for, as an init system does.
@@ -50,6 +56,12 @@ final class Machine {
   static func megabytes(of process: pid_t) -> Double {
     let pages = Files.text("/proc/\(process)/statm").split(separator: " ").dropFirst().first.flatMap { Int($0) }
     return Double((pages ?? 0) * Int(getpagesize())) / 0x1p20
+  }
+
+  /// The same, with each page divided among the processes that share it.
+  static func sharedMegabytes(of process: pid_t) -> Double {
+    let size = Files.text("/proc/\(process)/smaps_rollup").firstMatch(of: #/\nPss: +(\d+) kB/#)
+    return (size.flatMap { Double($0.1) } ?? 0) / 1_024
   }
 
   /// Packets vanish without an answer.

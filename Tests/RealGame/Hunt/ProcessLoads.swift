@@ -44,7 +44,7 @@ struct ProcessLoads {
       let shard = Files.text("/proc/\(start.process)/cmdline").firstMatch(of: #//map-servers/(\w+)//#)?.1
       return Load(
         name: "\(program) at \(start.machine)" + (shard.map { " (\($0))" } ?? ""), program: program,
-        share: (seconds - start.seconds) / span, megabytes: Machine.megabytes(of: start.process),
+        share: (seconds - start.seconds) / span, megabytes: Machine.sharedMegabytes(of: start.process),
         wakeUps: (ProcessLoads.wakeUps(of: start.process) - start.wakeUps) / span)
     }.sorted { $0.share > $1.share }
   }

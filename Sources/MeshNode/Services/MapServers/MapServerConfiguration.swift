@@ -16,6 +16,8 @@ import Wire
 ///     start.txt                    a script that makes these tables, and sets castles right
 ///     tree/                        the working folder: links to the rAthena tree (`TreeView`)
 ///     output  output.1             what the process has printed
+///     process                      its id, if it is forked
+///   .template/                     the same for the template, and its socket (`TemplatePlace`)
 /// ```
 struct MapServerConfiguration {
   /// Every player is saved this often (seconds), so that a crash loses no more; stock: 300.

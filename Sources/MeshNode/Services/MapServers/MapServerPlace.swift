@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import EventLoop
+import GameFiles
 import Glibc
 import KeyStore
 import RathenaProtocol
@@ -34,6 +35,7 @@ struct MapServerPlace: Sendable {
     self.charLinkPort = charLinkPort
   }
 
+  var template: TemplatePlace { TemplatePlace(in: folder) }
   var hasPrivateDatabase: Bool { settings.databasePort != 0 }
 
   /// Looked at for each start: a host without a tree is still a voter, a door and a holder of copies, and takes up

@@ -139,7 +139,14 @@ final class MapServerService: Service {
     else { return }
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
-      loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
+      loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit,
+      each: supervisor.hasTemplate ? StandbyRoom.eachForked : StandbyRoom.each)
+    var requirements: Settings.HostRequirements = shell.settings.hostRequirements
+    requirements.adopt(world.settings)
+    supervisor.mayGetShards =
+      identity.certificate.trustClass <= world.settings.ownersTrustClass
+      && requirements.shortfalls(of: shell.host, uplink: nil).isEmpty
+    supervisor.hasSeveralShards = world.shards.count > 1
     var seats = shell.mapServerSeats(standbys: standbys)
     if let shard = ability.failure?.shard, seats[shard] == nil {
       seats[shard] = .standby

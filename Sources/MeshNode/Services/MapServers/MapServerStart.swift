@@ -13,8 +13,8 @@ import WorldData
 /// What is done on the pool before a map-server is started: everything that a start needs is looked at, then written.
 struct MapServerStart: Sendable {
   enum Outcome: Sendable {
-    /// `folder`: the shard's own.
-    case ready(ChildPlan, SandboxStatus, folder: String)
+    /// `folder`: the shard's own. `report`: where `mesh-sandbox` names the fork.
+    case ready(ChildPlan, SandboxStatus, folder: String, report: String?)
     case portTaken
     case refused(Fault)
   }
@@ -36,44 +36,64 @@ struct MapServerStart: Sendable {
   /// Nil: the map-server connects to the tree's database itself.
   let proxy: Result<ProxyPorts, Fault>?
 
-  func prepare() -> Outcome {
+  func prepare(forks: Bool) -> Outcome {
     do throws(Fault) {
-      let rathena = try place.installation(deployed: tree.deployedRoot)
-      try MapServerStart.checkProgram(rathena.programPath)
-      try checkTree(rathena.root)
+      let rathena = try check().rathena
       // A map-server that cannot listen would only say so on its console.
       guard !ServerPort.isTaken(server.port, at: 0x7f00_0001) else { return .portTaken }
       // First: whatever happens to the rest, no later process has this number.
       try place.keep(server.process)
-      let access = try proxy.map { ports throws(Fault) in ProxyAccess(ports: try ports.get(), token: login.password) }
-      let configuration = try write(rathena, access)
-      let view = try TreeView.make(
-        of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
-        interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
-      var (plan, status) = try sandbox.plan(
-        root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments)
-      plan.environment = announcingExtension(in: plan.environment) + (access?.environment ?? [])
-      if let root = tree.deployedRoot { plan.environment?.append("ATHENA_MESH_DEPLOYED=" + root) }
-      if place.hasPrivateDatabase { plan.environment?.append("ATHENA_MESH_PRIVATE_DATABASE=1") }
-      if let timeZone {
-        plan.environment?.removeAll { $0.hasPrefix("TZ=") }
-        plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))
+      guard let name = ShardName(wish.name) else {
+        throw Fault(.mapServerRefused, ["reason": "`\(wish.name.printable(limit: 40))` is no name of a shard"])
       }
-      return .ready(plan, status, folder: configuration.folder)
+      let folder: String = "\(place.folder)/\(name)"
+      let report: String? = forks ? folder + "/process" : nil
+      unlink(folder + "/process")
+      let role: MapServerSandbox.Role = report.map { .fork(place.template, report: $0) } ?? .alone
+      let (plan, status) = try launch(rathena, in: folder, as: role, hasOtherShards: !maps.elsewhere.isEmpty)
+      return .ready(plan, status, folder: folder, report: report)
     } catch {
       return .refused(error)
     }
   }
 
+  /// Throws unless the tree is the world's, and has the wished maps.
+  func check() throws(Fault) -> (rathena: MapServerPlace.Installation, reading: MapServerTree.Reading) {
+    let rathena = try place.installation(deployed: tree.deployedRoot)
+    try MapServerStart.checkProgram(rathena.programPath)
+    return (rathena, try checkTree(rathena.root))
+  }
+
+  /// Writes the map-server's files into its folder.
+  func launch(
+    _ rathena: MapServerPlace.Installation, in folder: String, as role: MapServerSandbox.Role, hasOtherShards: Bool
+  ) throws(Fault) -> (plan: ChildPlan, status: SandboxStatus) {
+    let access = try proxy.map { ports throws(Fault) in ProxyAccess(ports: try ports.get(), token: login.password) }
+    let configuration = try write(rathena, access, to: folder)
+    let view = try TreeView.make(
+      of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
+      interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
+    var (plan, status) = try sandbox.plan(
+      root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments, role: role)
+    plan.environment = announcingExtension(in: plan.environment, hasOtherShards) + (access?.environment ?? [])
+    if let root = tree.deployedRoot { plan.environment?.append("ATHENA_MESH_DEPLOYED=" + root) }
+    if place.hasPrivateDatabase { plan.environment?.append("ATHENA_MESH_PRIVATE_DATABASE=1") }
+    if let timeZone {
+      plan.environment?.removeAll { $0.hasPrefix("TZ=") }
+      plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))
+    }
+    return (plan, status)
+  }
+
   /// Nil stands for the node's own environment.
-  private func announcingExtension(in environment: [String]?) -> [String] {
+  private func announcingExtension(in environment: [String]?, _ hasOtherShards: Bool) -> [String] {
     let own = sequence(first: environ) { $0 + 1 }.lazy.prefix { $0.pointee != nil }.compactMap(\.pointee)
     let (version, otherShards) = (ExtensionState.variable + "=", ExtensionState.otherShardsVariable + "=")
     return (environment ?? own.map { String(cString: $0) }).filter {
       !$0.hasPrefix(version) && !$0.hasPrefix(otherShards)
     }
       + [version + String(ExtensionState.version), PlayFrame.variable + "=1"]
-      + (maps.elsewhere.isEmpty ? [] : [otherShards + "1"])
+      + (hasOtherShards ? [otherShards + "1"] : [])
   }
 
   private var maps: ShardMaps { ShardMaps(loaded: wish.maps, among: worldMaps) }
@@ -92,7 +112,7 @@ struct MapServerStart: Sendable {
     }
   }
 
-  private func checkTree(_ root: String) throws(Fault) {
+  private func checkTree(_ root: String) throws(Fault) -> MapServerTree.Reading {
     let reading = try tree.read()
     var own = reading.files
     if tree.deployedRoot == nil { own.profile = tree.build.profileForStart() }
@@ -107,6 +127,7 @@ struct MapServerStart: Sendable {
         at: root + "/db",
         notes: ["mesh-ctl world map-cache writes the cells of the active world as a map cache, for db/import."])
     }
+    return reading
   }
 
   /// A map-server writes past the char-server into a database, and whoever has the machine has its password. So nobody else's
@@ -124,14 +145,10 @@ struct MapServerStart: Sendable {
   }
 
   private func write(
-    _ rathena: MapServerPlace.Installation, _ access: ProxyAccess?
+    _ rathena: MapServerPlace.Installation, _ access: ProxyAccess?, to folder: String
   ) throws(Fault) -> MapServerConfiguration {
-    guard let name = ShardName(wish.name) else {
-      throw Fault(.mapServerRefused, ["reason": "`\(wish.name.printable(limit: 40))` is no name of a shard"])
-    }
     let stock = try ServerConfiguration(inter: rathena.interConfiguration, of: rathena.root)
     try checkDatabase(stock, rathena.root)
-    let folder = "\(place.folder)/\(name)"
     try PrivateFile.makeFolder(folder)
     let configuration = MapServerConfiguration(
       server: server, maps: maps,

@@ -1,14 +1,18 @@
-import Hashing
+package import Hashing
 import RathenaProtocol
 import Wire
 
 /// The scripts and databases whose reload takes a map-server from one set of rules to the next.
-struct ReloadPlan {
+package struct ReloadPlan: Sendable {
   let from: Digest
   let to: Digest
   let scripts: [String]
   /// The names that the extension's `DatabaseReload` knows.
   let databases: [String]
+
+  package init(from: Digest, to: Digest, scripts: [String], databases: [String]) {
+    (self.from, self.to, self.scripts, self.databases) = (from, to, scripts, databases)
+  }
 
   /// Nothing can be reloaded, so map-servers are replaced.
   var isEmpty: Bool { scripts.isEmpty && databases.isEmpty }

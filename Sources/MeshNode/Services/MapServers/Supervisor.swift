@@ -40,7 +40,7 @@ package final class Supervisor {
 
   private struct Running {
     let server: MapServer
-    let child: Child
+    let process: MapServerProcess
     let output: MapServerOutput
     let sandbox: SandboxStatus
     let edition: UInt32
@@ -51,8 +51,12 @@ package final class Supervisor {
   }
 
   package weak var client: (any SupervisorClient)?
-  weak var sql: SQLService?
-  weak var witness: MapServerWitness?
+  weak var sql: SQLService? { didSet { template?.sql = sql } }
+  weak var witness: MapServerWitness? { didSet { template?.witness = witness } }
+  /// This host may be given a shard at any time, so it keeps its template even without map-servers.
+  var mayGetShards: Bool = false
+  /// Of the active world.
+  var hasSeveralShards: Bool = false
   private let loop: Loop
   private let place: MapServerPlace
   private let tree: MapServerTree
@@ -67,6 +71,10 @@ package final class Supervisor {
   private let measuring: Lane
   private let inspecting: Lane
   private let watching: Lane
+  /// `nil` if the settings want none.
+  private let template: MapServerTemplate?
+  /// Their last fork has crashed while it loaded, so they start once without the template.
+  private var unforkable: Set<ShardID> = []
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
   private var wantedTree: WorldTree?
@@ -119,6 +127,9 @@ package final class Supervisor {
     watching = loop.lane(atOnce: 1, waiting: 0)
     preparing = loop.lane(atOnce: 1, waiting: 2 * MapServerKeeper.limit + 2)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
+    template = settings.supervisor.usesTemplate ? MapServerTemplate(loop, place: place.template, writing: writing) : nil
+    template?.tell = { [weak self] in self?.client?.supervisorDid($0) }
+    template?.printed = { [weak self] in self?.templatePrinted() }
     checkTreeAndBuild()
     lookAtOwnFiles()
     preparing.run({ sandbox.status() }) { [weak self] status in
@@ -145,7 +156,8 @@ package final class Supervisor {
     sql?.own(Set(wishes.filter(\.isOwner).map(\.shard)))
     if tree != wantedTree {
       edition &+= 1
-      if !reloadScripts(for: tree) { adoptOwnFiles() }
+      // A battle setting may stand in `conf/import`.
+      if !reloadFiles(for: tree) || reloadPlan?.databases.isEmpty == false { adoptOwnFiles() }
     }
     for shard in reloads.expire(now: loop.now) { client?.supervisorDid(.reloaded(shard: name(shard), isDone: false)) }
     wantedTree = tree
@@ -154,6 +166,7 @@ package final class Supervisor {
     var current = wishes
     for index in current.indices { current[index].edition = reloads.edition(edition, of: current[index].shard) }
     handle(.wishes(current))
+    keepTemplate()
     adjustPriorities()
     let known = Set(wishes.map(\.shard)).union(running.keys)
     names = names.filter { known.contains($0.key) || keeper.server(of: $0.key) != nil }
@@ -169,12 +182,12 @@ package final class Supervisor {
 
   /// Only map-servers with players reload. Standbys are replaced, because they run no scripts.
   /// Returns false if a reload cannot bring map-servers to the new tree.
-  private func reloadScripts(for new: WorldTree?) -> Bool {
-    guard let plan = reloadPlan, !plan.scripts.isEmpty, tree.builtExtension.latest == .active, let new,
+  private func reloadFiles(for new: WorldTree?) -> Bool {
+    guard let plan = reloadPlan, !plan.isEmpty, tree.builtExtension.latest == .active, let new,
       let old = wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to, old.profile == new.profile
     else { return false }
     for shard in running.keys where keeper.hasServed(shard) && !reloads.isPending(shard) {
-      client?.mapServerShouldReload(shard, reloads.begin(plan.scripts, of: shard, now: loop.now))
+      client?.mapServerShouldReload(shard, reloads.begin(plan, of: shard, now: loop.now))
     }
     return true
   }
@@ -236,11 +249,13 @@ package final class Supervisor {
 
   /// The tree was the world's when these map-servers started. After an edit, they may have loaded what is not deployed.
   private func endIfTreeDiffers(_ servers: [MapServer], on lane: Lane) {
-    guard !servers.isEmpty, wantedTree != nil else { return }
+    let loadingTemplate: MapServer? = template?.loading
+    guard !servers.isEmpty || loadingTemplate != nil, wantedTree != nil else { return }
     lane.run({ [tree] in try? tree.read().files }) { [weak self] files in
       guard let self, let difference = (files ?? nil)?.mismatch(withActive: wantedTree, next: nextTree) else { return }
       let fault = Fault(.worldTree, ["reason": difference.sentence], at: "\(tree.root)/\(difference.path)")
       for server in servers where running[server.shard]?.server == server { end(server, because: fault) }
+      if loadingTemplate != nil { template?.discard() }
     }
   }
 
@@ -263,6 +278,7 @@ package final class Supervisor {
       if let server = running[ShardID(rawValue: timer.subject)]?.server { reportEnd(server) }
     } else if timer.kind == Supervisor.readTimer {
       running[ShardID(rawValue: timer.subject)]?.output.resume()
+      if timer.subject == MapServerTemplate.shard.rawValue { template?.resumeReading() }
     } else {
       handle(.deadline(Wire.Timer(kind: timer.kind, subject: timer.subject, token: timer.token)))
     }
@@ -293,10 +309,10 @@ package final class Supervisor {
       case .start(let server, let wish): prepare(server, wish)
       // The extension answers by naming what it hangs in, and ends the process itself.
       case .signal(let server, .kill) where builtExtension == .active && wanted.findsHanging(server):
-        try? running[server.shard]?.child.kill(signal: SIGURG)
+        running[server.shard]?.process.signal(SIGURG)
         schedule(Supervisor.hangTimer, of: server, after: Nanoseconds.milliseconds(1_500))
       // It may have ended just now; that is told next.
-      case .signal(let server, let signal): try? running[server.shard]?.child.kill(signal: signal.number)
+      case .signal(let server, let signal): running[server.shard]?.process.signal(signal.number)
       case .empty(let server): client?.mapServerIsOutdated(server)
       }
     }
@@ -309,9 +325,16 @@ package final class Supervisor {
       client?.supervisorDid(.started(shard: name(server.shard), server))
       client?.mapServerStarted(server)
     case .stopping(let server, let reason):
+      if reason == .notLinked, running[server.shard]?.process.awaitsFork == true { template?.discard() }
       client?.supervisorDid(.stopping(shard: name(server.shard), server, reason))
     case .exited(let server, let exit, let stop, let restart):
-      let lines = running.removeValue(forKey: server.shard)?.output.lastLines ?? []
+      let ended: Running? = running.removeValue(forKey: server.shard)
+      let lines = ended?.output.lastLines ?? []
+      if let ended, ended.isLoading, ended.process.isForked, case .signal = exit,
+        stop == .notLinked || exit.isCrash(after: stop)
+      {
+        unforkable.insert(server.shard)
+      }
       logins[server] = nil
       sql?.dismiss(server)
       reloads.processEnded(of: server.shard)
@@ -326,7 +349,7 @@ package final class Supervisor {
     case .allStopped:
       let done = whenStopped
       whenStopped = nil
-      done?()
+      if let template { template.stop { done?() } } else { done?() }
     }
   }
 
@@ -334,13 +357,23 @@ package final class Supervisor {
 
   // MARK: Starting
 
+  private func makeStart(_ server: MapServer, _ wish: MapServerWish) -> MapServerStart {
+    MapServerStart(
+      server: server, wish: wish, login: MapServerLogin(entropy), place: place, tree: tree, sandbox: sandbox,
+      wantedTree: wantedTree, nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone,
+      proxy: sql?.ports)
+  }
+
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
-    let login = MapServerLogin(entropy)
-    let start = MapServerStart(
-      server: server, wish: wish, login: login, place: place, tree: tree, sandbox: sandbox, wantedTree: wantedTree,
-      nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone, proxy: sql?.ports)
-    let hasBegun = preparing.run({ start.prepare() }) { [weak self] outcome in
-      self?.prepared(server, login, outcome, edition: wish.edition)
+    let start = makeStart(server, wish)
+    let look: TemplateStart? = unforkable.remove(server.shard) == nil ? beginTemplateLook() : nil
+    let work: @Sendable () -> (template: TemplateStart.Outcome?, server: MapServerStart.Outcome) = {
+      let template = look?.prepare()
+      return (template, start.prepare(forks: template?.allowsForks == true))
+    }
+    let hasBegun = preparing.run(work) { [weak self] outcome in
+      if let look, let found = outcome?.template { self?.template?.endLook(of: look.start, found) }
+      self?.prepared(server, start.login, outcome?.server, edition: wish.edition)
     }
     // The lane has room for every shard, and each has one start at a time.
     if !hasBegun { handle(.notStarted(server, .refused)) }
@@ -353,10 +386,10 @@ package final class Supervisor {
     tellTree()
     measureBuild()
     switch outcome {
-    case .ready(let plan, let status, let folder):
+    case .ready(let plan, let status, let folder, let report):
       note(status)
       do throws(UVError) {
-        try start(server, login, plan, status, folder, edition: edition)
+        try start(server, login, plan, status, folder, report: report, edition: edition)
         refusals[server.shard] = nil
         handle(.started(server))
         adjustPriorities()
@@ -388,17 +421,16 @@ package final class Supervisor {
 
   private func start(
     _ server: MapServer, _ login: MapServerLogin, _ plan: ChildPlan, _ sandbox: SandboxStatus, _ folder: String,
-    edition: UInt32
+    report: String?, edition: UInt32
   ) throws(UVError) {
     let output = MapServerOutput(folder + "/output", writing)
     var plan = plan
-    plan.output = .piped
-    plan.errors = .piped
     witness?.watch(server.shard, named: name(server.shard), folder: folder, &plan, output)
     sql?.admit(server, token: login.password)
-    let child = try loop.spawn(plan, pipes: output) { [weak self] _, exit in self?.ended(server, exit) }
-    sql?.started(server, as: child.processID)
-    output.follow(child)
+    let process = try MapServerProcess(
+      plan, report: report, output: output, on: loop, forked: { [weak self] in self?.forked(server) },
+      exited: { [weak self] in self?.ended(server, $0) })
+    sql?.started(server, as: process.processID)
     output.printed = { [weak self] in
       self?.note(.printed, of: server)
       self?.schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
@@ -406,8 +438,8 @@ package final class Supervisor {
     output.missed = { [weak self] path in self?.tolerates(missing: path, in: server) ?? false }
     output.closed = { [weak self] in self?.reportEnd(server) }
     running[server.shard] = Running(
-      server: server, child: child, output: output, sandbox: sandbox, edition: edition,
-      share: ProcessShare(process: child.processID))
+      server: server, process: process, output: output, sandbox: sandbox, edition: edition,
+      share: ProcessShare(process: process.processID))
     logins[server] = login
   }
 
@@ -419,6 +451,8 @@ package final class Supervisor {
       .mapServerRefused, ["reason": "it cannot open \(path.printable(limit: 255)), which is one of the game's files"],
       notes: ["If the sandbox hides the file, add it to supervisor.sandbox_read."])
     end(server, because: fault)
+    // The file may be newer than the template's sandbox.
+    if running[server.shard]?.process.isForked == true { template?.discard() }
     return false
   }
 
@@ -459,8 +493,45 @@ package final class Supervisor {
   /// As a crash would.
   package func kill(_ shard: ShardID) {
     witness?.killsOnPurpose(shard)
-    if let server = running[shard], server.exit == nil { try? server.child.kill(signal: SIGKILL) }
+    if let server = running[shard], server.exit == nil { server.process.signal(SIGKILL) }
   }
+
+  // MARK: The template
+
+  private func beginTemplateLook() -> TemplateStart? {
+    guard let template, !worldMaps.isEmpty, let server = template.beginLook(at: edition) else { return nil }
+    let wish = MapServerWish(
+      shard: server.shard, name: "the world", maps: worldMaps.map(\.name.text), isOwner: false, isHeld: false)
+    return TemplateStart(
+      start: makeStart(server, wish), hasShards: hasSeveralShards, plan: reloadPlan, record: template.record)
+  }
+
+  /// So that the template follows each deploy, and is there before a shard needs it.
+  private func keepTemplate() {
+    guard let template, !keeper.isStopping else { return }
+    guard mayGetShards || !keeper.reports(now: loop.now).isEmpty else { return template.discard() }
+    guard template.needsLook(at: edition), let look = beginTemplateLook() else { return }
+    preparing.run({ look.prepare() }) { [weak self] outcome in
+      if let outcome, self?.keeper.isStopping == false { template.endLook(of: look.start, outcome) }
+    }
+  }
+
+  /// It is the sign of life of the map-servers that wait for it.
+  private func templatePrinted() {
+    for running in running.values where running.process.awaitsFork { note(.printed, of: running.server) }
+    let server = MapServer(shard: MapServerTemplate.shard, process: ProcessNumber(0), port: 0)
+    schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
+  }
+
+  private func forked(_ server: MapServer) {
+    guard running[server.shard]?.server == server, let process = running[server.shard]?.process.processID else { return }
+    sql?.started(server, as: process)
+    running[server.shard]?.share = ProcessShare(process: process)
+    adjustPriorities()
+  }
+
+  /// Whether the next map-server is forked at once.
+  var hasTemplate: Bool { template?.isReady == true }
 
   // MARK: The tree
 

@@ -27,6 +27,10 @@ package enum SupervisorEvent: Sendable {
   case buildMeasured(String, hasProblems: Bool)
   /// At the start of the node, and when it changes.
   case sandbox(SandboxStatus)
+  case templateLoaded(seconds: UInt64)
+  case templateEnded(String)
+  /// Told once for each reason.
+  case noTemplate(String)
 
   package var sentence: String {
     switch self {
@@ -48,6 +52,9 @@ package enum SupervisorEvent: Sendable {
       "map-servers were not reloaded: \(difference). None can start here until you undo the change or publish a new world"
     case .buildMeasured(let text, _): "rAthena build: \(text)"
     case .sandbox(let status): status.sentence + (status.remedy.map { ". \($0)" } ?? "")
+    case .templateLoaded(let seconds): "the template has loaded the game in \(seconds) s; map-servers are forked from it"
+    case .templateEnded(let ending): "the template has ended (\(ending)); the map-servers go on, and it starts again"
+    case .noTemplate(let reason): "each map-server loads the whole game by itself, because \(reason)"
     case .tooMany(let count):
       "\(Plural.of(count, "shard")) without a map-server: a host may have \(MapServerKeeper.limit)"
     }
@@ -87,6 +94,7 @@ extension EventName {
   static let mapServerReloaded: EventName = EventName(rawValue: "map-server.reloaded")
   static let mapServerBuild: EventName = EventName(rawValue: "map-server.build")
   static let mapServerSandbox: EventName = EventName(rawValue: "map-server.sandbox")
+  static let mapServerTemplate: EventName = EventName(rawValue: "map-server.template")
 }
 
 extension Announcement {
@@ -108,6 +116,8 @@ extension Announcement {
       case .buildMeasured(_, let hasProblems): (.mapServerBuild, hasProblems ? .warning : .info, .ok, nil)
       case .sandbox(let status) where status.isComplete: (.mapServerSandbox, .info, .ok, nil)
       case .sandbox: (.mapServerSandbox, .warning, .ok, .checkSandbox)
+      case .templateLoaded: (.mapServerTemplate, .info, .ok, nil)
+      case .templateEnded, .noTemplate: (.mapServerTemplate, .notice, .ok, nil)
       case .noPort, .tooMany: (.mapServerRefused, .error, .degraded, .mapServerRefused)
       }
     self.init(name: name, level: level, health: health, subject: own, text: event.sentence, code: code)

@@ -1,6 +1,7 @@
 package import Control
 import GameSQL
 import Glibc
+import RathenaTree
 package import WorldData
 
 /// Starts the map-servers of a world's shards beside one that has all maps, and compares their errors and held-back writes.
@@ -42,15 +43,27 @@ package struct Rehearsal {
   private static func play(
     _ plans: ArraySlice<(String, ShardMaps)>, beside reference: TrialServer, at site: TrialSite, width: Int
   ) throws(Fault) -> [Run] {
-    var (waiting, running, runs) = (plans, [String: TrialServer](), [Run]())
+    var waiting: [(shard: String, server: TrialServer)] = []
+    for (shard, maps) in plans { waiting.append((shard, try TrialServer("trial-\(shard)", at: site, maps: maps))) }
+    // No shard has this name.
+    let template: TrialServer? =
+      try BuiltProgram(site.root + "/map-server").templateObstacle == nil && site.usesTemplate
+      ? TrialServer("trial.template", at: site) : nil
+    let socket: String? = try template?.startAsTemplate(of: waiting.map(\.server))
+    var (running, runs) = ([String: TrialServer](), [Run]())
     while runs.count < plans.count {
       try reference.serve()
       reference.admit()
-      while running.count < width, let (shard, maps) = waiting.popFirst() {
-        running[shard] = try TrialServer("trial-\(shard)", at: site, maps: maps)
+      // If it ends, the shards load by themselves.
+      try? template?.serve()
+      while running.count < width, !waiting.isEmpty {
+        let (shard, server) = waiting.removeFirst()
+        if let socket { try server.fork(from: socket, reloads: nil) } else { try server.start() }
+        running[shard] = server
       }
       for (shard, server) in running {
-        try server.serve()
+        if server.hasNoFork { try server.start() }
+        do throws(Fault) { try server.serve() } catch { if !server.hasNoFork { throw error } }
         if reference.timeOnline != nil { server.admit() }
         guard let time = server.timeOnline, time >= playTime else { continue }
         runs.append(Run(shard: shard, log: server.log, statements: server.statements, errors: try server.errors()))

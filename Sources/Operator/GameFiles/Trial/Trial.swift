@@ -10,13 +10,27 @@ package final class Trial {
   private static let measuringTime: Duration = .seconds(60)
 
   let site: TrialSite
-  let server: TrialServer
+  private(set) var server: TrialServer
+  /// It has only loaded the scripts and the changed databases.
+  package private(set) var isForked: Bool
   private let observer: OpenedFiles?
-  private var errors: [LoadError] = []
+  private var errors: Set<[UInt8]> = []
+  private var errorCount: Int = 0
+  private var hasAllErrors: Bool = false
 
-  package init(at site: TrialSite, observer: OpenedFiles? = nil) throws(Fault) {
+  /// - Parameter template: the node's, if the tree differs from it only in scripts and in these databases.
+  package init(
+    at site: TrialSite, observer: OpenedFiles? = nil, template: (place: TemplatePlace, reloads: [String])? = nil
+  ) throws(Fault) {
     (self.site, self.observer) = (site, observer)
-    server = try TrialServer("trial", at: site, observer: observer)
+    if let (place, reloads) = template, PrivateFile.exists(place.socket) {
+      try PrivateFile.makeFolder(place.trialFolder)
+      (server, isForked) = (try TrialServer("trial", at: site, folder: place.trialFolder), true)
+      try server.fork(from: place.socket, reloads: reloads)
+    } else {
+      (server, isForked) = (try TrialServer("trial", at: site), false)
+      try server.start(observer: observer)
+    }
   }
 
   package var log: String { server.log }
@@ -27,16 +41,27 @@ package final class Trial {
 
   /// Waits until the map-server has loaded, and throws at an error that the deployed files do not have.
   ///
-  /// - Parameter changed: the changed paths. Without an earlier trial, errors in other files count as known.
-  package func check(changed: Set<String>) throws(Fault) {
+  /// - Parameters:
+  ///   - changed: the changed paths. Without an earlier trial, errors in other files count as known.
+  ///   - repeats: called if a fork has failed, and a whole start follows. A fork's isolation is stricter.
+  package func check(changed: Set<String>, repeats: () -> Void = {}) throws(Fault) {
+    func isInChangedFile(_ error: LoadError) -> Bool { error.location.map { changed.contains($0.file) } ?? false }
     let failure = load()
-    errors = try server.errors()
+    let found: [LoadError] = try server.errors()
     let known = try TreePath.content(knownErrorsPath, in: ".", limit: TrialServer.outputLimit).map {
       Set($0.split(separator: 0x0a).map(Array.init))
     }
-    let new = errors.filter { error in
-      known.map { !$0.contains(error.identity) } ?? error.location.map { changed.contains($0.file) } ?? false
+    let new = found.filter { error in known.map { !$0.contains(error.identity) } ?? isInChangedFile(error) }
+    if isForked, failure != nil || !new.isEmpty, !new.contains(where: isInChangedFile) {
+      repeats()
+      server.stop()
+      (server, isForked) = (try TrialServer("trial", at: site), false)
+      try server.start(observer: observer)
+      return try check(changed: changed)
     }
+    // A fork does not see the errors of its template's databases.
+    (errors, errorCount) = (Set(found.map(\.identity)).union(isForked ? known ?? [] : []), found.count)
+    hasAllErrors = !isForked || known != nil
     if let first = new.first(where: { $0.location?.line != nil }) ?? new.first {
       let reason = "the map-server reports \(Plural.of(new.count, "new error"))"
       throw Fault(.trialFailed, ["reason": reason], at: first.place, evidence: first.lines, notes: notes(for: first))
@@ -90,8 +115,8 @@ package final class Trial {
 
   /// Once the files are deployed, their errors no longer stop a deploy. Returns how many there are.
   package func acceptErrors() throws(Fault) -> Int {
-    try PrivateFile.replace(knownErrorsPath, with: Set(errors.map(\.identity)).flatMap { $0 + [0x0a] })
-    return errors.count
+    if hasAllErrors { try PrivateFile.replace(knownErrorsPath, with: errors.flatMap { $0 + [0x0a] }) }
+    return errorCount
   }
 
   /// For files that were deployed without a trial.

@@ -14,9 +14,7 @@ package struct TrialSandbox {
       let (own, other) = try PolledSocket.pair()
       defer { withExtendedLifetime(other) {} }
       lifeline = own
-      process = try Subprocess(
-        [ProgramFolder.path + "/mesh-sandbox", "--trial"] + words, in: folder, input: other.descriptor,
-        output: .log(log), isDetached: true)
+      process = try Subprocess(words, in: folder, input: other.descriptor, output: .log(log), isDetached: true)
     }
 
     deinit { stop() }
@@ -26,6 +24,11 @@ package struct TrialSandbox {
       _ = Polling.wait(upTo: .seconds(30), every: .milliseconds(5)) { process.status != nil }
     }
   }
+
+  /// The launcher's exit codes without a fork, and without a sandbox.
+  static let noFork: Int32 = 124
+  static let noSandbox: Int32 = 125
+  private static let launcher: String = ProgramFolder.path + "/mesh-sandbox"
 
   /// Why this machine cannot isolate a program. Its processes are ended all the same.
   package let obstacle: String?
@@ -44,14 +47,13 @@ package struct TrialSandbox {
       ([root, root + "/log"] + usual + writable).compactMap { try? PrivateFile.whole($0) })
     options = scratch.sorted().flatMap { ["--scratch", $0] } + secrets.flatMap { ["--hide", $0] }
     defer { unlink(log) }
-    let probe = try Run(options + ["--", "/bin/true"], in: root, log: log)
+    let probe = try Run([TrialSandbox.launcher, "--trial"] + options + ["--", "/bin/true"], in: root, log: log)
     defer { probe.stop() }
     do throws(Fault) {
       try probe.process.finish(within: .seconds(60))
       obstacle = nil
     } catch {
-      // The launcher's code for a missing sandbox.
-      guard probe.process.status == 125 else { throw error }
+      guard probe.process.status == TrialSandbox.noSandbox else { throw error }
       obstacle = error.evidence.last ?? error.sentence
     }
   }
@@ -61,12 +63,27 @@ package struct TrialSandbox {
   ///   - ports: of 127.0.0.1, which the program may reach.
   ///   - readable: files among the secrets.
   ///   - ownFolder: takes real writes.
+  ///   - socket: makes the program a template that listens there. Its forks share its isolation.
   func start(
-    _ words: [String], in folder: String, ports: [UInt16], readable: [String], ownFolder: String?, log: String
+    _ words: [String], in folder: String, ports: [UInt16], readable: [String], ownFolder: String?, socket: String?,
+    log: String
   ) throws(Fault) -> Run {
     var all: [String] = options + ports.flatMap { ["--port", "\($0)"] }
     all += readable.flatMap { ["--read", $0] }
     if let ownFolder { all += ["--write", ownFolder] }
-    return try Run((obstacle == nil ? all : ["--no-isolation"]) + ["--", "/usr/bin/env"] + words, in: folder, log: log)
+    let head: [String] = [TrialSandbox.launcher, "--trial"] + (socket.map { ["--listen", $0] } ?? [])
+    return try Run(
+      head + (obstacle == nil ? all : ["--no-isolation"]) + ["--", "/usr/bin/env"] + words, in: folder, log: log)
+  }
+
+  /// - Parameter readable: all that the fork may read, as far as its template may. It can write nothing, and opens no
+  ///   sockets. `nil` for a template of `start`.
+  func fork(
+    _ program: [String], from socket: String, variables: [String], in folder: String, readable: [String]?, log: String
+  ) throws(Fault) -> Run {
+    let options: [String] =
+      readable.map { $0.flatMap { ["--read", $0] } + ["--write", "/dev/null"] } ?? ["--unconfined"]
+    let launch: [String] = [TrialSandbox.launcher] + options + ["--from", socket, "--"]
+    return try Run(["/usr/bin/env"] + variables + launch + program, in: folder, log: log)
   }
 }

@@ -12,7 +12,8 @@ extension Console {
     let settings = try setup().settings
     let site = try TrialSite(
       root: root, interConfiguration: settings.supervisor.interConfiguration, hasFailover: settings.home.isEnabled,
-      timeZone: settings.bridge.timeZone, store: releaseStore(of: network),
+      timeZone: settings.bridge.timeZone, usesTemplate: settings.supervisor.usesTemplate,
+      store: releaseStore(of: network),
       writable: settings.supervisor.sandboxWritable,
       secrets: settings.secretPaths.compactMap { try? PrivateFile.whole($0) })
     guard let obstacle = site.sandbox.obstacle else { return site }
@@ -26,7 +27,7 @@ extension Console {
   func rehearse(_ world: World, against reference: Trial) -> Rehearsal {
     say("rehearsing \(world.shards.count) shards, with their writes held back ...")
     // A machine that runs the game has memory for half of its usual shards once more.
-    let width = max(1, ThisMachine().shardCount(hasExtension: true) / 2)
+    let width = max(1, ThisMachine.measured.shardCount(forks: false) / 2)
     let rehearsal = Rehearsal(of: world, against: reference, width: width)
     say(rehearsal.warnings, as: "warning", limit: 8)
     return rehearsal
@@ -34,6 +35,17 @@ extension Console {
 }
 
 extension Publication {
+  /// The node's template and the databases in which the tree differs from it, if a fork of it can try these files.
+  func template(of settings: Settings) -> (place: TemplatePlace, reloads: [String])? {
+    let others: [TreeListing.Difference] = ruleChanges.filter { !TemplatePlace.isLoadedByForks($0.path) }
+    // Without its sandbox, the template would not hide the node's keys from the fork.
+    guard settings.supervisor.sandbox != .off, let deployed,
+      let reloads = draft.reloadedDatabases(others, since: deployed, store),
+      let folder = try? PrivateFile.whole(settings.node.dataDirectory + "/map-servers")
+    else { return nil }
+    return (TemplatePlace(in: folder), reloads)
+  }
+
   /// Whether several shards get another program or other maps. A single shard is a map-server with all maps.
   func needsRehearsal(of world: World, after before: World?) -> Bool {
     func layout(_ world: World) -> Set<Set<String>> { Set(world.shards.map { Set(world.loadedMaps(of: $0)) }) }

@@ -62,7 +62,7 @@ struct Deploy {
   {
     let publication = try Publication(of: root, records: records, after: world, in: network, memo: memo, console)
     // The map-server loads while the world is built.
-    var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records)
+    var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records, of: publication)
     let measured = try measureBuild(publication)
     try guarantees.check(publication, build: measured)
     let built = try build(publication, measured, catalogue: world.catalogue)
@@ -85,10 +85,12 @@ struct Deploy {
     {
       try ForkFields(root: root).report(isAboutToBuild: false).forEach(console.say)
     }
-    if trial == nil, changes.hasOtherMaps { trial = try startTrial(records) }
+    if trial == nil, changes.hasOtherMaps { trial = try startTrial(records, of: nil) }
     if let trial, passed == nil {
       console.say("trying it on a standby ...")
-      try trial.check(changed: Set(publication.ruleChanges.map(\.path)))
+      try trial.check(changed: Set(publication.ruleChanges.map(\.path))) {
+        console.say("the forked standby has failed, so trying it with a whole start ...")
+      }
       try guarantees.check(trial, of: publication)
       console.say(try trial.measure(), as: "warning", limit: 3)
       if publication.needsRehearsal(of: built.world, after: world),
@@ -214,9 +216,12 @@ struct Deploy {
 
   private func worldPath(_ version: UInt64) throws(Fault) -> String { try console.worldPath(version, of: network) }
 
-  private func startTrial(_ records: TreeRecords) throws(Fault) -> Trial? {
+  /// - Parameter publication: `nil` if the map-server must load everything.
+  private func startTrial(_ records: TreeRecords, of publication: Publication?) throws(Fault) -> Trial? {
     guard !command.noTrial else { return nil }
-    return try Trial(at: console.trialSite(root, in: network), observer: records.observer())
+    return try Trial(
+      at: console.trialSite(root, in: network), observer: records.observer(),
+      template: publication?.template(of: console.setup().settings))
   }
 
   /// Unlocking takes about a second. It can begin at once if the passphrase is in a file and the deploy is confirmed.

@@ -93,12 +93,13 @@ struct HomeSetup: SetupPlan {
         "Create the network \(wishes.network) and a passphrase-protected operator key in \(node.directory)")
     }
     steps += extensionBuild.map { [$0.step] } ?? []
-    steps += ThisMachine().lowered(settings.hostRequirements).map {
+    steps += ThisMachine.measured.lowered(settings.hostRequirements).map {
       "Set \($0) to \($1), so that this machine gets maps"
     }
     steps.append(node.startStep(as: account))
     let hasExtension = try ExtensionBuild.isBuilt(in: root) || extensionBuild != nil
-    steps.append(HomeSetup.worldStep(wishes.shards, hasExtension: hasExtension, isFirst: !tree.usesMesh))
+    let count: Int? = hasExtension ? try ThisMachine.measured.shardCount(of: root, settings) : nil
+    steps.append(HomeSetup.worldStep(wishes.shards, count: count, isFirst: !tree.usesMesh))
     steps += edits.steps
     if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
     if !tree.usesMesh { steps.append("Move the @autotrade shops to the tables of their shards") }
@@ -117,13 +118,14 @@ struct HomeSetup: SetupPlan {
     self.steps = steps
   }
 
-  private static func worldStep(_ shards: String?, hasExtension: Bool, isFirst: Bool) -> String {
+  /// - Parameter count: `nil` without the extension.
+  private static func worldStep(_ shards: String?, count: Int?, isFirst: Bool) -> String {
     if let shards { return "Publish a world with the shards `\(shards)`" }
     guard isFirst else { return "Publish a new world if the tree has changed or the world expires soon" }
-    return hasExtension
-      ? "Publish a world with up to \(Plural.of(ThisMachine().shardCount(hasExtension: true), "shard")), "
-        + "which the extension joins into one game"
-      : "Publish a world with one shard, because the map-server lacks the extension (see --extension)"
+    guard let count else {
+      return "Publish a world with one shard, because the map-server lacks the extension (see --extension)"
+    }
+    return "Publish a world with up to \(Plural.of(count, "shard")), which the extension joins into one game"
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
@@ -140,7 +142,7 @@ struct HomeSetup: SetupPlan {
       let port = node.settings.network.advertised?.port.map { ":\($0)" } ?? ""
       configuration.set("network.advertise", text: addresses.name + port)
     }
-    for (key, value) in ThisMachine().lowered(node.settings.hostRequirements) { configuration.set(key, value) }
+    for (key, value) in ThisMachine.measured.lowered(node.settings.hostRequirements) { configuration.set(key, value) }
     if !tree.usesMesh { configuration.removeGame() }
     console.say("starting the node and reading the game's files ...")
     try node.start(with: configuration, alsoAfterChangesTo: [tree.root + "/map-server"])

@@ -36,7 +36,8 @@ struct HomeWorld {
     let measured = try running.map { world throws(Fault) in
       try publication.measureBuild(of: root, after: world, memo: memo)
     }
-    let usual = ThisMachine().shardCount(hasExtension: try ExtensionBuild.isBuilt(in: root))
+    // Without the extension, only a single shard behaves like one map-server.
+    let usual: Int = try ExtensionBuild.isBuilt(in: root) ? ThisMachine.measured.shardCount(of: root, node.settings) : 1
     let count = predecessor?.shards.count ?? usual
     var built = try build(shards ?? "auto \(count)", after: before, measured: measured, network)
     if let running, let measured {

@@ -41,12 +41,26 @@ package struct ExtensionCheck {
   }
 
   func finding() throws(Fault) -> Finding {
-    guard !ExtensionSources.hasWrapper(in: check.root) else {
+    let program = try BuiltProgram(check.root + "/map-server")
+    var finding: Finding = try finding(of: program)
+    if let obstacle = program.templateObstacle, tree.has("map-server") {
+      let start: String = "map-server loads the whole game by itself, because \(obstacle)"
+      if finding.status == .ok, program.hasThreads {
+        finding.sentence += "; each " + start
+      } else {
+        finding.evidence.append("Each \(start).")
+      }
+    }
+    return finding
+  }
+
+  private func finding(of program: BuiltProgram) throws(Fault) -> Finding {
+    guard !program.isWrapper else {
       return finding(
         .skip, "map-server is a wrapper script; `mesh-ctl status` shows whether the extension is active",
         ["Behind a wrapper, only the extension keeps a standby's `$` variables current."])
     }
-    let built = try ExtensionSources.builtVersion(in: check.root)
+    let built: Int? = program.version
     let installed = try InstalledExtension(root: check.root, hookNames: [])
     let upgrade = installed.isPresent ? try upgradePlan() : nil
     let isCurrent = upgrade?.files.isEmpty == true

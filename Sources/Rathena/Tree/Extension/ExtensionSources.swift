@@ -64,23 +64,7 @@ package struct ExtensionSources: Sendable {
   /// The protocol version of the extension in a tree's map-server; `nil` without the extension or the program.
   package static func builtVersion(in root: String) throws(Fault) -> Int? { try builtVersion(of: root + "/map-server") }
 
-  package static func builtVersion(of path: String) throws(Fault) -> Int? {
-    func failure() -> Fault {
-      Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
-    }
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { if errno == ENOENT { return nil } else { throw failure() } }
-    defer { close(descriptor) }
-    // The program can have hundreds of megabytes. Pieces overlap by more than the length of the text.
-    let (step, overlap) = (1 << 20, 64)
-    var piece = [UInt8](repeating: 0, count: step + overlap)
-    for offset in stride(from: 0, to: lseek(descriptor, 0, SEEK_END), by: step) {
-      let count = pread(descriptor, &piece, piece.count, offset)
-      guard count >= 0 else { throw failure() }
-      if let version = version(in: Array(piece[..<count]), before: step) { return version }
-    }
-    return nil
-  }
+  package static func builtVersion(of path: String) throws(Fault) -> Int? { try BuiltProgram(path).version }
 
   /// The protocol version that a source file or a program names.
   package static func version(in content: [UInt8], before end: Int = .max) -> Int? {

@@ -1,13 +1,21 @@
 package import Configuration
 package import Control
 package import EventLoop
-import GameFiles
+package import GameFiles
 import Glibc
 import KeyStore
 import RathenaTree
+import WorldData
 
 /// Decides what a map-server may reach, and starts it through `mesh-sandbox`. Its methods block, so they run on the pool.
 package struct MapServerSandbox: Sendable {
+  package enum Role {
+    case alone
+    case template(TemplatePlace)
+    /// `report`: the file for the fork's process id.
+    case fork(TemplatePlace, report: String)
+  }
+
   /// The first Landlock version that restricts connections to Unix sockets.
   private static let unixSocketVersion: Int = 9
   /// Programs, libraries, name resolution, time zones and certificates. Not all of /etc, which holds passwords.
@@ -53,6 +61,8 @@ package struct MapServerSandbox: Sendable {
 
   package var isRequired: Bool { settings.sandbox == .required }
 
+  var hasLauncher: Bool { access(launcher, X_OK) == 0 }
+
   /// What a map-server would get if it started now.
   package func status() -> SandboxStatus {
     let root = (try? PrivateFile.whole(settings.rathenaDirectory)) ?? settings.rathenaDirectory
@@ -65,25 +75,44 @@ package struct MapServerSandbox: Sendable {
   ///   - view: its working folder (`TreeView`).
   ///   - folder: holds its generated configuration.
   package func plan(
-    root: String, view: String, folder: String, arguments: [String]
+    root: String, view: String, folder: String, arguments: [String], role: Role = .alone
   ) throws(Fault) -> (plan: ChildPlan, status: SandboxStatus) {
     var plan = ChildPlan("\(view)/\(MapServerPlace.program)", arguments)
     plan.directory = view
-    guard settings.sandbox != .off else { return (plan, .off) }
-    let inputs = try MapServerInputs(of: root, interConfiguration: settings.interConfiguration)
+    let inputs: MapServerInputs? =
+      settings.sandbox == .off ? nil : try MapServerInputs(of: root, interConfiguration: settings.interConfiguration)
     let status = status(of: root, inputs)
-    if status == .customWrapper { return (plan, status) }
-    plan.environment = environment
+    if status != .off, status != .customWrapper { plan.environment = environment }
     if isRequired, let remedy = status.remedy {
       throw Fault(
         .mapServerRefused, ["reason": "supervisor.sandbox is required, but \(status.sentence)"], notes: [remedy])
     }
-    if case .unavailable = status { return (plan, status) }
-    // Core dumps land in the view.
-    let own = ["--read", folder] + (view == root ? [] : ["--create", view])
-    plan.arguments = own + grants(root, inputs) + ["--", plan.executable] + arguments
+    var options: [String] =
+      switch role {
+      case .alone: []
+      case .template(let place): ["--listen", place.socket]
+      case .fork(let place, let report): ["--from", place.socket, "--report", report]
+      }
+    switch (status, inputs) {
+    case (.active, let inputs?), (.socketsOpen, let inputs?):
+      // Core dumps land in the view.
+      options += ["--read", folder] + (view == root ? [] : ["--create", view]) + grants(root, inputs)
+      if case .template(let place) = role { options += grantsForForks(in: place, root) }
+    default:
+      guard !options.isEmpty else { return (plan, status) }
+      options.insert("--unconfined", at: 0)
+    }
+    plan.arguments = options + ["--", plan.executable] + arguments
     plan.executable = launcher
     return (plan, status)
+  }
+
+  /// A fork can only narrow its template's sandbox. A trial reads the files of home's workspace.
+  private func grantsForForks(in place: TemplatePlace, _ root: String) -> [String] {
+    let workspace: String = (try? PrivateFile.whole(settings.rathenaDirectory)) ?? root
+    let paths: [String] = workspace == root ? [] : TreeListing.roots.map { "\(workspace)/\($0)" }
+    return ["--read", place.parent, "--create", place.parent]
+      + paths.flatMap(ProtectedPaths(secrets: secrets, homes: homes).allowedParts).flatMap { ["--read", $0] }
   }
 
   /// The probe is a child process because a service manager's system call filter kills the caller.

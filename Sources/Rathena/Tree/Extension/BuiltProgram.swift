@@ -1,0 +1,50 @@
+package import Control
+import Glibc
+
+/// What the file of a map-server program shows about the extension.
+package struct BuiltProgram: Sendable {
+  /// The names by which a program asks its libraries for a thread.
+  private static let threadSymbols: [String] = ["pthread_create\0", "_ZNSt6thread15_M_start_thread"]
+
+  /// The extension's protocol version; `nil` without the extension or the program.
+  package private(set) var version: Int?
+  package let isWrapper: Bool
+  package private(set) var hasThreads: Bool = false
+  private var canFork: Bool = false
+
+  package init(_ path: String) throws(Fault) {
+    func failure() -> Fault {
+      Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
+    }
+    isWrapper = ExtensionSources.isWrapper(path)
+    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+    guard descriptor >= 0 else { if errno == ENOENT { return } else { throw failure() } }
+    defer { close(descriptor) }
+    // The program can have hundreds of megabytes. Pieces overlap by more than the length of the texts.
+    let (step, overlap) = (1 << 20, 64)
+    var buffer = [UInt8](repeating: 0, count: step + overlap)
+    for offset in stride(from: 0, to: lseek(descriptor, 0, SEEK_END), by: step) {
+      let count = pread(descriptor, &buffer, buffer.count, offset)
+      guard count >= 0 else { throw failure() }
+      let piece: [UInt8] = Array(buffer[..<count])
+      version = ExtensionSources.version(in: piece, before: step)
+      let marker: Int? = version.flatMap { RuleText.offset(of: "extension/\($0)\0template\0", in: piece) }
+      // A program's imports come before its texts, and its debugging information after them.
+      hasThreads =
+        hasThreads
+        || BuiltProgram.threadSymbols.contains { RuleText.offset(of: $0, in: piece) ?? .max < marker ?? piece.count }
+      canFork = marker != nil
+      if version != nil { return }
+    }
+  }
+
+  /// Even with the current extension.
+  package var preventsForks: Bool { isWrapper || hasThreads }
+
+  /// Why a host cannot fork its map-servers from a template; `nil` if it can.
+  package var templateObstacle: String? {
+    if isWrapper { return "map-server is a wrapper script" }
+    guard version == ExtensionSources.protocolVersion else { return "map-server lacks the extension" }
+    return !canFork ? "map-server has the extension of an earlier release" : hasThreads ? "map-server has threads" : nil
+  }
+}

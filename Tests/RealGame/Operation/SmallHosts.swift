@@ -1,0 +1,153 @@
+import Control
+import GameFiles
+import Glibc
+import MeshLab
+
+/// The whole world on three hosts that each have a memory limit of 1 GB, with a player in each of three towns.
+struct SmallHosts {
+  private static let limit: Int = 1_000_000_000
+  private static let script: String = "npc/edition.txt"
+
+  static var plan: GamePlan {
+    let content = SceneContent(
+      verbs: [
+        "earn": "Zeny += 1; getitem 909, 1;",
+        "state": #"return callfunc("F_Edition") + " " + getbattleflag("item_rate_common") + " " + countitem(909);"#,
+        "draw": "return rand(1000000000);",
+      ], files: [script: edition(0), "conf/import/map_conf.txt": "\nnpc: \(script)\n"])
+    return GamePlan(
+      shards: ShardLayout.towns, contents: [content], hasWholeWorld: true, startsPlain: true, hasSingle: false,
+      memoryLimit: limit)
+  }
+
+  private let game: Game
+  private var mesh: Mesh { game.mesh }
+
+  init(_ game: Game) { self.game = game }
+
+  private static func edition(_ number: Int) -> String { "function\tscript\tF_Edition\t{\n\treturn \(number);\n}\n" }
+
+  func play() throws {
+    guard let plain = mesh.rathena.process(of: .map) else { throw LabError("plain rAthena does not run") }
+    let plainMegabytes: Double = Machine.sharedMegabytes(of: plain)
+    defer {
+      for machine in mesh.hosts.map(\.machine) {
+        try? machine.powerOff()
+        machine.memoryGroup?.remove()
+      }
+    }
+    try game.startMesh()
+    // `setup` has stopped the plain servers.
+    game.record("setup", problems: [], tolerating: [.bridgeLost, .charServerLost])
+    try mesh.pinTowns()
+    let players = try game.meshed.newPlayers([.poor(at: .prontera), .poor(at: .geffen), .poor(at: .payon)])
+    var (edition, rate, items): (Int, Int, Int) = (0, 100, 0)
+    /// Each step must leave the game with the deployed files, and the players with what they have earned.
+    func step(_ name: String, _ body: () throws -> Void) {
+      game.test(name) {
+        for player in players { try player.ask("earn") }
+        items += 1
+        // A crash may lose the time since the last save. This is also the pause that doors need between failovers.
+        try game.loop.run(for: Mesh.failoverPause)
+        try body()
+        try mesh.settle()
+        let (found, wanted) = (try players.map { try $0.insist("state") }, "\(edition) \(rate) \(items)")
+        guard found.allSatisfy({ $0 == wanted }) else { throw LabError("the towns have \(found), not \(wanted)") }
+        try checkMemory(after: name, beside: plainMegabytes)
+      }
+    }
+
+    step("start") {
+      let draws: [String] = try players.map { try $0.ask("draw") }
+      guard Set(draws).count == draws.count else { throw LabError("the shards share their random numbers: \(draws)") }
+    }
+    for _ in 1...2 {
+      step("script-\(edition + 1)") {
+        edition += 1
+        try mesh.rathena.tree.replace(SmallHosts.script, with: SmallHosts.edition(edition))
+        try deploy("a script edit", keeping: players)
+      }
+    }
+    step("drop-rate") {
+      rate = 200
+      try mesh.rathena.tree.append("\nitem_rate_common: \(rate)\n", to: "conf/import/battle_conf.txt")
+      try deploy("a drop rate", keeping: players)
+    }
+    step("no-standby") {
+      try timed("a shard without a standby is back") {
+        try awaitReturn(of: players[1]) { for process in mesh.mapServers(of: "geffen") { kill(process, SIGKILL) } }
+      }
+    }
+    step("replacement") {
+      edition += 1
+      try mesh.rathena.tree.replace(SmallHosts.script, with: SmallHosts.edition(edition))
+      try deploy("a replacing deploy", by: ["--replace"], keeping: [])
+    }
+    step("template-killed") { try killTemplate(of: mesh.hosts[1], beside: players) }
+    step("host-lost") {
+      let atItsDoor: [String?] = try mesh.players().filter { $0.door?.name == mesh.hosts[2].name }.map(\.name)
+      try mesh.hosts[2].machine.powerOff()
+      try mesh.wait(for: "payon on another host") { mesh.serving("payon").map { $0 !== mesh.hosts[2] } ?? false }
+      for player in players where atItsDoor.contains(player.name) { player.disconnect() }
+      try game.meshed.reconnect()
+      try game.meshed.awaitAnswers()
+    }
+  }
+
+  /// With a trial, which must be a fork. `players` may see no loading screen.
+  private func deploy(_ change: String, by options: [String] = [], keeping players: [GameClient]) throws {
+    let (loads, before, steps) = (players.map { $0.loads }, templates, DeploySteps())
+    try timed("\(change) is live, trial included") {
+      try mesh.home.control(["deploy", "--yes"] + options + mesh.passphrase, watch: steps.watch)
+    }
+    Figure.note(steps.figures())
+    guard !Files.text(mesh.home.nodeFolder + "/data/game-files/trial.log").contains("Loading maps") else {
+      throw LabError("the trial was no fork")
+    }
+    try mesh.settle()
+    guard players.map({ $0.loads }) == loads else { throw LabError("a player has seen a loading screen") }
+    guard templates == before else { throw LabError("a template was replaced") }
+  }
+
+  private func killTemplate(of host: Host, beside players: [GameClient]) throws {
+    func servers() throws -> [pid_t?] { try mesh.shards().map { host.mapServer(of: $0.name) } }
+    guard let template = host.mapServer(of: ".template") else { throw LabError("\(host.name) has no template") }
+    let (loads, before) = (players.map { $0.loads }, try servers())
+    kill(template, SIGKILL)
+    try mesh.wait(for: "the next template") {
+      Files.text(host.console(of: ".template")).ranges(of: TemplatePlace.readyLine).count == 2
+    }
+    guard players.map({ $0.loads }) == loads, try servers() == before else { throw LabError("a map-server has ended") }
+    // The node still learns how a fork of the first template ends.
+    try awaitReturn(of: players[1]) { try mesh.killMapServer(of: "geffen") }
+  }
+
+  private var templates: [pid_t?] { mesh.hosts.map { $0.mapServer(of: ".template") } }
+
+  private func checkMemory(after step: String, beside plain: Double) throws {
+    for host in mesh.hosts where host.node != nil {
+      let servers: [pid_t] = host.machine.processes(named: "map-server")
+      let (own, all) = (megabytes(of: servers), megabytes(of: host.machine.processes()))
+      Report.write(
+        "figure: after \(step): \(host.name): \(servers.count - 1) map-servers and their template \(Int(own)) MB, "
+          + "\((own / plain).shown) times a plain map-server of \(Int(plain)) MB; all processes \(Int(all)) MB")
+      guard host.machine.memoryGroup?.killCount == 0, all * 0x1p20 < Double(SmallHosts.limit) else {
+        throw LabError("\(host.name) has run out of memory")
+      }
+    }
+  }
+
+  private func megabytes(of processes: [pid_t]) -> Double { processes.map(Machine.sharedMegabytes).reduce(0, +) }
+
+  private func awaitReturn(of player: GameClient, after disturbance: () throws -> Void) throws {
+    let loads: Int = player.loads
+    try disturbance()
+    try game.loop.wait(for: "the re-entry", upTo: 120) { player.loads > loads }
+  }
+
+  private func timed(_ what: String, _ body: () throws -> Void) throws {
+    let start: Double = LabClock.now
+    try body()
+    Figure.note([Figure(what: what, measured: LabClock.now - start, unit: "s")])
+  }
+}
