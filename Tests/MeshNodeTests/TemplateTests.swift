@@ -25,6 +25,7 @@ import WorldData
       std::string settings = words[2];
       if (getenv("ATHENA_MESH_TEMPLATE") != nullptr) {
         int ends[2];
+        if (access("conf/template-waits", F_OK) == 0) printf("loading %d\\n", getpid()), pause();
         if (access("conf/keeps-pipe", F_OK) == 0 && pipe(ends) != 0) return 1;
         if (const char* obstacle = mesh::ForkServer::obstacle()) mesh::ForkServer::refuse(obstacle);
         mesh::ForkedProcess process = mesh::ForkServer::serve([] {});
@@ -132,6 +133,26 @@ import WorldData
     try wish([1, 2], on: bench)
     #expect(line(of: 2, on: bench)[0] == "alone")
     #expect(bench.events.count { $0.sentence.contains("loads the whole game by itself") } == 1)
+    try bench.close()
+  }
+
+  /// As the kernel does when memory runs out.
+  @Test(arguments: [(1, "forked"), (3, "alone")])
+  func aShardWaitsForTheNextTemplateUnlessThreeAreKilledWhileLoading(kills: Int, start: String) throws {
+    let bench = try bench(with: "template-waits")
+    try wish([1], on: bench)
+    func loading() -> [pid_t] {
+      bench.text("map-servers/.template/output").matches(of: #/loading (\d+)\n/#).compactMap { pid_t($0.1) }
+    }
+    for count in 1...kills {
+      bench.run { loading().count == count }
+      if count == kills { unlink(folder.path + "/ra/conf/template-waits") }
+      kill(try #require(loading().last), SIGKILL)
+    }
+    bench.run { bench.events.count { $0.sentence.contains("the template has ended") } == kills }
+    // A map-server that has lost its template may print before the node ends it.
+    bench.run { bench.text("map-servers/shard-1/output").contains("\n\(start) ") }
+    #expect(bench.events.contains { $0.sentence.contains("by itself, because") } == (start == "alone"))
     try bench.close()
   }
 

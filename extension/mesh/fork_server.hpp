@@ -16,8 +16,9 @@ namespace mesh {
 
 class ForkServer {
  public:
-  /// The node knows this code, and this line.
+  /// After any other code than 1, the node starts no further template of this program.
   static constexpr int exit_not_forkable = 78;
+  /// The node waits for it.
   static constexpr const char* ready_line = "[Status]: athena-mesh: the template is ready.";
 
   /// Says what forks could not share with this process, or returns null.

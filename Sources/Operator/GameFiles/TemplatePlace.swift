@@ -3,8 +3,6 @@ package struct TemplatePlace: Sendable {
   /// Makes a map-server a template. Its value is the path of `reloadList`.
   package static let variable: String = "ATHENA_MESH_TEMPLATE"
   package static let readyLine: String = "athena-mesh: the template is ready."
-  /// The exit code of a program that cannot be a template.
-  package static let refusalCode: Int32 = 78
 
   /// The folder of all map-servers. The template's sandbox includes it.
   package let parent: String

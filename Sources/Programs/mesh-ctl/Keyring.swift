@@ -66,6 +66,9 @@ struct Keyring {
 
   func openOperatorKey(at given: String?, passphrase: UnsafeRawBufferPointer) throws(Fault) -> OperatorSigner {
     let path = given ?? files.folder.operatorKey
+    // The passphrase is hashed in 256 MiB.
+    let withdraw: () -> Void = MemoryShortage.volunteer()
+    defer { withdraw() }
     return try files.withOperatorFile(at: path) { file throws(Fault) in
       try Keyring.told(path) { () throws(OperatorFileError) in
         try OperatorFile.open(file, passphrase: passphrase, arena: arena)

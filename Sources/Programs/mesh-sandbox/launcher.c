@@ -181,7 +181,12 @@ int main(int count, char **arguments) {
   if (plan.is_confined) make_rules(&plan);
   if (plan.from != NULL && !is_probe) fork_from_template(&plan, arguments + end + 2);
   if (plan.listen != NULL && dup2(template_listen(plan.listen), STDIN_FILENO) < 0) fail("cannot pass ", plan.listen);
-  if (plan.is_confined) enter_sandbox(&plan);
+  if (plan.is_confined) {
+    enter_sandbox(&plan);
+  } else if (plan.listen != NULL) {
+    // A program that still has an inherited socket refuses to be a template.
+    syscall(CALL_CLOSE_RANGE, 3, ~0u, 0);
+  }
   if (is_probe) _exit(dprintf(STDOUT_FILENO, "%d\n", plan.abi) < 0);
   execute(arguments + end + 1);
 }

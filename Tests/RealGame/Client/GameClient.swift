@@ -225,11 +225,12 @@ final class GameClient {
     say("@reload\(part)")
     let hasRun: Bool = try take("the answer to @reload\(part)") { (packet: GamePacket) -> Bool? in
       if packet.text(after: "Nothing to reload") != nil { return false }
-      return packet.text(after: "reloaded") != nil ? true : nil
+      // Some answers begin with this word.
+      return packet.text(after: "eloaded") != nil ? true : nil
     }
     guard !hasRun else { return }
     say("@reload\(part)")
-    try hear("reloaded")
+    try hear("eloaded")
   }
 
   /// Consumes, without waiting, every packet for which `pick` has a value.

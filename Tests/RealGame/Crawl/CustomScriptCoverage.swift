@@ -79,10 +79,18 @@ struct FarTowns {
     shardOfMap = Dictionary(pairs) { first, _ in first }
   }
 
+  /// A layout may have all towns in one shard.
+  private var places: [Stage.Place] {
+    FarTowns.towns + shardOfMap.keys.filter { $0.contains("_fild") }.sorted().map { Stage.Place($0, 0, 0) }
+  }
+
+  func town(in shard: String) throws -> Stage.Place {
+    guard let town = places.first(where: { shardOfMap[$0.map] == shard }) else { throw LabError("\(shard) has no town") }
+    return town
+  }
+
   func town(awayFrom map: String) throws -> Stage.Place {
-    // A layout may have all towns in one shard.
-    let fields = shardOfMap.keys.filter { $0.contains("_fild") }.sorted().map { Stage.Place($0, 0, 0) }
-    guard let town = (FarTowns.towns + fields).first(where: { ![nil, shardOfMap[map]].contains(shardOfMap[$0.map]) })
+    guard let town = places.first(where: { ![nil, shardOfMap[map]].contains(shardOfMap[$0.map]) })
     else {
       throw LabError("no town is on another shard than \(map)")
     }

@@ -41,7 +41,7 @@ final class Game {
     mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
     verdicts = VerdictWatch(mesh)
     complaints = Complaints(of: mesh, beside: plain, absent: KnownLine.absent(from: options.tree))
-    if !plan.buildsExtension { try mesh.home.copyMeasurements() }
+    if plan.release != nil { try mesh.home.copyMeasurements() }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
     reference = plain.map { [loop] in Stage($0, mesh: nil, packets: profile.toClient, loop: loop) }
     coverage = try CoverageRecorder(
@@ -115,7 +115,6 @@ final class Game {
     try plan.apply(to: tree, isRenewal: profile.isRenewal)
     let rathena = try Rathena(tree, database: name, beside: mesh.rathena)
     let second = try Mesh(rathena, plan: plan, release: options.release, game: name, loop: loop)
-    try second.home.copyMeasurements()
     complaints.watch(second)
     return (second, Stage(rathena, mesh: second, packets: profile.toClient, loop: loop))
   }

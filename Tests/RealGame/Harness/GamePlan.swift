@@ -34,7 +34,8 @@ struct GamePlan {
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"
 
-  var hasStandbys: Bool { !settings.contains(GamePlan.withoutStandbys) }
+  /// Whether every shard gets one.
+  var hasStandbys: Bool { !settings.contains(GamePlan.withoutStandbys) && memoryLimit == nil }
 
   func apply(to tree: GameTree, isRenewal: Bool) throws {
     let all = [.common] + contents

@@ -42,7 +42,7 @@ final class Host {
     machine.processes(named: "map-server", with: "/map-servers/\(shard)/").first(where: isOfThisGame)
   }
 
-  /// The node would measure the same build again in every suite.
+  /// The node of an earlier release would measure the same build again in every suite.
   func copyMeasurements() throws {
     guard let measurements = BuildProbe.userCacheFolder else { return }
     try Command.demand(["mkdir", "-m", "700", nodeFolder, nodeFolder + "/data"], folder: machine.folder)

@@ -3,7 +3,7 @@ import GameFiles
 import Glibc
 import MeshLab
 
-/// The whole world on three hosts that each have a memory limit of 1 GB, with a player in each of three towns.
+/// The whole world on three hosts that each have a memory limit of 1 GB, with a shard and a player on each.
 struct SmallHosts {
   private static let limit: Int = 1_000_000_000
   private static let script: String = "npc/edition.txt"
@@ -16,7 +16,7 @@ struct SmallHosts {
         "draw": "return rand(1000000000);",
       ], files: [script: edition(0), "conf/import/map_conf.txt": "\nnpc: \(script)\n"])
     return GamePlan(
-      shards: ShardLayout.towns, contents: [content], hasWholeWorld: true, startsPlain: true, hasSingle: false,
+      shards: "auto 3\n", contents: [content], hasWholeWorld: true, startsPlain: true, hasSingle: false,
       memoryLimit: limit)
   }
 
@@ -39,8 +39,9 @@ struct SmallHosts {
     try game.startMesh()
     // `setup` has stopped the plain servers.
     game.record("setup", problems: [], tolerating: [.bridgeLost, .charServerLost])
-    try mesh.pinTowns()
-    let players = try game.meshed.newPlayers([.poor(at: .prontera), .poor(at: .geffen), .poor(at: .payon)])
+    let (shards, towns) = (try mesh.shards().map(\.name), try FarTowns(mesh))
+    for (shard, host) in zip(shards, mesh.hosts) { try mesh.pin(shard, to: host) }
+    let players = try game.meshed.newPlayers(shards.map { .poor(at: try towns.town(in: $0)) })
     var (edition, rate, items): (Int, Int, Int) = (0, 100, 0)
     /// Each step must leave the game with the deployed files, and the players with what they have earned.
     func step(_ name: String, _ body: () throws -> Void) {
@@ -75,7 +76,7 @@ struct SmallHosts {
     }
     step("no-standby") {
       try timed("a shard without a standby is back") {
-        try awaitReturn(of: players[1]) { for process in mesh.mapServers(of: "geffen") { kill(process, SIGKILL) } }
+        try awaitReturn(of: players[1]) { for process in mesh.mapServers(of: shards[1]) { kill(process, SIGKILL) } }
       }
     }
     step("replacement") {
@@ -87,7 +88,7 @@ struct SmallHosts {
     step("host-lost") {
       let atItsDoor: [String?] = try mesh.players().filter { $0.door?.name == mesh.hosts[2].name }.map(\.name)
       try mesh.hosts[2].machine.powerOff()
-      try mesh.wait(for: "payon on another host") { mesh.serving("payon").map { $0 !== mesh.hosts[2] } ?? false }
+      try mesh.wait(for: "the takeover") { mesh.serving(shards[2]).map { $0 !== mesh.hosts[2] } ?? false }
       for player in players where atItsDoor.contains(player.name) { player.disconnect() }
       try game.meshed.reconnect()
       try game.meshed.awaitAnswers()
@@ -119,11 +120,12 @@ struct SmallHosts {
     }
     guard players.map({ $0.loads }) == loads, try servers() == before else { throw LabError("a map-server has ended") }
     // The node still learns how a fork of the first template ends.
-    try awaitReturn(of: players[1]) { try mesh.killMapServer(of: "geffen") }
+    try awaitReturn(of: players[1]) { try mesh.killMapServer(of: mesh.shard(of: players[1].map)) }
   }
 
   private var templates: [pid_t?] { mesh.hosts.map { $0.mapServer(of: ".template") } }
 
+  /// The sum also has home's database, which was running before the limit.
   private func checkMemory(after step: String, beside plain: Double) throws {
     for host in mesh.hosts where host.node != nil {
       let servers: [pid_t] = host.machine.processes(named: "map-server")

@@ -140,7 +140,8 @@ final class MapServerService: Service {
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit,
-      each: supervisor.hasTemplate ? StandbyRoom.eachForked : StandbyRoom.each)
+      each: supervisor.hasTemplate ? StandbyRoom.eachForked : StandbyRoom.each,
+      reserve: supervisor.usesDeployedTree ? StandbyRoom.homeReserve : 0)
     var requirements: Settings.HostRequirements = shell.settings.hostRequirements
     requirements.adopt(world.settings)
     supervisor.mayGetShards =

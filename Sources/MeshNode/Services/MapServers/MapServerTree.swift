@@ -44,7 +44,7 @@ final class MapServerTree: Sendable {
     self.interConfiguration = interConfiguration
     workspace = root
     deployed = Mutex(DeployedTree.root(in: dataFolder, workspace: root))
-    build = HostBuild(root: root, cacheFolder: dataFolder + "/build-cache", hasSources: hasOwnBuild)
+    build = HostBuild(root: root, cacheFolder: BuildProbe.nodeCacheFolder(in: dataFolder), hasSources: hasOwnBuild)
   }
 
   /// Of home's `DeployedTree`, while map-servers start from it.

@@ -130,6 +130,8 @@ package final class Supervisor {
     template = settings.supervisor.usesTemplate ? MapServerTemplate(loop, place: place.template, writing: writing) : nil
     template?.tell = { [weak self] in self?.client?.supervisorDid($0) }
     template?.printed = { [weak self] in self?.templatePrinted() }
+    // They would each load the game, on a host that may have just run out of memory.
+    template?.wasKilled = { [weak self] in for server in self?.awaitingForks ?? [] { self?.kill(server.shard) } }
     checkTreeAndBuild()
     lookAtOwnFiles()
     preparing.run({ sandbox.status() }) { [weak self] status in
@@ -325,7 +327,7 @@ package final class Supervisor {
       client?.supervisorDid(.started(shard: name(server.shard), server))
       client?.mapServerStarted(server)
     case .stopping(let server, let reason):
-      if reason == .notLinked, running[server.shard]?.process.awaitsFork == true { template?.discard() }
+      if reason == .notLinked, awaitingForks.contains(server) { template?.discard() }
       client?.supervisorDid(.stopping(shard: name(server.shard), server, reason))
     case .exited(let server, let exit, let stop, let restart):
       let ended: Running? = running.removeValue(forKey: server.shard)
@@ -458,11 +460,7 @@ package final class Supervisor {
 
   private func ended(_ server: MapServer, _ exit: ChildExit) {
     guard running[server.shard]?.server == server else { return }
-    running[server.shard]?.exit =
-      switch exit {
-      case .code(let code): .code(code)
-      case .signal(let signal): .signal(signal)
-      }
+    running[server.shard]?.exit = MapServerExit(exit)
     schedule(Supervisor.outputTimer, of: server, after: Supervisor.outputLimit)
     reportEnd(server)
   }
@@ -499,7 +497,8 @@ package final class Supervisor {
   // MARK: The template
 
   private func beginTemplateLook() -> TemplateStart? {
-    guard let template, !worldMaps.isEmpty, let server = template.beginLook(at: edition) else { return nil }
+    guard let template, !worldMaps.isEmpty else { return nil }
+    let server: MapServer = template.beginLook(at: edition)
     let wish = MapServerWish(
       shard: server.shard, name: "the world", maps: worldMaps.map(\.name.text), isOwner: false, isHeld: false)
     return TemplateStart(
@@ -516,9 +515,11 @@ package final class Supervisor {
     }
   }
 
+  private var awaitingForks: [MapServer] { running.values.filter { $0.isLoading && $0.process.awaitsFork }.map(\.server) }
+
   /// It is the sign of life of the map-servers that wait for it.
   private func templatePrinted() {
-    for running in running.values where running.process.awaitsFork { note(.printed, of: running.server) }
+    for server in awaitingForks { note(.printed, of: server) }
     let server = MapServer(shard: MapServerTemplate.shard, process: ProcessNumber(0), port: 0)
     schedule(Supervisor.readTimer, of: server, after: MapServerOutput.readPause)
   }
@@ -678,6 +679,16 @@ package final class Supervisor {
         shard: shard, name: name(shard), isOwner: report.wish?.isOwner ?? false, server: report.server,
         state: report.state, failures: report.failures, lastEnd: ends[shard], refusal: refusals[shard])
     }.sorted { $0.name < $1.name }
+  }
+}
+
+extension MapServerExit {
+  init(_ exit: ChildExit) {
+    self =
+      switch exit {
+      case .code(let code): .code(code)
+      case .signal(let signal): .signal(signal)
+      }
   }
 }
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Configuration
 import Control
+import EventLoop
 import GameFiles
 import Glibc
 import KeyStore
@@ -41,7 +42,10 @@ struct Deploy {
     // The node drops a slow reader, so the unlocking must not compete with this long reply.
     world = try console.newestWorld()
     guarantees = try GameGuarantees(of: world, root: root, store: store, accepting: command.accept, console)
+    MemoryShortage.volunteer()
     earlyUnlock = try Deploy.unlockEarly(command, of: network, console)
+    // The unlocking, the analysis and the trial would need so much together.
+    if MemoryShortage.leavesLess(than: 800_000_000) { _ = try earlyUnlock?.value() }
     memo = AnalysisFolder(path: store.folder).loadMemo()
   }
 
@@ -239,6 +243,7 @@ struct Deploy {
   private func unlock() throws(Fault) -> OperatorSigner {
     Interruption.stopReporting()
     if let earlyUnlock { return try earlyUnlock.value() }
+    ProcessHeap.release()
     return try keyring.withOperator(command.operatorOptions, of: network, command: "deploy", console) { $0 }
   }
 

@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import Enrolment
+import EventLoop
 import HostSetup
 import KeyStore
 import RathenaTree
@@ -145,6 +146,7 @@ struct HomeSetup: SetupPlan {
     for (key, value) in ThisMachine.measured.lowered(node.settings.hostRequirements) { configuration.set(key, value) }
     if !tree.usesMesh { configuration.removeGame() }
     console.say("starting the node and reading the game's files ...")
+    try BuildProbe(root: tree.root).measureForNode(dataFolder: node.settings.node.dataDirectory)
     try node.start(with: configuration, alsoAfterChangesTo: [tree.root + "/map-server"])
     let world = HomeWorld(
       root: tree.root, shards: wishes.shards, predecessor: wishes.predecessor?.world, rehearses: !wishes.noTrial,
@@ -154,6 +156,8 @@ struct HomeSetup: SetupPlan {
       return try node.keyring.withOperator(wishes.operatorOptions, of: network, command: "setup", console) { $0 }
     }
     signer = nil
+    // The map-servers need the memory of the analysis.
+    ProcessHeap.release()
     let own = node.service.status?.own.id
     // Without them no map would be served. This happens after `--undo` on all hosts.
     try node.wait(for: "a majority of the voters", upTo: .seconds(30), .word(.voters)) { (reply: VotersReply) in

@@ -35,6 +35,17 @@ package struct BuildProbe: Sendable {
     }.first
   }
 
+  package static func nodeCacheFolder(in dataFolder: String) -> String { dataFolder + "/build-cache" }
+
+  /// Spares the node its own run of the compiler, which would need 400 MB while the first map-servers load.
+  package func measureForNode(dataFolder: String) throws(Fault) {
+    _ = try measure()
+    let tree = SourceTree(root: try PrivateFile.whole(root))
+    guard tree.has("src/common/mmo.hpp") else { return }
+    guard let measurement = cached(cacheKey(tree, try tree.digest(.unused), CompileCommand(tree))) else { return }
+    BuildProbe(root: root, cacheFolder: BuildProbe.nodeCacheFolder(in: dataFolder)).store(measurement)
+  }
+
   /// - Throws: for unreadable sources and an invalid override file. What the compiler cannot measure is reported in the result.
   package func measure(memo: FileMemo = .unused, isCancelled: @escaping () -> Bool = { false }) throws(Fault)
     -> BuildReport

@@ -9,6 +9,7 @@
 
 #include "../../fork_server.hpp"
 #include "../../scoped_value.hpp"
+#include "../../zero_pages.hpp"
 #include "../access/opened_files.hpp"
 #include "../access/spare_sockets.hpp"
 #include "../access/wrap.hpp"
@@ -32,6 +33,7 @@ class GameTemplate {
     if (const char* obstacle = ForkServer::obstacle()) ForkServer::refuse(obstacle);
     // Forks share this index.
     context.other_shards.npcs();
+    release_empty_pages();
     malloc_trim(0);
     const t_tick frozen_at = gettick_nocache();
     std::streamoff done = 0;
@@ -58,6 +60,15 @@ class GameTemplate {
       socklen_t size = sizeof listens;
       if (session[fd] == nullptr || getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &size) != 0) continue;
       if (listens != 0) return do_close(fd);
+    }
+  }
+
+  /// Walls and empty lists of units are zeros, and a seventh of the template.
+  static void release_empty_pages() {
+    for (int32 id = 0; id < map_num; ++id) {
+      const map_data& map = ::map[id];
+      release_zero_pages(map.cell, sizeof(mapcell) * map.xs * map.ys);
+      for (auto* lists : {map.block, map.block_mob}) release_zero_pages(lists, sizeof(void*) * map.bxs * map.bys);
     }
   }
 

@@ -14,8 +14,8 @@ final class MapServerTemplate {
   static let shard: ShardID = ShardID(reserved: "@template")
   /// Between two looks at the tree while there is no template. A start looks at once.
   private static let lookPause: UInt64 = Nanoseconds.seconds(30)
-  /// After a template has died while it loaded, as for lack of memory. Map-servers load by themselves meanwhile.
-  private static let failurePause: UInt64 = Nanoseconds.seconds(300)
+  /// A template that is killed so often while it loads does not fit into the memory, where one shard's maps still may.
+  private static let killLimit: Int = 3
 
   private struct Running {
     let server: MapServer
@@ -28,6 +28,8 @@ final class MapServerTemplate {
   weak var witness: MapServerWitness?
   /// `resumeReading` must follow.
   var printed: () -> Void = {}
+  /// The template was killed before its waiting forks.
+  var wasKilled: () -> Void = {}
   var tell: (SupervisorEvent) -> Void = { _ in }
   let record: TemplateRecord = TemplateRecord()
   private let loop: Loop
@@ -37,7 +39,7 @@ final class MapServerTemplate {
   /// Map-servers' numbers are far above.
   private var lastNumber: UInt64 = 0
   private var lastLook: (edition: UInt32, at: UInt64)?
-  private var failedAt: UInt64?
+  private var killsWhileLoading: Int = 0
   private var toldObstacle: String?
   /// Processes that have not ended yet.
   private var processCount: Int = 0
@@ -57,10 +59,9 @@ final class MapServerTemplate {
     return running == nil && loop.now.monotonic &- lastLook.at >= MapServerTemplate.lookPause
   }
 
-  /// The identity of the next template, if the look finds that one is needed. `nil`: there is to be none just now.
-  func beginLook(at edition: UInt32) -> MapServer? {
+  /// The identity of the next template, if the look finds that one is needed.
+  func beginLook(at edition: UInt32) -> MapServer {
     lastLook = (edition, loop.now.monotonic)
-    if let failedAt, loop.now.monotonic &- failedAt < MapServerTemplate.failurePause { return nil }
     lastNumber += 1
     return MapServer(shard: MapServerTemplate.shard, process: ProcessNumber(lastNumber), port: 0)
   }
@@ -115,7 +116,7 @@ final class MapServerTemplate {
       console?(bytes, stream)
       guard running?.isReady == false, RuleText.offset(of: TemplatePlace.readyLine, in: bytes) != nil else { return }
       running?.isReady = true
-      toldObstacle = nil
+      (toldObstacle, killsWhileLoading) = (nil, 0)
       tell(.templateLoaded(seconds: (loop.now.monotonic &- began) / 1_000_000_000))
     }
   }
@@ -137,17 +138,19 @@ final class MapServerTemplate {
     processCount -= 1
     if processCount == 0 { whenStopped.take()?() }
     guard let old = running, old.server == server else { return }
-    let ending: String =
-      switch exit {
-      case .code(let code): "exit code \(code)"
-      case .signal(let signal): "signal \(signal)"
-      }
-    let isRefusal: Bool = exit == .code(TemplatePlace.refusalCode)
-    let obstacle: String =
-      "the program cannot be a template (\(isRefusal ? "see" : ending + "; see") \(place.folder)/output)"
-    record.noteEnd(of: server, obstacle: isRefusal ? obstacle : nil)
-    if case .signal = exit, !old.isReady { failedAt = loop.now.monotonic }
-    if old.isReady { tell(.templateEnded(ending)) } else { report(obstacle) }
+    let ending: String = MapServerExit(exit).words
+    if !old.isReady, exit == .signal(SIGKILL) { killsWhileLoading += 1 }
+    let isKilled: Bool = exit == .signal(SIGKILL) && killsWhileLoading < MapServerTemplate.killLimit
+    if old.isReady || isKilled {
+      record.noteEnd(of: server, obstacle: nil)
+      tell(.templateEnded(ending))
+      if !old.isReady { wasKilled() }
+    } else {
+      let obstacle: String = "the template has ended while it loaded (\(ending); see \(place.folder)/output)"
+      // rAthena exits with 1 while its database is away.
+      record.noteEnd(of: server, obstacle: exit == .code(1) ? nil : obstacle)
+      report(obstacle)
+    }
     // Its last words belong in the file.
     (running, output.printed) = (nil, { [unowned output] in output.resume() })
     output.resume()

@@ -12,7 +12,7 @@ final class TemplateRecord: Sendable {
   struct Entry {
     let server: MapServer
     var content: TemplateContent
-    /// Why the program has refused to be a template.
+    /// Why there can be no template with this content.
     var obstacle: String?
   }
 
