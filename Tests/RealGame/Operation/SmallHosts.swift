@@ -1,5 +1,4 @@
 import Control
-import GameFiles
 import Glibc
 import MeshLab
 
@@ -115,9 +114,8 @@ struct SmallHosts {
     guard let template = host.mapServer(of: ".template") else { throw LabError("\(host.name) has no template") }
     let (loads, before) = (players.map { $0.loads }, try servers())
     kill(template, SIGKILL)
-    try mesh.wait(for: "the next template") {
-      Files.text(host.console(of: ".template")).ranges(of: TemplatePlace.readyLine).count == 2
-    }
+    // Another template would have loaded by then, if the node found room for it.
+    try game.loop.run(for: 20)
     guard players.map({ $0.loads }) == loads, try servers() == before else { throw LabError("a map-server has ended") }
     // The node still learns how a fork of the first template ends.
     try awaitReturn(of: players[1]) { try mesh.killMapServer(of: mesh.shard(of: players[1].map)) }

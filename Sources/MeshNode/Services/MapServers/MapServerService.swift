@@ -140,8 +140,9 @@ final class MapServerService: Service {
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit,
-      each: supervisor.hasTemplate ? StandbyRoom.eachForked : StandbyRoom.each,
-      reserve: supervisor.usesDeployedTree ? StandbyRoom.homeReserve : 0)
+      template: supervisor.templateState, isHome: supervisor.usesDeployedTree)
+    supervisor.hasRoomForTemplate = StandbyRoom.allowsTemplate(
+      memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
     var requirements: Settings.HostRequirements = shell.settings.hostRequirements
     requirements.adopt(world.settings)
     supervisor.mayGetShards =

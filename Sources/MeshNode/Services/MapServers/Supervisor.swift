@@ -55,6 +55,7 @@ package final class Supervisor {
   weak var witness: MapServerWitness? { didSet { template?.witness = witness } }
   /// This host may be given a shard at any time, so it keeps its template even without map-servers.
   var mayGetShards: Bool = false
+  var hasRoomForTemplate: Bool = false
   /// Of the active world.
   var hasSeveralShards: Bool = false
   private let loop: Loop
@@ -368,7 +369,7 @@ package final class Supervisor {
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
     let start = makeStart(server, wish)
-    let look: TemplateStart? = unforkable.remove(server.shard) == nil ? beginTemplateLook() : nil
+    let look: TemplateStart? = unforkable.remove(server.shard) == nil ? beginTemplateLook(mayStart: true) : nil
     let work: @Sendable () -> (template: TemplateStart.Outcome?, server: MapServerStart.Outcome) = {
       let template = look?.prepare()
       return (template, start.prepare(forks: template?.allowsForks == true))
@@ -496,20 +497,20 @@ package final class Supervisor {
 
   // MARK: The template
 
-  private func beginTemplateLook() -> TemplateStart? {
+  private func beginTemplateLook(mayStart: Bool) -> TemplateStart? {
     guard let template, !worldMaps.isEmpty else { return nil }
     let server: MapServer = template.beginLook(at: edition)
     let wish = MapServerWish(
       shard: server.shard, name: "the world", maps: worldMaps.map(\.name.text), isOwner: false, isHeld: false)
     return TemplateStart(
-      start: makeStart(server, wish), hasShards: hasSeveralShards, plan: reloadPlan, record: template.record)
+      start: makeStart(server, wish), hasShards: hasSeveralShards, plan: reloadPlan, mayStart: mayStart, record: template.record)
   }
 
   /// So that the template follows each deploy, and is there before a shard needs it.
   private func keepTemplate() {
     guard let template, !keeper.isStopping else { return }
     guard mayGetShards || !keeper.reports(now: loop.now).isEmpty else { return template.discard() }
-    guard template.needsLook(at: edition), let look = beginTemplateLook() else { return }
+    guard template.needsLook(at: edition), let look = beginTemplateLook(mayStart: hasRoomForTemplate) else { return }
     preparing.run({ look.prepare() }) { [weak self] outcome in
       if let outcome, self?.keeper.isStopping == false { template.endLook(of: look.start, outcome) }
     }
@@ -531,8 +532,7 @@ package final class Supervisor {
     adjustPriorities()
   }
 
-  /// Whether the next map-server is forked at once.
-  var hasTemplate: Bool { template?.isReady == true }
+  var templateState: StandbyRoom.TemplateState { template?.state ?? .impossible }
 
   // MARK: The tree
 

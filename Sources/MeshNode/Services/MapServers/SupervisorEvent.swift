@@ -53,7 +53,7 @@ package enum SupervisorEvent: Sendable {
     case .buildMeasured(let text, _): "rAthena build: \(text)"
     case .sandbox(let status): status.sentence + (status.remedy.map { ". \($0)" } ?? "")
     case .templateLoaded(let seconds): "the template has loaded the game in \(seconds) s; map-servers are forked from it"
-    case .templateEnded(let ending): "the template has ended (\(ending)); the map-servers go on, and it starts again"
+    case .templateEnded(let ending): "the template has ended (\(ending)); the map-servers go on"
     case .noTemplate(let reason): "each map-server loads the whole game by itself, because \(reason)"
     case .tooMany(let count):
       "\(Plural.of(count, "shard")) without a map-server: a host may have \(MapServerKeeper.limit)"

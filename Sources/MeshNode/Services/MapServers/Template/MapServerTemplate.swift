@@ -50,7 +50,9 @@ final class MapServerTemplate {
     unlink(place.socket)
   }
 
-  var isReady: Bool { running?.isReady == true }
+  var state: StandbyRoom.TemplateState {
+    running?.isReady == true ? .ready : toldObstacle == nil ? .missing : .impossible
+  }
   /// The one that may still read any file.
   var loading: MapServer? { running.flatMap { $0.isReady ? nil : $0.server } }
 
@@ -70,6 +72,7 @@ final class MapServerTemplate {
     switch outcome {
     case .kept: break
     case .unknown: lastLook = nil
+    case .postponed: kill()
     case .none(let obstacle):
       kill()
       report(obstacle)

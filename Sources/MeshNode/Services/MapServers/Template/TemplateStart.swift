@@ -33,6 +33,8 @@ struct TemplateStart: Sendable {
     case kept
     /// It replaces any other.
     case new(ChildPlan, folder: String)
+    /// There is none until a map-server needs one.
+    case postponed
     /// The tree is not the world's just now.
     case unknown
     /// Each map-server loads by itself, for this reason.
@@ -41,7 +43,7 @@ struct TemplateStart: Sendable {
     var allowsForks: Bool {
       switch self {
       case .kept, .new: true
-      case .unknown, .none: false
+      case .postponed, .unknown, .none: false
       }
     }
   }
@@ -50,24 +52,26 @@ struct TemplateStart: Sendable {
   let start: MapServerStart
   let hasShards: Bool
   let plan: ReloadPlan?
+  let mayStart: Bool
   let record: TemplateRecord
 
   func prepare() -> Outcome {
     do throws(Fault) {
       let (rathena, reading) = try start.check()
       if let obstacle = try start.tree.builtExtension.program(in: rathena.root).templateObstacle {
-        return drop(because: obstacle)
+        return drop(.none(obstacle))
       }
-      guard start.sandbox.hasLauncher else { return drop(because: "mesh-sandbox is missing") }
+      guard start.sandbox.hasLauncher else { return drop(.none("mesh-sandbox is missing")) }
       let frame = TemplateContent.Frame(
         root: rathena.root, program: BuiltExtension.stamp(in: rathena.root), maps: start.wish.maps,
         hasShards: hasShards, timeZone: start.timeZone)
       let content = TemplateContent(
         frame, rules: reading.files.rules ?? reading.files.listing, ownFiles: try TreeFiles.ownCheck(of: rathena.root))
       if let outcome = try follow(content) { return outcome }
+      guard mayStart else { return drop(.postponed) }
       return try replace(with: content, rathena)
     } catch {
-      return error.code == ErrorCode.worldTree.rawValue ? .unknown : drop(because: error.sentence)
+      return error.code == ErrorCode.worldTree.rawValue ? .unknown : drop(.none(error.sentence))
     }
   }
 
@@ -96,8 +100,8 @@ struct TemplateStart: Sendable {
     return .new(plan, folder: place.folder)
   }
 
-  private func drop(because reason: String) -> Outcome {
+  private func drop(_ outcome: Outcome) -> Outcome {
     record.entry.withLock { $0 = nil }
-    return .none(reason)
+    return outcome
   }
 }
