@@ -20,6 +20,9 @@ struct ForkRequest {
   /// Each is `NAME=value`.
   std::vector<std::string> environment;
 
+  /// Copies nothing.
+  static bool is_for_trial(std::string_view text) { return text.substr(0, text.find('\0')) == "trial"; }
+
   /// The text has words that each end with a NUL: the kind, the folder, the arguments, an empty word, the environment.
   static std::optional<ForkRequest> parse(std::string_view text) {
     if (text.empty() || text.size() > size_limit || text.back() != '\0') return std::nullopt;
@@ -28,9 +31,10 @@ struct ForkRequest {
       text.remove_prefix(text.empty() ? 0 : word.size() + 1);
       return word;
     };
-    const std::string kind = next_word();
-    ForkRequest request{kind == "trial", next_word(), {}, {}};
-    if ((!request.is_trial && kind != "server") || request.folder.empty()) return std::nullopt;
+    ForkRequest request{is_for_trial(text), {}, {}, {}};
+    if (next_word() != "server" && !request.is_trial) return std::nullopt;
+    request.folder = next_word();
+    if (request.folder.empty()) return std::nullopt;
     for (std::string word; !(word = next_word()).empty();) request.arguments.push_back(word);
     while (!text.empty()) {
       if (const std::string word = next_word(); word.find('=') != word.npos) request.environment.push_back(word);

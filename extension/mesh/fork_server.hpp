@@ -44,6 +44,7 @@ class ForkServer {
   template <typename CatchUp>
   static ForkedProcess serve(CatchUp catch_up) {
     const std::size_t size = command_line_size();
+    std::string buffer(ForkRequest::size_limit + 1, '\0');
     const auto earlier = std::signal(SIGCHLD, SIG_IGN);
     printf("\n%s\n", ready_line);
     for (;;) {
@@ -54,13 +55,18 @@ class ForkServer {
       ForkedProcess::Files files;
       files.link = accept4(STDIN_FILENO, nullptr, nullptr, SOCK_CLOEXEC);
       if (files.link < 0 && errno != EINTR && errno != ECONNABORTED) refuse("its standard input is no listener");
-      std::optional<ForkRequest> request = receive(files);
+      const std::string_view text = receive(files, buffer);
       fflush(nullptr);
-      if (request && (request->is_trial ? fork() : fork_sibling()) == 0) {
+      if (!text.empty() && (ForkRequest::is_for_trial(text) ? fork() : fork_sibling()) == 0) {
+        std::optional<ForkRequest> request = ForkRequest::parse(text);
+        errno = EINVAL;
+        ForkedProcess::check(request.has_value(), "read its request");
         std::signal(SIGCHLD, earlier);
         renew_epolls();
         return {std::move(*request), files, program_invocation_name, size};
       }
+      // A request has a shard's secrets, which later forks must not inherit.
+      explicit_bzero(buffer.data(), buffer.size());
       for (const int file : {files.link, files.output, files.errors, files.rules}) close(file);
     }
   }
@@ -95,12 +101,11 @@ class ForkServer {
   }
 
   /// Empty also if the caller has gone meanwhile.
-  static std::optional<ForkRequest> receive(ForkedProcess::Files& files) {
-    if (files.link < 0 || !is_readable(files.link, request_milliseconds)) return std::nullopt;
-    std::string text(ForkRequest::size_limit + 1, '\0');
+  static std::string_view receive(ForkedProcess::Files& files, std::string& buffer) {
+    if (files.link < 0 || !is_readable(files.link, request_milliseconds)) return {};
     int passed[] = {-1, -1, -1};
     alignas(cmsghdr) char control[CMSG_LEN(sizeof passed)];
-    iovec data{text.data(), text.size()};
+    iovec data{buffer.data(), buffer.size()};
     msghdr message{};
     message.msg_iov = &data;
     message.msg_iovlen = 1;
@@ -108,12 +113,12 @@ class ForkServer {
     message.msg_controllen = sizeof control;
     const ssize_t size = recvmsg(files.link, &message, 0);
     const cmsghdr* header = size > 0 ? CMSG_FIRSTHDR(&message) : nullptr;
-    if (header == nullptr || header->cmsg_type != SCM_RIGHTS) return std::nullopt;
+    if (header == nullptr || header->cmsg_type != SCM_RIGHTS) return {};
     memcpy(passed, CMSG_DATA(header), std::min(sizeof passed, header->cmsg_len - CMSG_LEN(0)));
     files = {files.link, passed[0], passed[1], passed[2]};
     // Without its rules, the fork would have the template's wider sandbox.
-    if ((message.msg_flags & MSG_CTRUNC) != 0 || is_readable(files.link, 0)) return std::nullopt;
-    return ForkRequest::parse(std::string_view(text).substr(0, size));
+    if ((message.msg_flags & MSG_CTRUNC) != 0 || is_readable(files.link, 0)) return {};
+    return std::string_view(buffer).substr(0, size);
   }
 
   /// The node becomes the parent, so it gets the exit status, and the template may end at any time.

@@ -42,6 +42,22 @@ struct RehearsalTests {
     try game.startMesh()
     // `setup` stops the plain map-server, the char-server and the login-server, in this order.
     game.record("switch", problems: [], expecting: [.bridgeLost, .charServerLost])
+    game.test("forks") {
+      try requireFork("trial-prontera")
+      // An error outside the edited file could come from a fork's stricter isolation.
+      let (tree, edited) = (mesh.rathena.tree, GameTree.scriptPath)
+      let deployed: String = tree.text(of: edited)
+      defer { try? tree.replace(edited, with: deployed) }
+      for (command, isRepeated) in [(".@x = 1", false), ("no_such_command(", false), ("getitem 909, 1", true)] {
+        try tree.replace(edited, with: deployed + "-\tscript\tEdit\t-1,{\nOnInit:\n\(command);\nend;\n}\n")
+        let output = try mesh.home.run(["deploy", "--dry-run"])
+        guard (output.status == 0) == (command == ".@x = 1"), output.errors.contains("a whole start") == isRepeated else {
+          throw LabError("the trial of `\(command)` has gone wrong: \(output.errors)")
+        }
+        if !isRepeated { try requireFork("trial") }
+      }
+      try expectRows(starts: 2)
+    }
     game.test("deploy") {
       try expectRefusal(of: RehearsalTests.deploy)
       try expectRows(starts: 2)
@@ -69,6 +85,11 @@ struct RehearsalTests {
     guard output.status == ExitCode.refused.rawValue, wanted.allSatisfy({ output.errors.contains($0) }) else {
       throw LabError("\(command[0]) was not refused: \(output.errors)")
     }
+  }
+
+  private func requireFork(_ name: String) throws {
+    let log: String = Files.text("\(mesh.home.nodeFolder)/data/game-files/\(name).log")
+    guard log.contains("forked from the template") else { throw LabError("\(name) was no fork") }
   }
 
   private func expectRows(starts: Int) throws {

@@ -40,6 +40,8 @@ class GameTemplate {
     // Never destroyed, because rAthena keeps the names of its configuration files.
     auto& process = *new ForkedProcess(ForkServer::serve([&done] { follow_deploys(done); }));
     postpone_all_timers(gettick_nocache() - frozen_at);
+    // Otherwise a new connection would count as silent since the template's start.
+    last_tick = time(nullptr);
     seed_random_numbers();
     read_configuration(process.request());
     context.other_shards.check_inherited_index();
@@ -149,6 +151,7 @@ class GameTemplate {
 
   /// Of the tables that rAthena reads before the scripts, these can change without a deploy.
   static void read_tables() {
+    if (db_use_sqldbs != 0) reload("items monsters");
     mapreg_reload();
     cashshop_reloaddb();
     if (battle_config.feature_roulette) itemdb_parse_roulette_db();
