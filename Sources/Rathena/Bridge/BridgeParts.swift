@@ -16,7 +16,8 @@ struct BridgeParts {
   var relations: EndedRelations = EndedRelations()
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
-  var refunds: UnstoredRefunds = UnstoredRefunds()
+  /// The kept refunds of mail that the replicas of `@bridge` do not have yet, each with the reign whose log has the mail.
+  var refunds: Gate<(answer: KeptAnswer, reign: Reign)> = Gate()
   var creations: Creations = Creations()
   var claims: AttachmentClaims = AttachmentClaims()
   var postponedLoads: PostponedLoads = PostponedLoads()
@@ -62,7 +63,7 @@ struct BridgeParts {
       if let stream {
         refund(frame, to: stream, &step)
       } else {
-        PaidRequests.record(unanswered: frame, of: reign, &step)
+        step.record(unanswered: frame, of: reign)
       }
     case .withhold:
       if let ids = try? frame.subject(), let row = presence.row(of: ids) { backend.cache.doubt(row.player) }

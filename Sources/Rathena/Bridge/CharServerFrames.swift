@@ -75,7 +75,7 @@ struct CharServerFrames {
     let cut: Void? = try? cutter.cut(bytes) { bytes in
       if Command.of(bytes) == Command.keepaliveAnswer { _ = parts.backend.upstream.requests.removeRequest(.keepalive) }
       guard let frame = try? Frame(bytes, table: step.dialect.toMapServer) else { return }
-      if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
+      if frame.command == Command.boundItems { step.record(undelivered: frame) }
       guard CharServerFrames.handovers.contains(frame.command) else { return }
       // The database may lack the new row, and the next link repeats the request.
       guard parts.creations.takeRequest(answeredBy: frame) == nil else { return }
@@ -90,7 +90,7 @@ struct CharServerFrames {
         let sender = frame.beneficiary.flatMap { parts.presence.row(of: $0) }
         guard let sender, sender.reign == asker.flatMap({ parts.backend.servers[$0]?.reign }) else { return }
         // The database may have lost a confirmed mail, so the next link looks for it.
-        if UnstoredRefunds.isRefund(frame) { parts.backend.upstream.storedMail.note(answer: frame, &step) }
+        if frame.isMailRefund { parts.backend.upstream.storedMail.note(answer: frame, &step) }
       }
       if AnswerDelivery.takes(frame, askedIn: request?.reign, &parts, &step) { return }
       forward(frame, to: asker, &parts, &step)
@@ -108,7 +108,7 @@ struct CharServerFrames {
     let cut: Void? = try? cutter.cut(bytes) { bytes in
       guard let frame = try? Frame(bytes, table: step.dialect.toMapServer) else { return }
       if frame.command == Command.keepaliveAnswer { keepalives += 1 }
-      if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
+      if frame.command == Command.boundItems { step.record(undelivered: frame) }
       AnswerDelivery.receive(late: frame, &parts, &step)
     }
     lastKeepalives -= keepalives
@@ -182,9 +182,9 @@ struct CharServerFrames {
     guard parts.isActive else {
       // Only a new link puts it back into its mail, and a standby would keep this one.
       if frame.command == Command.attachment, parts.settings.isDatabaseReplicated { return reset(&parts, &step) }
-      if frame.command == Command.boundItems { PaidRequests.record(undelivered: frame, &step) }
+      if frame.command == Command.boundItems { step.record(undelivered: frame) }
       // If this bridge serves again, this link counts the mail as delivered.
-      if UnstoredRefunds.isRefund(frame) { PaidRequests.record(undelivered: frame, &step) }
+      if frame.isMailRefund { step.record(undelivered: frame) }
       parts.creations.takeRequest(answeredBy: frame)
       if frame.command == Command.whisperToServers { parts.chat.expectResult(of: frame, from: [], &step) }
       if frame.command == Command.keepaliveAnswer {
@@ -354,8 +354,8 @@ struct CharServerFrames {
     // A map-server's request to load a companion has the same answer.
     if entry?.stream == nil, AnswerDelivery.takes(creation: frame, &parts, &step) { return }
     if AnswerDelivery.takes(frame, askedIn: entry?.reign, &parts, &step) { return }
-    if UnstoredRefunds.isRefund(frame), let reign = entry?.reign, parts.backend.servers.linked(entry?.stream) == nil {
-      PaidRequests.record(unanswered: frame, of: reign, &step)
+    if frame.isMailRefund, let reign = entry?.reign, parts.backend.servers.linked(entry?.stream) == nil {
+      step.record(unanswered: frame, of: reign)
     }
     forward(frame, to: entry?.stream, &parts, &step)
   }

@@ -104,7 +104,7 @@ struct HostFrames {
       step.counters.leftSavesRefused &+= 1
       step.report(.leftSaveRefused(reign, refusal, sequence: sequence))
       refusals.count(refusal, command: Command.of(bytes), of: reign, from: nil, &step)
-      if let frame { refusals.journal(frame, of: reign, from: nil, refusal, &step) }
+      if let frame { step.journal(frame, of: reign, from: nil, refusal) }
     } else {
       step.counters.leftSavesPassed &+= 1
       if let frame { SaveDecisions.dropSuperseded(by: frame, of: reign, &parts, &step) }

@@ -262,7 +262,7 @@ package struct Multiplexer {
     hasPausedBeforeCommit = parts.hasUncommittedAttachment
     parts.answers = KeptAnswers()
     parts.edits.stopServing()
-    parts.refunds.stopServing(&step)
+    AnswerDelivery.recordRefunds(&parts, &step)
     parts.creations.stopServing()
     parts.claims.stopServing()
     parts.postponedLoads = PostponedLoads()

@@ -1,4 +1,3 @@
-import DequeModule
 import RathenaProtocol
 import Wire
 
@@ -8,8 +7,8 @@ import Wire
 struct CommitGate {
   private struct Line {
     var messages: MessageQueue = MessageQueue()
-    /// For each message.
-    var barriers: Deque<UInt64> = []
+    /// One for each message.
+    var turns: Gate<Void> = Gate()
     /// What further messages wait for.
     var latest: UInt64 = 0
   }
@@ -19,7 +18,7 @@ struct CommitGate {
   private var shardBarriers: [ShardID: UInt64] = [:]
   private var lastBarrier: UInt64 = 0
   /// Of the multiplexer. Each has a write that waits, so the limits of those apply.
-  private var tickets: Deque<(barrier: UInt64, ticket: UInt64)> = []
+  private var tickets: Gate<UInt64> = Gate()
 
   /// Makes the hosts' next messages wait for the last write in `effects`.
   mutating func hold(_ hosts: [HostID], shards: [ShardID], ticket: UInt64?, _ effects: inout RathenaEffects) {
@@ -28,7 +27,7 @@ struct CommitGate {
     effects.barriers.append((effects.writes.count - 1, lastBarrier, isDurable: true))
     for host in hosts { lines[host, default: Line()].latest = lastBarrier }
     for shard in shards { shardBarriers[shard] = lastBarrier }
-    if let ticket { tickets.append((lastBarrier, ticket)) }
+    if let ticket { tickets.hold(ticket, until: lastBarrier) }
   }
 
   /// For a host that starts over or has gained a shard. It would otherwise erase a request whose answer can still be lost.
@@ -55,7 +54,7 @@ struct CommitGate {
         overflowed.insert(host)
         _ = lines[host]?.messages.append(bytes, limit: .max)
       }
-      lines[host]?.barriers.append(barrier)
+      lines[host]?.turns.hold((), until: barrier)
     }
     return overflowed.sorted()
   }
@@ -64,16 +63,14 @@ struct CommitGate {
   mutating func release(through barrier: UInt64, _ effects: inout RathenaEffects) -> UInt64? {
     for host in lines.keys.sorted() { drain(host, through: barrier, &effects) { _ in true } }
     shardBarriers = shardBarriers.filter { $0.value > barrier }
-    var last: UInt64?
-    while let first = tickets.first, first.barrier <= barrier { last = tickets.removeFirst().ticket }
-    return last
+    return tickets.release(through: barrier).last
   }
 
   /// The writes may never count, so entries and acknowledgements are dropped. Other answers can carry items, and are sent.
   ///
   /// - Parameter host: nil for all hosts.
   mutating func abandon(_ host: HostID?, _ effects: inout RathenaEffects) {
-    if host == nil { (tickets, shardBarriers) = ([], [:]) }
+    if host == nil { (tickets, shardBarriers) = (Gate(), [:]) }
     for host in host.map({ [$0] }) ?? lines.keys.sorted() {
       drain(host, through: .max, &effects) { message in
         switch try? CharLinkMessage.FromBridge(message) {
@@ -92,8 +89,8 @@ struct CommitGate {
     where isSent: (UnsafeRawBufferPointer) -> Bool
   ) {
     guard var line = lines.removeValue(forKey: host) else { return }
-    while let next = line.barriers.first, next <= barrier, let message = line.messages.first {
-      line.barriers.removeFirst()
+    for _ in line.turns.release(through: barrier) {
+      guard let message = line.messages.first else { break }
       line.messages.removeFirst()
       message.withUnsafeBytes { if isSent($0) { effects.toHosts.append((host, effects.buffer.store($0))) } }
     }

@@ -1,7 +1,7 @@
 /// Tells the multiplexer's parts when the replicas of `@bridge` have their writes on disk.
 struct CommitTickets {
   private var last: UInt64 = 0
-  private var committed: UInt64 = 0
+  private(set) var committed: UInt64 = 0
 
   /// The ticket covers all earlier writes and those of this step, which must write something.
   mutating func take(_ step: inout Step) -> UInt64 {

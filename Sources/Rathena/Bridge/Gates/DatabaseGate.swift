@@ -1,4 +1,3 @@
-import DequeModule
 import RathenaProtocol
 
 /// The result of a check of the char-server's database.
@@ -20,27 +19,30 @@ struct DatabaseGate {
   private static let heldLimit: Int = 64 << 20
 
   private(set) var state: DatabaseState = .unknown
-  private var held: Deque<[UInt8]> = []
+  /// The mark of a piece is its number.
+  private var held: Gate<[UInt8]> = Gate()
+  private var lastPiece: UInt64 = 0
   private var heldBytes: Int = 0
-  /// How many pieces there are up to the last one that somebody waits for.
-  private var awaited: Int = 0
-  /// How many pieces the running check covers. Nil while no check runs.
-  private var covered: Int?
+  /// The last piece that somebody waits for.
+  private var awaited: UInt64 = 0
+  /// The last piece that the running check covers. Nil while no check runs.
+  private var covered: UInt64?
 
   /// Bytes may pass without a check.
   var isOpen: Bool { state == .unknown && held.isEmpty }
   var isHolding: Bool { !held.isEmpty }
-  var heldPieces: [[UInt8]] { Array(held) }
+  var heldPieces: [[UInt8]] { held.entries.map(\.item) }
   /// Otherwise the held bytes can wait for the check of each second.
-  var wantsCheck: Bool { awaited > 0 || isHolding && state == .unknown }
+  var wantsCheck: Bool { held.holdsAny(through: awaited) || isHolding && state == .unknown }
   var isFull: Bool { heldBytes > DatabaseGate.heldLimit }
 
   /// Returns the pieces that may pass now: while checks are impossible, new bytes push the held ones out.
   mutating func hold(_ bytes: UnsafeRawBufferPointer) -> [[UInt8]] {
-    held.append([UInt8](bytes))
+    lastPiece += 1
+    held.hold([UInt8](bytes), until: lastPiece)
     heldBytes += bytes.count
-    if !DatabaseGate.areIdleReceipts(bytes) { awaited = held.count }
-    return state == .unknown ? release(releasableCount) : []
+    if !DatabaseGate.areIdleReceipts(bytes) { awaited = lastPiece }
+    return state == .unknown ? release(through: lastReleasable) : []
   }
 
   /// Whether these are only receipts that a map-server does not act on: for inventories, achievements, pets, homunculi and markers.
@@ -63,38 +65,32 @@ struct DatabaseGate {
   /// False if a check is running already.
   mutating func beginCheck() -> Bool {
     guard covered == nil else { return false }
-    covered = releasableCount
+    covered = lastReleasable
     return true
   }
 
   /// Returns the pieces that may pass now.
   mutating func endCheck(with result: DatabaseState) -> [[UInt8]] {
     state = result
-    guard let count = covered.take(), result != .unwritable else { return [] }
-    return release(result == .unknown ? releasableCount : count)
+    guard let piece = covered.take(), result != .unwritable else { return [] }
+    return release(through: result == .unknown ? lastReleasable : piece)
   }
 
-  private var releasableCount: Int {
-    var (count, size) = (0, 0)
-    while count < held.count, size < DatabaseGate.releaseLimit {
-      size += held[count].count
-      count += 1
+  private var lastReleasable: UInt64 {
+    var (last, size): (UInt64, Int) = (0, 0)
+    for (number, piece) in held.entries {
+      guard size < DatabaseGate.releaseLimit else { break }
+      (last, size) = (number, size + piece.count)
     }
-    return count
+    return last
   }
 
-  private mutating func release(_ count: Int) -> [[UInt8]] {
-    let released = Array(held.prefix(count))
-    held.removeFirst(count)
-    awaited = max(0, awaited - count)
-    covered = covered.map { max(0, $0 - count) }
+  private mutating func release(through last: UInt64) -> [[UInt8]] {
+    let released = held.release(through: last)
     for piece in released { heldBytes -= piece.count }
     return released
   }
 
   /// Returns all held bytes, when their connection ends.
-  mutating func takeUnchecked() -> [UInt8] {
-    defer { (held, heldBytes, awaited, covered) = ([], 0, 0, covered.map { _ in 0 }) }
-    return held.reduce(into: [], +=)
-  }
+  mutating func takeUnchecked() -> [UInt8] { release(through: .max).reduce(into: [], +=) }
 }

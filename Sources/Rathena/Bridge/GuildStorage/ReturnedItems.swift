@@ -72,7 +72,7 @@ struct ReturnedItems {
         $0.u16(UInt16(truncatingIfNeeded: guild))
         $0.append(body)
       }
-      list.asFrame(.toMapServer) { PaidRequests.record(undelivered: $0, &step) }
+      list.asFrame(.toMapServer) { step.record(undelivered: $0) }
     }
   }
 

@@ -16,9 +16,9 @@ enum AnswerDelivery {
   static func takes(_ frame: Frame, askedIn reign: Reign?, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
     guard let answer = parts.answers.keep(frame, &step) else { return false }
     if let reign {
-      if UnstoredRefunds.isRefund(frame) {
+      if frame.isMailRefund {
         let ticket: UInt64 = parts.backend.tickets.take(&step)
-        parts.refunds.add(answer, askedIn: reign, until: ticket)
+        parts.refunds.hold((answer, reign), until: ticket)
       }
       PaidRequests.delayAcknowledgement(of: reign, parts, &step)
     }
@@ -132,13 +132,19 @@ enum AnswerDelivery {
 
   /// Sends the refunds that have waited for their commit.
   static func releaseRefunds(_ parts: inout BridgeParts, _ step: inout Step) {
-    let tickets: CommitTickets = parts.backend.tickets
-    for refund in parts.refunds.remove(committedIn: tickets) {
+    for refund in parts.refunds.release(through: parts.backend.tickets.committed) {
       let player: PlayerKey = refund.answer.player
       guard let stream = server(of: player, parts), stream.reign.shard != refund.reign.shard,
         let answer = parts.answers.answer(refund.answer.number, of: player.character)
       else { continue }
       send(answer, to: stream, &parts, &step)
+    }
+  }
+
+  /// The writes may be lost. They cannot be repeated later, because another bridge may have given the refund by then.
+  static func recordRefunds(_ parts: inout BridgeParts, _ step: inout Step) {
+    for (answer, reign) in parts.refunds.release(through: .max) {
+      answer.frame.asFrame(step.dialect.toMapServer) { step.record(unanswered: $0, of: reign) }
     }
   }
 
@@ -156,7 +162,11 @@ enum AnswerDelivery {
   private static func send(_ answer: KeptAnswer, to stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
   {
     guard stream.hasRelay, !answer.isRequest, !parts.answers.isHeld(answer) else { return }
-    guard parts.refunds.maySend(answer, to: stream.reign.shard) else { return }
+    // Only the mail's own shard erases it as the refund passes. After a refund elsewhere, the next bridge would repeat
+    // the mail unless it finds the refund.
+    for (_, refund) in parts.refunds.entries where refund.answer.number == answer.number {
+      guard refund.reign.shard == stream.reign.shard else { return }
+    }
     step.relay(answer.message, to: [stream.id])
     guard answer.host != stream.reign.host else { return }
     parts.gate.book(answer, to: stream.reign.host, &step)

@@ -234,6 +234,6 @@ struct AttachmentClaims {
   }
 
   private func record(_ claim: AttachmentClaim, _ step: inout Step) {
-    claim.answer.asFrame(.toMapServer) { PaidRequests.record(undelivered: $0, &step) }
+    claim.answer.asFrame(.toMapServer) { step.record(undelivered: $0) }
   }
 }

@@ -21,8 +21,8 @@ struct KeptAnswers {
   /// The characters of stored answers that only their writer can give. A receipt must erase those too. The size of the
   /// bridge's state limits them.
   private var unverified: [UInt64: UInt32] = [:]
-  /// By number: the kept answers that no map-server may get yet.
-  private var held: [UInt64: (answer: KeptAnswer, ticket: UInt64)] = [:]
+  /// The kept answers that no map-server may get before their commit.
+  private var held: Gate<KeptAnswer> = Gate()
   private var cost: Int = 0
   private var lastNumber: UInt64 = 0
 
@@ -88,16 +88,17 @@ struct KeptAnswers {
     return true
   }
 
-  mutating func hold(_ answer: KeptAnswer, until ticket: UInt64) { held[answer.number] = (answer, ticket) }
+  mutating func hold(_ answer: KeptAnswer, until ticket: UInt64) {
+    held.discard { $0.number == answer.number }
+    held.hold(answer, until: ticket)
+  }
 
-  func isHeld(_ answer: KeptAnswer) -> Bool { held[answer.number] != nil }
+  func isHeld(_ answer: KeptAnswer) -> Bool { held.entries.contains { $0.item.number == answer.number } }
 
-  func awaitsCommit(in tickets: CommitTickets) -> Bool { held.values.contains { !tickets.isCommitted($0.ticket) } }
+  func awaitsCommit(in tickets: CommitTickets) -> Bool { held.holdsAny(beyond: tickets.committed) }
 
   mutating func release(committedIn tickets: CommitTickets) -> [KeptAnswer] {
-    let released: [KeptAnswer] = held.values.filter { tickets.isCommitted($0.ticket) }.map { $0.answer }
-    for answer in released { held[answer.number] = nil }
-    return released.sorted { $0.number < $1.number }
+    held.release(through: tickets.committed).sorted { $0.number < $1.number }
   }
 
   /// Puts the answer in its request's place. Nil if an earlier answer has been kept or given.
@@ -150,7 +151,7 @@ struct KeptAnswers {
     guard let index = rest.firstIndex(where: { $0.number == number }) else { return false }
     cost -= max(rest.remove(at: index).frame.count, KeptAnswers.leastCost)
     answers[character] = rest.isEmpty ? nil : rest
-    held[number] = nil
+    held.discard { $0.number == number }
     return true
   }
 }

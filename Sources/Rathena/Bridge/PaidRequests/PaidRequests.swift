@@ -31,16 +31,6 @@ enum PaidRequests {
       || parts.backend.upstream.storedMail.hasArrived(frame, layout: layout)
   }
 
-  static func record(unanswered request: Frame, of reign: Reign, _ step: inout Step) {
-    step.counters.count(.staleReign)
-    Refusals().journal(request, of: reign, from: nil, .staleReign, &step)
-  }
-
-  /// For an answer with value that reaches nobody. It does not say which shard has asked.
-  static func record(undelivered answer: Frame, _ step: inout Step) {
-    record(unanswered: answer, of: Reign(shard: .bridge, host: HostID(rawValue: 0), epoch: .none), &step)
-  }
-
   static func receive(_ frame: Frame, stream: StreamID?, reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
     -> Outcome
   {
@@ -99,4 +89,9 @@ enum PaidRequests {
     step.effects.awaitingCommit.append(parts.owner(of: reign.shard)?.host ?? reign.host)
     step.effects.shardsAwaitingCommit.append(reign.shard)
   }
+}
+
+extension Frame {
+  /// A mail that the char-server has stored comes back with its id instead of 0.
+  var isMailRefund: Bool { command == Command.mirrored(Command.sendMail) && (try? u32(at: 4)) == 0 }
 }

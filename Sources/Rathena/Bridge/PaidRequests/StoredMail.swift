@@ -55,7 +55,7 @@ struct StoredMail {
     guard let stamp = MailStamp(answer: answer.bytes, layout: step.dialect.mail) else { return }
     let mail: MailIdentity = MailIdentity(stamp, from: reign?.shard ?? ShardID.bridge)
     answered.set(true, for: mail)
-    if !UnstoredRefunds.isRefund(answer) { finish(mail, &step) }
+    if !answer.isMailRefund { finish(mail, &step) }
   }
 
   /// Ignores answers that are not about a mail.

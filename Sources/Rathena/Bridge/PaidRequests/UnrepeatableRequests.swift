@@ -48,7 +48,7 @@ struct UnrepeatableRequests {
   mutating func giveUp(_ step: inout Step) {
     for request in exchange(&requests, with: []) {
       request.frame.asFrame(step.dialect.toCharServer) {
-        PaidRequests.record(unanswered: $0, of: request.reign, &step)
+        step.record(unanswered: $0, of: request.reign)
       }
     }
   }

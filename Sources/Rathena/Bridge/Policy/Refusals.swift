@@ -11,7 +11,7 @@ struct Refusals {
     _ frame: Frame, from stream: Downstream, _ refusal: FrameRefusal, _ parts: inout BridgeParts, _ step: inout Step
   ) {
     count(refusal, command: frame.command, about: try? frame.subject(), from: stream, parts, &step)
-    journal(frame, of: stream.reign, from: stream.id, refusal, &step)
+    step.journal(frame, of: stream.reign, from: stream.id, refusal)
     guard refusal != .malformed else { return }
     switch frame.command {
     // The host reigns anew, and would not say "closed" a second time without being asked.
@@ -53,18 +53,28 @@ struct Refusals {
     last.note(reign, refusal, command: command, at: step.now.wall)
     step.counters.count(refusal)
   }
+}
 
+extension Step {
   /// Hands a refused save or recovered mail to the caller, who keeps it for the operator.
-  func journal(
-    _ frame: Frame, of reign: Reign, from stream: StreamID?, _ refusal: FrameRefusal, _ step: inout Step
-  ) {
+  mutating func journal(_ frame: Frame, of reign: Reign, from stream: StreamID?, _ refusal: FrameRefusal) {
     guard SaveKind.isKept(frame.command) || stream == nil else { return }
-    step.counters.savesRefused &+= 1
-    guard let message = step.effects.buffer.append(frame.bytes) else { return step.hitLimit(.buffer) }
+    counters.savesRefused &+= 1
+    guard let message = effects.buffer.append(frame.bytes) else { return hitLimit(.buffer) }
     let ids = try? frame.subject()
-    step.effects.journal.append(
+    effects.journal.append(
       MultiplexerEffects.Journal(
         stream: stream, reign: reign, refusal: refusal, account: ids?.account, character: ids?.character,
-        request: RequestLabel.of(recorded: frame, layout: step.dialect.mail), message: message))
+        request: RequestLabel.of(recorded: frame, layout: dialect.mail), message: message))
+  }
+
+  mutating func record(unanswered request: Frame, of reign: Reign) {
+    counters.count(.staleReign)
+    journal(request, of: reign, from: nil, .staleReign)
+  }
+
+  /// For an answer with value that reaches nobody. It does not say which shard has asked.
+  mutating func record(undelivered answer: Frame) {
+    record(unanswered: answer, of: Reign(shard: .bridge, host: HostID(rawValue: 0), epoch: .none))
   }
 }

@@ -338,7 +338,7 @@ struct Upstream {
     switch verdict {
     case .missing: step.reach(.mailRepeated)
     case .arrived: step.reach(.mailLeftOut)
-    case .unknown: PaidRequests.record(unanswered: frame, of: reign, &step)
+    case .unknown: step.record(unanswered: frame, of: reign)
     }
     return verdict != .missing
   }
