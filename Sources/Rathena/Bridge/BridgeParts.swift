@@ -11,9 +11,7 @@ struct BridgeParts {
   var policy: Policy
   var chat: Chat = Chat()
   var guildStorages: GuildStorages = GuildStorages()
-  var boundItems: BoundItemRequests = BoundItemRequests()
-  var edits: EditPermissions = EditPermissions()
-  var relations: EndedRelations = EndedRelations()
+  var edits: CharacterEdits = CharacterEdits()
   var attachments: UnsavedAttachments = UnsavedAttachments()
   var answers: KeptAnswers = KeptAnswers()
   /// The kept refunds of mail that the replicas of `@bridge` do not have yet, each with the reign whose log has the mail.
@@ -84,10 +82,9 @@ struct BridgeParts {
       if sessions.noteHolder(of: character, reign, &step), let owner = owner(of: reign.shard) {
         step.effects.awaitingCommit.append(owner.host)
       }
-      boundItems.note(save: frame, of: character, in: reign, sequence: step.sequence)
       backend.cache.learn(save: frame, layout: step.dialect.character)
     }
-    relations.note(submitted: frame, sessions.presence, &step)
+    edits.note(submitted: frame, in: reign, sessions.presence, &step)
     if frame.command == Command.authRequest, let account = try? frame.subject().account {
       backend.upstream.endRounds(holding: account, &step)
     }
@@ -168,14 +165,8 @@ struct BridgeParts {
     sessions.crossingRefused(player.account)
   }
 
-  mutating func advanceBoundItems(_ step: inout Step) { boundItems.advance(sessions, gate, &backend, &step) }
-
-  mutating func advanceEdits(_ step: inout Step) { edits.advance(sessions, policy, gate, &backend, &step) }
-
-  mutating func advanceSettlements(_ step: inout Step) {
-    advanceBoundItems(&step)
-    relations.advance(sessions, gate, &backend, &step)
-    advanceEdits(&step)
+  mutating func advanceEdits(only kind: CharacterEdits.Kind? = nil, _ step: inout Step) {
+    edits.advance(only: kind, sessions, policy, gate, &backend, &step)
   }
 
   mutating func flush(_ step: inout Step) {
@@ -244,7 +235,7 @@ struct BridgeParts {
     let accepted = try? AuthAcceptedFrame(entry, step.dialect.character.entry)
     if let accepted {
       relay.playerEnters(accepted, at: stream, &step)
-      relations.noteEntry(of: accepted.player.character)
+      edits.noteEntry(of: accepted.player.character)
     }
     backend.cache.withMemberships(entry, layout: step.dialect.character).asFrame(.toMapServer) {
       policy.deliver(entry: $0, as: custom, to: stream, in: scene, &step)

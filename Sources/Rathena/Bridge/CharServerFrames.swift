@@ -230,7 +230,7 @@ struct CharServerFrames {
     case .everyone(let audience):
       parts.sessions.noteDismissal(by: frame)
       parts.backend.cache.learn(announcement: frame)
-      parts.relations.note(announcement: frame, parts.sessions.presence, &step)
+      parts.edits.note(announcement: frame, parts.sessions.presence, &step)
       if frame.command == Command.guildLeft {
         parts.guildStorages.noteDeparture(frame, presence: parts.sessions.presence, at: step.time)
       }

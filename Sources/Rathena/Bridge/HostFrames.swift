@@ -293,10 +293,7 @@ struct HostFrames {
       parts.refuseCrossing(of: change.player, change.address, stream.id, &step)
       return nil
     }
-    if frame.command == Command.askStorage {
-      parts.boundItems.finish(before: frame, in: stream.reign, parts.sessions, &parts.backend, &step)
-    }
-    try parts.relations.prepare(for: frame, from: stream, isLinked: parts.backend.upstream.isReady, &step)
+    try parts.edits.prepare(for: frame, from: stream, parts.sessions, &parts.backend, &step)
     if try parts.answerFromCache(frame, from: stream, &step) { return nil }
     let isVolunteer = parts.policy.isVolunteer(stream.reign.host)
     switch frame.command {
@@ -313,8 +310,8 @@ struct HostFrames {
     case Command.returnBoundItems:
       // The answer could come too late, so the member keeps the items.
       guard !parts.isStopping else { return nil }
-      try parts.boundItems.add(frame, askedIn: stream.reign, &step)
-      parts.advanceBoundItems(&step)
+      try parts.edits.add(boundItems: frame, askedIn: stream.reign, &step)
+      parts.advanceEdits(only: .boundItems, &step)
     case Command.changeServer where try parts.backend.shards.hasMap(ChangeServerFrame(frame).map):
       return try parts.grantCrossing(frame, from: stream, &step)
     case Command.changeServer, Command.backToCharSelect:

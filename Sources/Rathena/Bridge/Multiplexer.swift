@@ -34,7 +34,7 @@ package struct Multiplexer {
     hosts.repeatedRefusals.lasting(at: time, parts.backend.servers)
   }
 
-  package func mayEdit(account: UInt32) -> Bool { parts.edits.isGranted(to: account) }
+  package func mayEdit(account: UInt32) -> Bool { parts.edits.isPermitted(for: account) }
 
   package func changedVariables(_ sweep: inout VariableSweep) -> [SharedVariable] {
     parts.relay.variables.advance(&sweep)
@@ -73,7 +73,7 @@ package struct Multiplexer {
     if parts.backend.upstream.needsFlush { parts.flush(&step) }
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
       parts.sessions.finishLogouts(&parts.backend, &step)
-      parts.advanceSettlements(&step)
+      parts.advanceEdits(&step)
     }
     if step.hasProvenSaves { hosts.retryCustomEntries(&parts, &step) }
     parts.guildStorages.advance(parts.sessions.unjudged, &parts.backend, &step)
@@ -163,10 +163,10 @@ package struct Multiplexer {
       charServer.probeServers(&step)
       SaveKeeping.tick(&parts, &step)
       hosts.retryCustomEntries(&parts, &step)
-      parts.advanceEdits(&step)
+      parts.advanceEdits(only: .atCharacterSelect, &step)
     case .editWanted(let account):
-      parts.edits.ask(for: account, &step)
-      parts.advanceEdits(&step)
+      parts.edits.askPermission(for: account, &step)
+      parts.advanceEdits(only: .atCharacterSelect, &step)
     case .keptSaves(let order): SaveDecisions.obey(order, &hosts, &parts, &step)
     case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
     case .storedMail(let stamps):
@@ -179,7 +179,9 @@ package struct Multiplexer {
     case .streamExtended(let id, let isLogged, let hasRelay, let allowsMerging):
       parts.backend.servers.noteExtension(
         of: id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging, shards: &parts.backend.shards)
-    case .stopMerging: (parts.isStopping, parts.boundItems) = (true, BoundItemRequests())
+    case .stopMerging:
+      parts.isStopping = true
+      parts.edits.forgetBoundItems()
     case .sync: parts.backend.upstream.sync(&step)
     case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
     case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
@@ -191,7 +193,7 @@ package struct Multiplexer {
     case .committed(let ticket):
       parts.backend.tickets.noteCommit(through: ticket)
       AnswerDelivery.releaseAttachments(&parts, &step)
-      parts.advanceSettlements(&step)
+      parts.advanceEdits(&step)
       AnswerDelivery.releaseRefunds(&parts, &step)
       parts.claims.advance(&parts.answers, &parts.backend, &step)
     case .restoreAnswer(let answer):
@@ -244,7 +246,7 @@ package struct Multiplexer {
     guard active != isActive else { return }
     parts.backend.shards.isActive = active
     // Under another bridge, a character can marry or make friends again, which a repetition would undo.
-    if !isOnlyBridge { parts.relations.forgetReversibleEndings() }
+    if !isOnlyBridge { parts.edits.forgetEndedRelations() }
     guard !active else {
       parts.sessions.activate(at: step.time)
       if hasPausedBeforeCommit { AnswerDelivery.holdRestoredAttachments(&parts, &step) }
@@ -255,8 +257,6 @@ package struct Multiplexer {
     parts.sessions.stopServing()
     parts.doorRequests = DoorRequests(settings: parts.settings)
     parts.guildStorages.stopServing(&step)
-    parts.boundItems = BoundItemRequests()
-    parts.relations.stopServing()
     parts.attachments = UnsavedAttachments()
     let dropsAttachment: Bool = parts.answers.hasHeld
     hasPausedBeforeCommit = parts.hasUncommittedAttachment

@@ -25,7 +25,8 @@ package struct StandbyEdits {
   private static let retryTime: UInt64 = Nanoseconds.seconds(1)
 
   /// Both by account: the first on a standby, the second on the serving bridge.
-  private var questions: NewestEntries<UInt32, Question> = NewestEntries(atLeast: EditPermissions.limit)
+  private var questions: NewestEntries<UInt32, Question> = NewestEntries(
+    atLeast: CharacterEdits.Kind.atCharacterSelect.limit)
   private var askers: [UInt32: Asker] = [:]
 
   // MARK: The standby
@@ -72,9 +73,9 @@ package struct StandbyEdits {
   mutating func note(question body: UnsafeRawBufferPointer, of host: HostID, now: Now) -> UInt32? {
     guard let (account, number) = Self.read(body) else { return nil }
     if let known = askers[account], known.host == host, known.number == number { return nil }
-    // `EditPermissions` has the same limit, and counts the excess.
-    if askers.count < EditPermissions.limit || askers[account] != nil {
-      askers[account] = Asker(host: host, number: number, until: now.monotonic &+ EditPermissions.patience)
+    // `CharacterEdits` has the same limit, and counts the excess.
+    if askers.count < CharacterEdits.Kind.atCharacterSelect.limit || askers[account] != nil {
+      askers[account] = Asker(host: host, number: number, until: now.monotonic &+ CharacterEdits.patience)
     }
     return account
   }
