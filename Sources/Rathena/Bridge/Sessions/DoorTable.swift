@@ -41,8 +41,6 @@ struct DoorTable {
   private var counts: [HostID: Int] = [:]
   private var numbers: [UInt64: DoorID] = [:]
   private var nextNumber: UInt64 = 1
-  /// Something has changed that may let questions be answered.
-  var isUnsettled = false
   /// Accounts of which something has changed.
   var touched: [UInt32] = []
 
