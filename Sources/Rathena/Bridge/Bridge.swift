@@ -42,7 +42,7 @@ package struct Bridge {
   package var pausedSince: UInt64? { pause?.start }
   /// Too much waits for the lease, so the bridge must stop serving.
   package var isPauseFull: Bool { pause?.isFull == true }
-  package var isClosed: Bool { multiplexer.parts.backend.upstream.isGameClosed }
+  package var isClosed: Bool { multiplexer.scene.backend.upstream.isGameClosed }
   package var acceptsLogins: Bool { !isClosed && multiplexer.areMapsAnnounced }
   package var outage: HomeServerOutage? { charServer.isDatabaseDown ? .database : multiplexer.outage }
   package var missedArrivals: [MissedArrivals] { doors.arrivals.missed }
@@ -232,7 +232,7 @@ package struct Bridge {
   }
 
   /// Players between two doors, whom only this bridge knows.
-  package var playersChangingDoors: Int { isActive ? multiplexer.parts.sessions.changes.count : 0 }
+  package var playersChangingDoors: Int { isActive ? multiplexer.scene.sessions.changes.count : 0 }
 
   /// Without a shard: the one with the fewest players among those that have a standby, preferring any with players.
   package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
@@ -361,7 +361,7 @@ package struct Bridge {
   }
 
   private mutating func learnOwners(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for shard in multiplexer.parts.backend.shards.entries.keys.sorted() { learnOwner(of: shard, mesh, &effects) }
+    for shard in multiplexer.scene.backend.shards.entries.keys.sorted() { learnOwner(of: shard, mesh, &effects) }
   }
 
   /// Takes the newer of the steward's word and the register's.
@@ -520,7 +520,7 @@ package struct Bridge {
       doors.notePlayer(at: host)
       if case .claim(_, let former) = report, !mesh.isAlive(former.host) { run(.doorLost(former), mesh, &effects) }
       let door = DoorID(host: host, number: number)
-      doors.arrivals.note(report, of: door, multiplexer.parts.sessions.doors, mesh)
+      doors.arrivals.note(report, of: door, multiplexer.scene.sessions.doors, mesh)
       run(.door(door, report), mesh, &effects)
     case .chosen(let player, let map, let isExposed):
       // A bridge of the first release chooses among all doors, and does not say which.

@@ -48,8 +48,8 @@ extension Multiplexer {
   package var isLinked: Bool { backend.upstream.isReady }
   package var presence: Presence { sessions.presence }
   package var diary: PlayerDiary { sessions.diary }
-  private var backend: Backend { parts.backend }
-  private var sessions: Sessions { parts.sessions }
+  private var backend: Backend { scene.backend }
+  private var sessions: Sessions { scene.sessions }
   private var shards: ShardTable { backend.shards }
   private var characters: SeenCharacters { sessions.characters }
 
@@ -87,7 +87,7 @@ extension Multiplexer {
   }
 
   /// Whether the account has GM powers, which only a class 0 door may see.
-  package func needsTrustedDoor(account: UInt32) -> Bool { parts.policy.isGM(account) }
+  package func needsTrustedDoor(account: UInt32) -> Bool { guards.policy.isGM(account) }
 
   /// The char-server knows maps, of this bridge or of the other one.
   package var areMapsAnnounced: Bool {

@@ -134,7 +134,7 @@ package enum BridgeState {
     let bridges = mesh.otherBridges
     guard multiplexer.isActive, !bridges.isEmpty else { return }
     let stored = Set(mesh.entries(of: shard, prefix: login).map(\.key))
-    for known in multiplexer.parts.sessions.logins.sorted {
+    for known in multiplexer.scene.sessions.logins.sorted {
       for bridge in bridges where !stored.contains(key(of: known, for: bridge)) {
         write(known, for: bridge, mesh, &effects)
       }

@@ -33,73 +33,77 @@ struct HostFrames {
   }
 
   mutating func receive(
-    _ bytes: UnsafeRawBufferPointer, from id: StreamID, epoch: Epoch, sequence: UInt64, _ parts: inout BridgeParts,
-    _ step: inout Step
+    _ bytes: UnsafeRawBufferPointer, from id: StreamID, epoch: Epoch, sequence: UInt64, _ guards: inout Safeguards,
+    _ scene: inout Scene, _ step: inout Step
   ) {
-    guard let stream = parts.backend.servers[id] else {
+    guard let stream = scene.backend.servers[id] else {
       step.counters.framesWithoutStream &+= 1
       return
     }
     let (reign, shard) = (stream.reign, stream.reign.shard)
     // A frame that the char-server cannot cut would cost every shard the link.
     guard let frame = try? Frame(bytes, table: step.dialect.toCharServer) else {
-      return refusals.count(.malformed, command: Command.of(bytes), from: stream, parts, &step)
+      return refusals.count(.malformed, command: Command.of(bytes), from: stream, guards.policy, scene, &step)
     }
     if sequence == 0, Command.isNumbered(frame.command) {
-      return refusals.refuse(frame, from: stream, .malformed, &parts, &step)
+      return refusals.refuse(frame, from: stream, .malformed, &guards, &scene, &step)
     }
     // Only the owner's frames are counted: others would have their sequence taken for the owner's.
-    let isCounted = sequence > 0 && isInReign(stream, epoch, parts.backend.shards)
-    if isCounted, !isDue(frame, sequence, of: reign, &parts, &step) { return }
+    let isCounted = sequence > 0 && isInReign(stream, epoch, scene.backend.shards)
+    if isCounted, !isDue(frame, sequence, of: reign, &scene.backend, &step) { return }
     if isCounted, !SaveKind.isKept(frame.command) {
-      parts.sessions.noteResent(shard, shards: &parts.backend.shards, &step)
+      scene.sessions.noteResent(shard, shards: &scene.backend.shards, &step)
     }
     if let refusal = process(
-      frame, from: stream, epoch: epoch, until: step.time &+ ParkedFrames.patience, &parts, &step)
+      frame, from: stream, epoch: epoch, until: step.time &+ ParkedFrames.patience, &guards, &scene, &step)
     {
-      if refusal == .noRoom, isCounted { return leaveOut(shard, &parts, &step) }
-      if isCounted, !SaveDecisions.mayRefuse(frame, sequence, from: Sender(stream), for: refusal, &parts, &step) {
-        return leaveOut(shard, &parts, &step)
+      if refusal == .noRoom, isCounted { return leaveOut(shard, &scene.backend, &step) }
+      if isCounted,
+        !SaveDecisions.mayRefuse(frame, sequence, from: Sender(stream), for: refusal, guards.policy, &scene, &step)
+      {
+        return leaveOut(shard, &scene.backend, &step)
       }
-      refusals.refuse(frame, from: stream, refusal, &parts, &step)
-    } else if frame.command == Command.saveGuildStorage, parts.backend.shards.isWitnessed(sequence, of: reign) {
-      SaveDecisions.dropSuperseded(byStorage: frame, &parts, &step)
+      refusals.refuse(frame, from: stream, refusal, &guards, &scene, &step)
+    } else if frame.command == Command.saveGuildStorage, scene.backend.shards.isWitnessed(sequence, of: reign) {
+      SaveDecisions.dropSuperseded(byStorage: frame, &scene, &step)
     } else if frame.command == Command.userList, sequence > 0, let users = try? UserListFrame(frame).players {
-      parts.sessions.endPlayers(missingIn: users, of: reign, &parts.backend, &step)
+      scene.sessions.endPlayers(missingIn: users, of: reign, &scene.backend, &step)
     } else {
-      SaveDecisions.dropSuperseded(by: frame, of: reign, &parts, &step)
+      SaveDecisions.dropSuperseded(by: frame, of: reign, guards.policy, &scene, &step)
     }
     guard isCounted else { return }
-    if !SaveKind.isKept(frame.command) { parts.backend.shards.witness(sequence, of: reign) }
-    parts.backend.shards.setHandled(sequence, of: reign)
-    parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
+    if !SaveKind.isKept(frame.command) { scene.backend.shards.witness(sequence, of: reign) }
+    scene.backend.shards.setHandled(sequence, of: reign)
+    scene.backend.upstream.acknowledge(reign, shards: scene.backend.shards, &step)
   }
 
   /// Handles a save that an owner had received before it ended, handed in by the shard's present owner.
   mutating func recover(
-    _ bytes: UnsafeRawBufferPointer, of reign: Reign, sequence: UInt64, mayCheckMail: Bool, _ parts: inout BridgeParts,
-    _ step: inout Step
+    _ bytes: UnsafeRawBufferPointer, of reign: Reign, sequence: UInt64, mayCheckMail: Bool, _ guards: inout Safeguards,
+    _ scene: inout Scene, _ step: inout Step
   ) {
-    let handled = parts.backend.shards.handled(of: reign)
-    guard parts.isActive, handled != .unheardOf else {
+    let handled = scene.backend.shards.handled(of: reign)
+    guard scene.isActive, handled != .unheardOf else {
       step.counters.leftSavesEarly &+= 1
       return
     }
-    let sender = Sender(recovering: reign, parts.backend.shards)
+    let sender = Sender(recovering: reign, scene.backend.shards)
     let frame = (try? Frame(bytes, table: .toCharServer)).flatMap { SaveKind.isRecoverable($0.command) ? $0 : nil }
-    guard isDue(frame, sequence, of: reign, &parts, &step) else { return }
+    guard isDue(frame, sequence, of: reign, &scene.backend, &step) else { return }
     var refusal: FrameRefusal? = .malformed
     if let frame {
       let mayRepeat =
-        !PaidRequests.mayRecover(frame, mayCheckMail: mayCheckMail, parts, layout: step.dialect.mail)
-        && !parts.backend.shards.isWitnessed(sequence, of: reign)
-      refusal = handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &parts, &step)
-      if PaidRequests.isAccountedFor(frame, parts, layout: step.dialect.mail) { refusal = nil }
+        !PaidRequests.mayRecover(frame, mayCheckMail: mayCheckMail, scene, layout: step.dialect.mail)
+        && !scene.backend.shards.isWitnessed(sequence, of: reign)
+      refusal =
+        handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &guards, &scene, &step)
+      if guards.paid.isAccountedFor(frame, scene, layout: step.dialect.mail) { refusal = nil }
     }
-    if refusal == .noRoom { return leaveOut(reign.shard, &parts, &step) }
+    if refusal == .noRoom { return leaveOut(reign.shard, &scene.backend, &step) }
     if let refusal {
-      if let frame, !SaveDecisions.mayRefuse(frame, sequence, from: sender, for: refusal, &parts, &step) {
-        return leaveOut(reign.shard, &parts, &step)
+      if let frame, !SaveDecisions.mayRefuse(frame, sequence, from: sender, for: refusal, guards.policy, &scene, &step)
+      {
+        return leaveOut(reign.shard, &scene.backend, &step)
       }
       step.counters.leftSavesRefused &+= 1
       step.report(.leftSaveRefused(reign, refusal, sequence: sequence))
@@ -107,27 +111,27 @@ struct HostFrames {
       if let frame { step.journal(frame, of: reign, from: nil, refusal) }
     } else {
       step.counters.leftSavesPassed &+= 1
-      if let frame { SaveDecisions.dropSuperseded(by: frame, of: reign, &parts, &step) }
+      if let frame { SaveDecisions.dropSuperseded(by: frame, of: reign, guards.policy, &scene, &step) }
     }
     // Nothing is known of a forgotten reign, but its host is to forget the save too, unless it is kept.
     guard handled != .forgotten else {
       return step.effects.taken.append(MultiplexerEffects.Taken(reign: reign, sequence: sequence))
     }
-    parts.backend.shards.setHandled(sequence, of: reign)
-    parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
+    scene.backend.shards.setHandled(sequence, of: reign)
+    scene.backend.upstream.acknowledge(reign, shards: scene.backend.shards, &step)
   }
 
-  /// Handles an unjudged save that the operator wants written. The policy and the firewall still apply.
-  mutating func handIn(_ save: PackedFrame, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step)
-    -> FrameRefusal?
-  {
-    let sender = Sender(recovering: reign, parts.backend.shards)
-    var refusal: FrameRefusal? = .malformed
-    try? save.unpacked(table: .toCharServer) { refusal = authorise($0, from: sender, &parts, &step) }
-    if let refusal {
-      refusals.count(refusal, command: save.bytes.withUnsafeBytes(Command.of), of: reign, from: nil, &step)
+  /// The policy and the firewall still apply to the saves that the operator wants written.
+  mutating func obey(_ order: KeptSaveOrder, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step) {
+    SaveDecisions.obey(order, &scene, &step) { save, scene, step in
+      let sender = Sender(recovering: save.reign, scene.backend.shards)
+      var refusal: FrameRefusal? = .malformed
+      try? save.frame.unpacked(table: .toCharServer) { refusal = authorise($0, from: sender, &guards, &scene, &step) }
+      if let refusal {
+        refusals.count(refusal, command: save.frame.bytes.withUnsafeBytes(Command.of), of: save.reign, from: nil, &step)
+      }
+      return refusal
     }
-    return refusal
   }
 
   private func isInReign(_ stream: Downstream, _ epoch: Epoch, _ shards: ShardTable) -> Bool {
@@ -136,17 +140,17 @@ struct HostFrames {
 
   /// False for a frame that has been handled before, and for those behind one that had no room.
   private func isDue(
-    _ frame: Frame?, _ sequence: UInt64, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step
+    _ frame: Frame?, _ sequence: UInt64, of reign: Reign, _ backend: inout Backend, _ step: inout Step
   ) -> Bool {
-    let isFull = parts.backend.shards[reign.shard].isFull
+    let isFull = backend.shards[reign.shard].isFull
     if !isFull, let written = written[reign], sequence <= written.sequence,
       frame.flatMap(SaveTarget.init).map(written.except.contains) != true
     {
-      parts.backend.shards.setHandled(sequence, of: reign)
+      backend.shards.setHandled(sequence, of: reign)
     }
-    if case .through(let handled) = parts.backend.shards.handled(of: reign), sequence <= handled {
+    if case .through(let handled) = backend.shards.handled(of: reign), sequence <= handled {
       step.counters.repeated &+= 1
-      parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
+      backend.upstream.acknowledge(reign, shards: backend.shards, &step)
       return false
     }
     if isFull { step.counters.noRoom &+= 1 }
@@ -154,56 +158,48 @@ struct HostFrames {
   }
 
   /// The host keeps a frame that had no room, and hands it in again with all that came after it.
-  private mutating func leaveOut(_ shard: ShardID, _ parts: inout BridgeParts, _ step: inout Step) {
+  private mutating func leaveOut(_ shard: ShardID, _ backend: inout Backend, _ step: inout Step) {
     step.counters.noRoom &+= 1
     step.reach(.backlogFull)
-    parts.backend.shards.update(shard) { $0.isFull = true }
+    backend.shards.update(shard) { $0.isFull = true }
   }
 
   /// - Parameter deadline: until when the frame may wait for its evidence.
   private mutating func process(
-    _ frame: Frame, from stream: Downstream, epoch: Epoch, until deadline: UInt64, _ parts: inout BridgeParts,
-    _ step: inout Step
+    _ frame: Frame, from stream: Downstream, epoch: Epoch, until deadline: UInt64, _ guards: inout Safeguards,
+    _ scene: inout Scene, _ step: inout Step
   ) -> FrameRefusal? {
-    let isHandshake = try? parts.backend.servers.receiveHandshake(
-      frame, from: stream, shards: parts.backend.shards, isCharServerAway: !parts.isLinked, &step)
+    let isHandshake = try? scene.backend.servers.receiveHandshake(
+      frame, from: stream, shards: scene.backend.shards, isCharServerAway: !scene.isLinked, &step)
     guard isHandshake == false else { return isHandshake == nil ? .malformed : nil }
     // A warm standby asks for clans before it is let in, and for castles at a host of an older release.
     let isPreparing =
       (stream.phase == .loggedIn || stream.phase == .listed)
       && (frame.command == Command.askClans || frame.command == Command.askCastles)
-    guard isPreparing || isInReign(stream, epoch, parts.backend.shards) || parts.settings.breaks(.nobodyFenced) else {
+    guard isPreparing || isInReign(stream, epoch, scene.backend.shards) || scene.settings.breaks(.nobodyFenced) else {
       return .staleReign
     }
     guard isPreparing || stream.phase == .serving else { return .notServing }
-    return authorise(frame, from: Sender(stream), until: deadline, &parts, &step)
+    return authorise(frame, from: Sender(stream), until: deadline, &guards, &scene, &step)
   }
 
   private mutating func authorise(
-    _ frame: Frame, from sender: Sender, until deadline: UInt64 = 0, _ parts: inout BridgeParts, _ step: inout Step
+    _ frame: Frame, from sender: Sender, until deadline: UInt64 = 0, _ guards: inout Safeguards, _ scene: inout Scene,
+    _ step: inout Step
   ) -> FrameRefusal? {
-    if let character = HostFrames.character(whoseAttachmentsMayBeIn: frame, step.dialect) {
-      parts.attachments.take(of: character)
-    }
-    let stored = parts.gate.firewall.character(savedBy: frame)
-    let verdict = try? parts.policy.authorise(frame, from: sender, over: stored, in: parts.scene, &step)
-    switch verdict {
-    case .refuse(.unauthorised(.negativeValue)), .passCorrected(_, .negativeValue):
-      parts.gate.reportNegativeValue(in: frame, from: sender, parts.policy, &step)
-    default: break
-    }
-    switch verdict {
+    switch guards.judge(frame, from: sender, scene, &step) {
     case nil: return .malformed
     case .refuse(let refusal): return refusal
-    case .pass: return carryOut(frame, from: sender, &parts, &step)
+    case .pass: return carryOut(frame, from: sender, &guards, &scene, &step)
     case .passCorrected(let bytes, let denial):
       if let denial {
         refusals.count(.unauthorised(denial), command: frame.command, of: sender.reign, from: sender.stream, &step)
       }
-      return bytes.asFrame(step.dialect.toCharServer) { carryOut($0, from: sender, &parts, &step) } ?? .malformed
-    case .wait(_, needsCharServer: true) where !parts.isLinked:
+      return bytes.asFrame(step.dialect.toCharServer) { carryOut($0, from: sender, &guards, &scene, &step) }
+        ?? .malformed
+    case .wait(_, needsCharServer: true) where !scene.isLinked:
       step.counters.droppedAway &+= 1
-      if let stream = sender.stream { parts.refund(frame, to: stream, &step) }
+      if let stream = sender.stream { guards.refund(frame, to: stream, &step) }
     case .wait(let denial, _):
       guard step.time < deadline, let stream = sender.stream,
         parked.park(frame, from: stream, epoch: sender.reign.epoch, until: deadline)
@@ -214,54 +210,68 @@ struct HostFrames {
     return nil
   }
 
-  /// A save may hold an attachment, and so may a mail by which the host returns one itself.
-  private static func character(whoseAttachmentsMayBeIn frame: Frame, _ dialect: LinkDialect) -> UInt32? {
-    switch frame.command {
-    case Command.saveCharacter: try? frame.subject().character
-    case Command.sendMail: ReturnedAttachment.receiver(of: frame, layout: dialect.mail)
-    default: nil
+  mutating func receive(
+    _ message: RelayMessage, from id: StreamID, until deadline: UInt64, _ guards: inout Safeguards,
+    _ scene: inout Scene, _ step: inout Step
+  ) {
+    guard let stream = scene.backend.servers[id], !guards.takes(message, from: stream, scene, now: step.now) else {
+      return
     }
+    if message.topic == RelayTopic.variablePages.rawValue { return scene.relay.sendPages(to: id, &step) }
+    let forBridge = scene.relay.receive(
+      message, from: stream, until: deadline, &guards.policy, scene.sessions, scene.backend,
+      quarantined: guards.gate.firewall.quarantined, &step)
+    guard let forBridge, let request = StorageMessage(forBridge) else { return }
+    let actor = PlayerKey(account: forBridge.account, character: forBridge.actor)
+    let mayBorrow =
+      !guards.policy.isVolunteer(stream.reign.host)
+      || scene.guildStorages.hasLeft(request.guild, character: message.actor, on: stream.reign.shard, at: step.time)
+      || request.verb != .inUse && guards.policy.isMember(actor, ofGuild: request.guild)
+    scene.guildStorages.receive(request, from: stream, account: forBridge.account, mayBorrow: mayBorrow, &step)
   }
 
   mutating func postponeParked(by span: UInt64, _ step: inout Step) {
     if parked.postponeDeadlines(by: span) { step.schedule(.parked, after: ParkedFrames.patience) }
   }
 
-  mutating func retryParked(_ parts: inout BridgeParts, _ step: inout Step) {
-    for entry in parts.relay.takeParked() {
-      parts.receive(entry.message, from: entry.stream, until: entry.deadline, &step)
+  mutating func retryParked(_ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step) {
+    for entry in scene.relay.takeParked() {
+      receive(entry.message, from: entry.stream, until: entry.deadline, &guards, &scene, &step)
     }
     for entry in parked.takeAll() {
-      guard let stream = parts.backend.servers[entry.stream] else { continue }
+      guard let stream = scene.backend.servers[entry.stream] else { continue }
       entry.frame.asFrame(step.dialect.toCharServer) { frame in
-        if let refusal = process(frame, from: stream, epoch: entry.epoch, until: entry.deadline, &parts, &step) {
-          refusals.refuse(frame, from: stream, refusal, &parts, &step)
+        if let refusal = process(frame, from: stream, epoch: entry.epoch, until: entry.deadline, &guards, &scene, &step)
+        {
+          refusals.refuse(frame, from: stream, refusal, &guards, &scene, &step)
         }
       }
     }
   }
 
   /// The char-server's answer to a fork's own request.
-  mutating func receive(_ entry: CustomEntry, in frame: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
-    guard let (stream, refusal) = customEntries.receive(entry, in: frame, &parts, &step) else { return }
-    refusals.count(refusal, command: frame.command, from: stream, parts, &step)
+  mutating func receive(
+    _ entry: CustomEntry, in frame: Frame, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) {
+    guard let (stream, refusal) = customEntries.receive(entry, in: frame, &guards, &scene, &step) else { return }
+    refusals.count(refusal, command: frame.command, from: stream, guards.policy, scene, &step)
   }
 
-  mutating func retryCustomEntries(_ parts: inout BridgeParts, _ step: inout Step) {
-    customEntries.retry(&parts, &step)
+  mutating func retryCustomEntries(_ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step) {
+    customEntries.retry(&guards, &scene, &step)
   }
 
   /// Acts on an authorised frame.
-  private mutating func carryOut(_ frame: Frame, from sender: Sender, _ parts: inout BridgeParts, _ step: inout Step)
-    -> FrameRefusal?
-  {
-    parts.backend.cache.watch(frame, parts.presence)
+  private mutating func carryOut(
+    _ frame: Frame, from sender: Sender, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) -> FrameRefusal? {
+    scene.backend.cache.watch(frame, scene.presence)
     do throws(WireError) {
       switch frame.command {
-      case Command.saveCharacter: return try save(frame, from: sender, &parts, &step)
-      case Command.saveRegistry: if AnswerDelivery.takes(receipt: frame, from: sender, &parts, &step) { return nil }
+      case Command.saveCharacter: return try save(frame, from: sender, &guards, &scene, &step)
+      case Command.saveRegistry: if guards.takes(receipt: frame, from: sender, &scene, &step) { return nil }
       case Command.saveGuildStorage:
-        guard parts.guildStorages.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
+        guard scene.guildStorages.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
       case Command.saveCastle:
         // Honest map-servers of all shards free the castles of a disbanded guild.
         guard try castles.accepts(frame, from: sender.reign.shard, &step) else {
@@ -269,127 +279,119 @@ struct HostFrames {
           return nil
         }
       default:
-        guard let stream = sender.stream.flatMap({ parts.backend.servers[$0] }), !SaveKind.isKept(frame.command) else {
+        guard let stream = sender.stream.flatMap({ scene.backend.servers[$0] }), !SaveKind.isKept(frame.command) else {
           break
         }
-        return try carryOut(request: frame, from: stream, &parts, &step)
+        return try carryOut(request: frame, from: stream, &guards, &scene, &step)
       }
     } catch {
       return .malformed
     }
-    let mayBeRepeated = sender.stream == nil && !parts.backend.shards.isWitnessed(step.sequence, of: sender.reign)
-    return parts.take(frame, stream: sender.stream, reign: sender.reign, mayBeRepeated: mayBeRepeated, &step)
+    let mayBeRepeated = sender.stream == nil && !scene.backend.shards.isWitnessed(step.sequence, of: sender.reign)
+    return guards.take(frame, stream: sender.stream, reign: sender.reign, mayBeRepeated: mayBeRepeated, &scene, &step)
   }
 
   private mutating func carryOut(
-    request frame: Frame, from stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step
-  ) throws(WireError)
-    -> FrameRefusal?
-  {
-    if frame.rule == nil { return CustomEntries.send(frame, from: stream, &parts, &step) }
-    if frame.command == Command.changeServer, parts.sessions.isClientless(try frame.u32(at: 2)) {
+    request frame: Frame, from stream: Downstream, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) throws(WireError) -> FrameRefusal? {
+    if frame.rule == nil { return CustomEntries.send(frame, from: stream, &guards, &scene, &step) }
+    if frame.command == Command.changeServer, scene.sessions.isClientless(try frame.u32(at: 2)) {
       // Nobody would arrive, and the char-server would admit any client with login number 0. The character logs out.
       let change = try ChangeServerFrame(frame)
-      parts.refuseCrossing(of: change.player, change.address, stream.id, &step)
+      scene.refuseCrossing(of: change.player, change.address, stream.id, &step)
       return nil
     }
-    try parts.edits.prepare(for: frame, from: stream, parts.sessions, &parts.backend, &step)
-    if try parts.answerFromCache(frame, from: stream, &step) { return nil }
-    let isVolunteer = parts.policy.isVolunteer(stream.reign.host)
+    if try guards.takes(request: frame, from: stream, &scene, &step) { return nil }
+    let isVolunteer = guards.policy.isVolunteer(stream.reign.host)
     switch frame.command {
     case Command.userCount:
-      let limit = isVolunteer ? parts.presence.all.count { $0.reign == stream.reign } : .max
-      parts.backend.servers.setUsers(min(try frame.u16(at: 2), UInt16(clamping: limit)), of: stream.id)
-      parts.announceUserCount(&step)
+      let limit = isVolunteer ? scene.presence.all.count { $0.reign == stream.reign } : .max
+      scene.backend.servers.setUsers(min(try frame.u16(at: 2), UInt16(clamping: limit)), of: stream.id)
+      scene.announceUserCount(&step)
     case Command.userList:
-      parts.sessions.receive(
-        users: try UserListFrame(frame).players, from: stream, mayAdopt: !isVolunteer, &parts.backend, &step)
-    case Command.allOffline: parts.sessions.setAllOffline(at: stream.reign, &parts.backend, &step)
-    case Command.authRequest: return try enter(frame, at: stream, &parts, &step)
-    case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &parts, &step)
-    case Command.returnBoundItems:
-      // The answer could come too late, so the member keeps the items.
-      guard !parts.isStopping else { return nil }
-      try parts.edits.add(boundItems: frame, askedIn: stream.reign, &step)
-      parts.advanceEdits(only: .boundItems, &step)
-    case Command.changeServer where try parts.backend.shards.hasMap(ChangeServerFrame(frame).map):
-      return try parts.grantCrossing(frame, from: stream, &step)
+      scene.sessions.receive(
+        users: try UserListFrame(frame).players, from: stream, mayAdopt: !isVolunteer, &scene.backend, &step)
+    case Command.allOffline: scene.sessions.setAllOffline(at: stream.reign, &scene.backend, &step)
+    case Command.authRequest: return try enter(frame, at: stream, &guards, &scene, &step)
+    case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &guards, &scene, &step)
+    case Command.changeServer where try scene.backend.shards.hasMap(ChangeServerFrame(frame).map):
+      return try guards.grantCrossing(frame, from: stream, &scene, &step)
     case Command.changeServer, Command.backToCharSelect:
-      let stated = try withStatedLogin(frame, parts.sessions, isVolunteer: isVolunteer, step.dialect)
+      let stated = try withStatedLogin(frame, scene.sessions, isVolunteer: isVolunteer, step.dialect)
       return stated.asFrame(step.dialect.toCharServer) {
-        parts.take($0, stream: stream.id, reign: stream.reign, &step)
+        guards.take($0, stream: stream.id, reign: stream.reign, &scene, &step)
       } ?? .malformed
     case Command.characterOffline:
       let ids = try frame.subject()
-      if let refusal = parts.take(frame, stream: stream.id, reign: stream.reign, &step) { return refusal }
-      if let account = ids.account, parts.presence.isHere(ids, at: stream.reign) {
-        parts.sessions.left(account, &parts.backend, &step)
+      if let refusal = guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step) { return refusal }
+      if let account = ids.account, scene.presence.isHere(ids, at: stream.reign) {
+        scene.sessions.left(account, &scene.backend, &step)
       }
     default:
-      let isForCharServer = try parts.chat.receive(frame, from: stream.id, hasRelay: stream.hasRelay, &step) {
-        [policy = parts.policy, scene = parts.scene] command in
-        guard case .everyone(let audience) = FrameCatalogue.route(of: command) else { return [] }
-        return policy.readers(of: frame, audience, in: scene)
+      var audience: [StreamID] = []
+      if case .everyone(let readers)? = Chat.mirror(of: frame.command).flatMap(FrameCatalogue.route) {
+        audience = guards.policy.readers(of: frame, readers, in: scene)
       }
-      if isForCharServer { return parts.take(frame, stream: stream.id, reign: stream.reign, &step) }
+      let isForCharServer = try scene.chat.receive(
+        frame, from: stream.id, hasRelay: stream.hasRelay, audience: audience, &step)
+      if isForCharServer { return guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step) }
     }
     return nil
   }
 
-  private mutating func save(_ frame: Frame, from sender: Sender, _ parts: inout BridgeParts, _ step: inout Step)
-    throws(WireError) -> FrameRefusal?
-  {
+  private mutating func save(
+    _ frame: Frame, from sender: Sender, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) throws(WireError) -> FrameRefusal? {
     let save = try SaveFrame(frame)
-    let row = parts.presence.row(of: PlayerIDs(save.player))
+    let row = scene.presence.row(of: PlayerIDs(save.player))
     // The char-server surely writes the save of an offline character only when it is a final one.
     let isOffline = row == nil && sender.stream == nil
     // A final save from an earlier stay must not end the present one.
     var isPlayingOn = false
     if let row, row.state == .playing {
-      isPlayingOn = sender.stream == nil ? parts.backend.shards.isCurrent(row.reign) : row.reign != sender.reign
+      isPlayingOn = sender.stream == nil ? scene.backend.shards.isCurrent(row.reign) : row.reign != sender.reign
     }
     if save.isFinal ? isPlayingOn : isOffline {
       var bytes = [UInt8](frame.bytes)
       bytes[SaveFrame.finalOffset] = save.isFinal ? 0 : 1
-      return bytes.asFrame(.toCharServer) { parts.take($0, stream: sender.stream, reign: sender.reign, &step) }
+      return bytes.asFrame(.toCharServer) { guards.take($0, stream: sender.stream, reign: sender.reign, &scene, &step) }
         ?? .malformed
     }
-    if let refusal = parts.take(frame, stream: sender.stream, reign: sender.reign, &step) { return refusal }
-    parts.policy.learn(save: frame, from: sender.stream, &step)
-    parts.relay.playerSaved(account: save.player.account)
+    if let refusal = guards.take(frame, stream: sender.stream, reign: sender.reign, &scene, &step) { return refusal }
+    guards.policy.learn(save: frame, from: sender.stream, &step)
+    scene.relay.playerSaved(account: save.player.account)
     if sender.stream != nil {
-      parts.sessions.saved(save, at: sender.reign, shards: &parts.backend.shards, &step)
+      scene.sessions.saved(save, at: sender.reign, shards: &scene.backend.shards, &step)
     } else if save.isFinal {
-      parts.sessions.recoveredFinalSave(of: save.player.account, &step)
+      scene.sessions.recoveredFinalSave(of: save.player.account, &step)
     }
     return nil
   }
 
   /// 2b26.
-  private mutating func enter(_ frame: Frame, at stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
-    throws(WireError)
-    -> FrameRefusal?
-  {
+  private mutating func enter(
+    _ frame: Frame, at stream: Downstream, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) throws(WireError) -> FrameRefusal? {
     let request = try AuthRequestFrame(frame)
-    guard !parts.sessions.awaitsSaves(of: request.player.account, parts.backend) else { return .notHere }
+    guard !scene.sessions.awaitsSaves(of: request.player.account, scene.backend) else { return .notHere }
     if request.isAutotrade {
       // The login of another character has closed the account's shop.
-      let latest = parts.policy.accounts[request.player.account]?.player ?? request.player
+      let latest = guards.policy.accounts[request.player.account]?.player ?? request.player
       guard latest == request.player,
-        parts.sessions.mayOpenShop(of: request.player, at: stream.reign, shards: parts.backend.shards)
+        scene.sessions.mayOpenShop(of: request.player, at: stream.reign, shards: scene.backend.shards)
       else { return .notHere }
     }
-    guard let entry = parts.sessions.admit(request, to: stream, cache: parts.backend.cache, &step) else {
-      return parts.take(frame, stream: stream.id, reign: stream.reign, &step)
+    guard let entry = scene.sessions.admit(request, to: stream, cache: scene.backend.cache, &step) else {
+      return guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step)
     }
     step.counters.answeredHere &+= 1
-    if !parts.backend.cache.beginEntry(of: request.player), parts.isLinked {
+    if !scene.backend.cache.beginEntry(of: request.player), scene.isLinked {
       // As the char-server's own entry would, this cancels a kick that has found no player.
-      parts.backend.upstream.link.setOnline(request.player, &step)
+      scene.backend.upstream.link.setOnline(request.player, &step)
     }
-    entry.asFrame(.toMapServer) { parts.deliver(entry: $0, to: stream, &step) }
+    entry.asFrame(.toMapServer) { guards.deliver(entry: $0, to: stream, &scene, &step) }
     // Should this bridge die, the next one refuses saves from before the entry. So the new host keeps them too.
-    for save in parts.backend.upstream.unprovenSaves(of: request.player, goingTo: stream.reign) {
+    for save in scene.backend.upstream.unprovenSaves(of: request.player, goingTo: stream.reign) {
       step.effects.comeAlong.append((stream.id, save.notFinal))
     }
     return nil
@@ -419,25 +421,23 @@ struct HostFrames {
 
   /// 3018: a player wants the storage, or the host says that it is closed.
   private mutating func openGuildStorage(
-    _ frame: Frame, at stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step
-  ) throws(WireError)
-    -> FrameRefusal?
-  {
+    _ frame: Frame, at stream: Downstream, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) throws(WireError) -> FrameRefusal? {
     let (account, guild) = (try frame.u32(at: 2), try frame.u32(at: 6))
     guard account != GuildStorageFrames.nobody else {
-      parts.guildStorages.close(guild, at: stream.reign.shard)
+      scene.guildStorages.close(guild, at: stream.reign.shard)
       return nil
     }
-    guard let player = parts.presence.row(account: account)?.player else { return .notHere }
-    if let obstacle = parts.guildStorages.obstacle(toOpening: guild, parts.sessions.unjudged, parts.backend, &step) {
+    guard let player = scene.presence.row(account: account)?.player else { return .notHere }
+    if let obstacle = scene.guildStorages.obstacle(toOpening: guild, scene.sessions.unjudged, scene.backend, &step) {
       step.counters.answeredHere &+= 1
-      if let name = parts.policy.accounts.record(of: PlayerIDs(player))?.name, !name.isEmpty {
+      if let name = guards.policy.accounts.record(of: PlayerIDs(player))?.name, !name.isEmpty {
         step.whisper(obstacle, from: "Guild storage", to: name, at: stream.id)
       }
       return nil
     }
-    if let refusal = parts.take(frame, stream: stream.id, reign: stream.reign, &step) { return refusal }
-    parts.guildStorages.asked(for: guild, by: stream, &step)
+    if let refusal = guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step) { return refusal }
+    scene.guildStorages.asked(for: guild, by: stream, &step)
     return nil
   }
 }

@@ -8,53 +8,56 @@ package import Wire
 package struct Multiplexer {
   package private(set) var counters: MultiplexerCounters = MultiplexerCounters()
 
-  private(set) var parts: BridgeParts
+  private(set) var scene: Scene
+  private(set) var guards: Safeguards
+  private var doorRequests: DoorRequests
   private var dialect: LinkDialect = .stock
   private var hosts: HostFrames = HostFrames()
   private var charServer: CharServerFrames = CharServerFrames()
-  /// The bridge has stopped serving before a commit. An attachment that is restored afterwards may exist only on this host.
-  private var hasPausedBeforeCommit: Bool = false
-  private var isOnlyBridge: Bool = false
 
-  package init(settings: MultiplexerSettings) { parts = BridgeParts(settings: settings) }
+  package init(settings: MultiplexerSettings) {
+    (scene, guards) = (Scene(settings: settings), Safeguards(settings: settings))
+    doorRequests = DoorRequests(settings: settings)
+  }
 
-  package var settings: MultiplexerSettings { parts.settings }
+  package var settings: MultiplexerSettings { scene.settings }
   package var refusals: LastRefusals { hosts.lastRefusals }
-  package var relay: RelaySight { parts.relay.sight(parts.backend.servers) }
-  package var firewall: Firewall { parts.gate.firewall }
+  package var relay: RelaySight { scene.relay.sight(scene.backend.servers) }
+  package var firewall: Firewall { guards.gate.firewall }
   /// Those for whom an answer with value waits.
-  package var owedCharacters: [UInt32] { parts.answers.characters }
+  package var owedCharacters: [UInt32] { guards.paid.answers.characters }
   /// Lists of guild-bound items that are on their way to a storage, of which the next bridge would know nothing.
   package var pendingItemReturns: Int {
-    parts.guildStorages.pendingItemReturns + parts.backend.upstream.requests.count(of: .boundItems)
+    scene.guildStorages.pendingItemReturns + scene.backend.upstream.requests.count(of: .boundItems)
   }
+  private var hasUncommittedAttachment: Bool { guards.paid.answers.awaitsCommit(in: scene.backend.tickets) }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func repeatedRefusals(at time: UInt64) -> [RepeatedRefusals.Entry] {
-    hosts.repeatedRefusals.lasting(at: time, parts.backend.servers)
+    hosts.repeatedRefusals.lasting(at: time, scene.backend.servers)
   }
 
-  package func mayEdit(account: UInt32) -> Bool { parts.edits.isPermitted(for: account) }
+  package func mayEdit(account: UInt32) -> Bool { guards.edits.isPermitted(for: account) }
 
   package func changedVariables(_ sweep: inout VariableSweep) -> [SharedVariable] {
-    parts.relay.variables.advance(&sweep)
+    scene.relay.variables.advance(&sweep)
   }
 
-  package var isAtWar: Bool { parts.relay.variables.shelf.singles.contains(where: \.isRunningWar) }
+  package var isAtWar: Bool { scene.relay.variables.shelf.singles.contains(where: \.isRunningWar) }
 
   /// Whether a mail's content may be neither in the database nor among the kept answers.
   func hasMailInFlight(in reigns: [Reign]) -> Bool {
-    hosts.hasParkedMail || parts.attachments.contains { reigns.contains($0.reign) } || !parts.claims.isIdle
+    hosts.hasParkedMail || guards.paid.unsaved.contains { reigns.contains($0.reign) } || !guards.paid.claims.isIdle
   }
 
   /// Whether the char-server's next bytes answer every open keepalive, so that it has read all before them.
   func areKeepalivesAnswered(by pieces: [[UInt8]]) -> Bool {
-    let unanswered: Int = parts.backend.upstream.requests.count(of: .keepalive)
+    let unanswered: Int = scene.backend.upstream.requests.count(of: .keepalive)
     return unanswered > 0 && charServer.countKeepaliveAnswers(in: pieces, dialect: dialect) >= unanswered
   }
 
   func isFenceOverdue(on connection: UInt32, at time: UInt64) -> Bool {
-    parts.backend.upstream.link.connection == connection && parts.backend.upstream.link.isLastAnswerOverdue(at: time)
+    scene.backend.upstream.link.connection == connection && scene.backend.upstream.link.isLastAnswerOverdue(at: time)
   }
 
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
@@ -62,35 +65,35 @@ package struct Multiplexer {
     var step = Step(now: now, dialect: dialect, counters: counters, effects: consume effects)
     let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
-    parts.gate.advance(&parts.sessions, &parts.backend, &step)
+    guards.advanceFirewall(&scene, &step)
     if step.wakesDoors || step.wakesMapServers || step.effects.presence.count > changedRows {
-      SaveDecisions.dropSuperseded(&parts, &step)
+      SaveDecisions.dropSuperseded(&scene, &step)
     }
     if step.wakesMapServers {
       settleMapServers(&step)
-      SaveKeeping.resumeLoads(&parts, &step)
+      guards.resumeLoads(&scene, &step)
     }
-    if parts.backend.upstream.needsFlush { parts.flush(&step) }
+    if scene.backend.upstream.needsFlush { scene.flush(&step) }
     if step.wakesDoors || step.wakesMapServers || step.hasProvenSaves {
-      parts.sessions.finishLogouts(&parts.backend, &step)
-      parts.advanceEdits(&step)
+      scene.sessions.finishLogouts(&scene.backend, &step)
+      guards.advanceEdits(&scene, &step)
     }
-    if step.hasProvenSaves { hosts.retryCustomEntries(&parts, &step) }
-    parts.guildStorages.advance(parts.sessions.unjudged, &parts.backend, &step)
-    parts.doorRequests.answerDoors(&parts.sessions, &parts.backend, &step)
+    if step.hasProvenSaves { hosts.retryCustomEntries(&guards, &scene, &step) }
+    scene.guildStorages.advance(scene.sessions.unjudged, &scene.backend, &step)
+    doorRequests.answerDoors(&scene.sessions, &scene.backend, &step)
     for answer in step.effects.doors[answeredDoors...] {
       guard case .route(let reign, _) = answer.verdict else { continue }
-      parts.policy.noteRoute(of: answer.door, to: reign.host, sessions: parts.sessions, &step)
+      guards.policy.noteRoute(of: answer.door, to: reign.host, sessions: scene.sessions, &step)
     }
     for index in changedRows..<step.effects.presence.count {
-      if case .removed(let account) = step.effects.presence[index] { parts.relay.playerLeft(account: account, &step) }
+      if case .removed(let account) = step.effects.presence[index] { scene.relay.playerLeft(account: account, &step) }
     }
-    if parts.backend.upstream.needsFlush, let connection = parts.backend.upstream.link.connection {
+    if scene.backend.upstream.needsFlush, let connection = scene.backend.upstream.link.connection {
       step.schedule(.flush, after: 0, token: connection)
     }
-    for shard in step.leftShards { parts.sessions.unjudged.advanceMark(of: shard, in: parts.backend.shards, &step) }
-    parts.askForRosters(&step)
-    parts.gate.observe(since: mark, after: input, parts.sessions, parts.backend, &step)
+    for shard in step.leftShards { scene.sessions.unjudged.advanceMark(of: shard, in: scene.backend.shards, &step) }
+    guards.askForRosters(scene, &step)
+    guards.observe(since: mark, after: input, scene, &step)
     counters = step.counters
     effects = step.effects
   }
@@ -104,123 +107,99 @@ package struct Multiplexer {
     switch input {
     case .active(let isActive): setActive(isActive, &step)
     case .stall(let span):
-      parts.backend.upstream.link.excuseSilence(for: span, at: step.time)
-      parts.backend.upstream.checks.postponeDeadlines(by: span)
+      scene.backend.upstream.link.excuseSilence(for: span, at: step.time)
+      scene.backend.upstream.checks.postponeDeadlines(by: span)
       hosts.postponeParked(by: span, &step)
-    case .fence: parts.backend.upstream.fence(&step)
+    case .fence: scene.backend.upstream.fence(&step)
     case .dialect(let dialect): self.dialect = dialect
     case .worldRules(let rules):
-      parts.relay.adopt(rules, at: step.time)
-      parts.policy.adopt(rules, shards: parts.backend.shards)
-    case .world(let world): parts.backend.shards.adopt(world)
-    case .host(let host, let trust): parts.policy.describe(host, as: trust)
+      scene.relay.adopt(rules, at: step.time)
+      guards.policy.adopt(rules, shards: scene.backend.shards)
+    case .world(let world): scene.backend.shards.adopt(world)
+    case .host(let host, let trust): guards.policy.describe(host, as: trust)
     case .owner(let shard, let reign): setOwner(of: shard, to: reign, &step)
     case .gone(let reign): mapServerGone(reign, &step)
     case .ending(let reign):
       guard isActive, owner(of: reign.shard) == reign else { return }
-      let wait = parts.backend.shards[reign.shard].isGone ? settings.moveWait : settings.endingWait
-      parts.backend.shards.update(reign.shard) { $0.ending = (reign, step.time &+ wait) }
+      let wait = scene.backend.shards[reign.shard].isGone ? settings.moveWait : settings.endingWait
+      scene.backend.shards.update(reign.shard) { $0.ending = (reign, step.time &+ wait) }
     case .restore(let rows):
-      parts.sessions.restore(rows, shards: &parts.backend.shards, &step)
-      parts.policy.inherit(rows, sessions: parts.sessions, &step)
-      parts.announceUsers(&step)
+      scene.sessions.restore(rows, shards: &scene.backend.shards, &step)
+      guards.policy.inherit(rows, sessions: scene.sessions, &step)
+      guards.resume(&scene, &step)
     case .restoreHolder(let character, let reign):
-      parts.sessions.restoreHolder(of: character, reign, shards: &parts.backend.shards)
+      scene.sessions.restoreHolder(of: character, reign, shards: &scene.backend.shards)
     case .restoreCastle(let castle, let shard): hosts.restore(castle: castle, conqueredIn: shard)
-    case .restoreGuildStorage(let guild, let shard): parts.guildStorages.restore(guild, heldBy: shard)
-    case .restoreAccount(let record): parts.policy.restore(record)
-    case .restoreLogins(let known): parts.doorRequests.restore(known, &parts.sessions, &step)
+    case .restoreGuildStorage(let guild, let shard): scene.guildStorages.restore(guild, heldBy: shard)
+    case .restoreAccount(let record): guards.policy.restore(record)
+    case .restoreLogins(let known): doorRequests.restore(known, &scene.sessions, &step)
     case .handled(let reign, let sequence):
-      parts.sessions.noteInheritance()
-      parts.backend.shards.setHandled(sequence, of: reign)
+      scene.sessions.noteInheritance()
+      scene.backend.shards.setHandled(sequence, of: reign)
     case .written(let reign, let sequence, let targets): hosts.restore(writtenOf: reign, sequence, except: targets)
     case .chosen(let player, let map, let isExposed):
-      parts.sessions.choose(map, for: player)
-      parts.policy.noteChoice(for: player, isExposed: isExposed)
+      scene.sessions.choose(map, for: player)
+      guards.policy.noteChoice(for: player, isExposed: isExposed)
     case .door(let door, let report):
       guard isActive else { return }
-      parts.policy.receive(report, of: door, sessions: parts.sessions, &step)
-      parts.doorRequests.receive(report, of: door, &parts.sessions, &parts.backend, &step)
-      if case .intent = report { hosts.retryParked(&parts, &step) }
-    case .doorsGone(let host): parts.doorRequests.closeDoors(of: host, &parts.sessions, &parts.backend, &step)
+      guards.policy.receive(report, of: door, sessions: scene.sessions, &step)
+      doorRequests.receive(report, of: door, &scene.sessions, &scene.backend, &step)
+      if case .intent = report { hosts.retryParked(&guards, &scene, &step) }
+    case .doorsGone(let host): doorRequests.closeDoors(of: host, &scene.sessions, &scene.backend, &step)
     case .closeGame:
-      parts.backend.upstream.isGameClosed = true
-      parts.doorRequests.refuseAllDoors(&parts.sessions, &step)
-    case .doorLost(let door): parts.doorRequests.giveUp(door, &parts.sessions, &parts.backend, &step)
+      scene.backend.upstream.isGameClosed = true
+      doorRequests.refuseAllDoors(&scene.sessions, &step)
+    case .doorLost(let door): doorRequests.giveUp(door, &scene.sessions, &scene.backend, &step)
     case .vacate(let door, let atOnce):
-      parts.doorRequests.vacate(door, atOnce: atOnce, &parts.sessions, parts.backend, &step)
+      doorRequests.vacate(door, atOnce: atOnce, &scene.sessions, scene.backend, &step)
     case .nextDoor(let door, let next):
-      parts.doorRequests.decide(door, next: next, &parts.sessions, &parts.backend, &step)
+      doorRequests.decide(door, next: next, &scene.sessions, &scene.backend, &step)
     case .upstreamOpened:
       // The attachment is back in its mail. A mark now could lose it, and without one its player could ask again.
-      guard !parts.hasUncommittedAttachment else { return charServer.reset(&parts, &step) }
-      charServer.closeUpstream(&parts, &step)
-      parts.backend.upstream.open(&step)
-    case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &parts, &step)
-    case .upstreamClosed: charServer.closeUpstream(&parts, &step)
+      guard !hasUncommittedAttachment else { return charServer.reset(&guards, &scene, &step) }
+      charServer.closeUpstream(&guards, &scene, &step)
+      scene.backend.upstream.open(&step)
+    case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &guards, &scene, &step)
+    case .upstreamClosed: charServer.closeUpstream(&guards, &scene, &step)
     case .probeServers:
       guard isLinked, isActive else { return }
       charServer.probeServers(&step)
-      SaveKeeping.tick(&parts, &step)
-      hosts.retryCustomEntries(&parts, &step)
-      parts.advanceEdits(only: .atCharacterSelect, &step)
-    case .editWanted(let account):
-      parts.edits.askPermission(for: account, &step)
-      parts.advanceEdits(only: .atCharacterSelect, &step)
-    case .keptSaves(let order): SaveDecisions.obey(order, &hosts, &parts, &step)
-    case .databaseMayHaveRestarted: parts.backend.upstream.link.doubtDatabaseConnections()
-    case .storedMail(let stamps):
-      parts.backend.upstream.storedMail.noteRead(stamps, at: step.now.wall)
-      if settings.isDatabaseReplicated { parts.attachments = UnsavedAttachments() }
-    case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &parts, &step)
-    case .hostBegins(let host): parts.backend.shards.makeRoom(for: host)
+      SaveKeeping.tick(guards.policy, &scene, &step)
+      guards.resumeLoads(&scene, &step)
+      hosts.retryCustomEntries(&guards, &scene, &step)
+      guards.advanceEdits(only: .atCharacterSelect, &scene, &step)
+    case .editWanted, .firewall, .stopMerging, .committed, .onlyBridge, .storedMail, .restoreAnswer, .unverifiedAnswer,
+      .restoreCreationMark, .restoreFinishedMail:
+      guards.handle(input, &scene, &step)
+    case .keptSaves(let order): hosts.obey(order, &guards, &scene, &step)
+    case .databaseMayHaveRestarted: scene.backend.upstream.link.doubtDatabaseConnections()
+    case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &guards, &scene, &step)
+    case .hostBegins(let host): scene.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):
       openStream(Downstream(id: id, reign: reign, process: process, door: door), &step)
     case .streamExtended(let id, let isLogged, let hasRelay, let allowsMerging):
-      parts.backend.servers.noteExtension(
-        of: id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging, shards: &parts.backend.shards)
-    case .stopMerging:
-      parts.isStopping = true
-      parts.edits.forgetBoundItems()
-    case .sync: parts.backend.upstream.sync(&step)
-    case .relay(let message, let id): parts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &step)
-    case .restoreMark(let shard, let mark): parts.sessions.unjudged.restore(mark, of: shard)
-    case .restoreCreationMark(let shard, let mark): parts.creations.restore(mark, of: shard)
-    case .unverifiedAnswer(let number, let character): parts.answers.noteUnverified(number, of: character)
-    case .onlyBridge(let isOnly):
-      isOnlyBridge = isOnly
-      parts.claims.isExclusive = isOnly || settings.isDatabaseReplicated
-    case .committed(let ticket):
-      parts.backend.tickets.noteCommit(through: ticket)
-      AnswerDelivery.releaseAttachments(&parts, &step)
-      parts.advanceEdits(&step)
-      AnswerDelivery.releaseRefunds(&parts, &step)
-      parts.claims.advance(&parts.answers, &parts.backend, &step)
-    case .restoreAnswer(let answer):
-      parts.claims.restore(answer)
-      parts.answers.restore(answer)
-      answer.frame.asFrame(.toMapServer) {
-        parts.backend.upstream.storedMail.note(answer: $0, &step)
-      }
-    case .restoreFinishedMail(let mail, let serial):
-      parts.backend.upstream.storedMail.restore(finished: mail, serial: serial)
-    case .restoreVariable(let variable): parts.relay.restore(variable)
+      scene.backend.servers.noteExtension(
+        of: id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging, shards: &scene.backend.shards)
+    case .sync: scene.backend.upstream.sync(&step)
+    case .relay(let message, let id):
+      hosts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &guards, &scene, &step)
+    case .restoreMark(let shard, let mark): scene.sessions.unjudged.restore(mark, of: shard)
+    case .restoreVariable(let variable): scene.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       step.sequence = sequence
-      hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &parts, &step)
+      hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &guards, &scene, &step)
     case .leftSave(let bytes, let reign, let sequence, let mayCheckMail):
       step.sequence = sequence
-      hosts.recover(bytes, of: reign, sequence: sequence, mayCheckMail: mayCheckMail, &parts, &step)
+      hosts.recover(bytes, of: reign, sequence: sequence, mayCheckMail: mayCheckMail, &guards, &scene, &step)
     case .caughtUp(let reign):
-      guard owner(of: reign.shard) == reign, !parts.backend.shards[reign.shard].isFull else { return }
-      parts.backend.shards.update(reign.shard) { $0.isCaughtUp = true }
+      guard owner(of: reign.shard) == reign, !scene.backend.shards[reign.shard].isFull else { return }
+      scene.backend.shards.update(reign.shard) { $0.isCaughtUp = true }
       step.leftShards.append(reign.shard)
       step.wakesDoors = true
     case .streamClosed(let id):
-      guard parts.backend.servers[id] != nil else { return }
-      parts.backend.servers.close(id, shards: &parts.backend.shards, &step)
-      parts.announceUserCount(&step)
-    case .firewall(let input): parts.gate.obey(input, &parts.sessions, &parts.backend, &step)
+      guard scene.backend.servers[id] != nil else { return }
+      scene.backend.servers.close(id, shards: &scene.backend.shards, &step)
+      scene.announceUserCount(&step)
     case .deadline(let timer): fire(timer, &step)
     }
   }
@@ -229,100 +208,90 @@ package struct Multiplexer {
     guard let kind = MultiplexerTimer(rawValue: timer.kind) else { return }
     switch kind {
     case .door, .doorsKnown, .crossing, .doorAway, .doorChange:
-      parts.doorRequests.fire(kind, subject: timer.subject, &parts.sessions, &parts.backend, &step)
-    case .parked: hosts.retryParked(&parts, &step)
+      doorRequests.fire(kind, subject: timer.subject, &scene.sessions, &scene.backend, &step)
+    case .parked: hosts.retryParked(&guards, &scene, &step)
     case .round: step.wakesMapServers = true
-    case _ where timer.token != parts.backend.upstream.link.connection: break
-    case .flush: parts.flush(&step)
+    case _ where timer.token != scene.backend.upstream.link.connection: break
+    case .flush: scene.flush(&step)
     case .lastRead: step.schedule(.leftovers, after: UpstreamLink.lastReadTime, token: timer.token)
     case .keepalive, .proof, .leftovers:
-      if !parts.backend.upstream.isAlive(after: kind, isActive: isActive, &step) {
-        charServer.giveUpUpstream(.upstreamSilent, &parts, &step)
+      if !scene.backend.upstream.isAlive(after: kind, isActive: isActive, &step) {
+        charServer.giveUpUpstream(.upstreamSilent, &guards, &scene, &step)
       }
     }
   }
 
   private mutating func setActive(_ active: Bool, _ step: inout Step) {
     guard active != isActive else { return }
-    parts.backend.shards.isActive = active
-    // Under another bridge, a character can marry or make friends again, which a repetition would undo.
-    if !isOnlyBridge { parts.edits.forgetEndedRelations() }
+    scene.backend.shards.isActive = active
     guard !active else {
-      parts.sessions.activate(at: step.time)
-      if hasPausedBeforeCommit { AnswerDelivery.holdRestoredAttachments(&parts, &step) }
-      if parts.hasUncommittedAttachment { charServer.reset(&parts, &step) }
+      scene.sessions.activate(at: step.time)
+      guards.beginServing(&scene, &step)
+      if hasUncommittedAttachment { charServer.reset(&guards, &scene, &step) }
       // The char-server counts the players as the other bridge's until this one names them.
-      return parts.announceUsers(&step)
+      return guards.resume(&scene, &step)
     }
-    parts.sessions.stopServing()
-    parts.doorRequests = DoorRequests(settings: parts.settings)
-    parts.guildStorages.stopServing(&step)
-    parts.attachments = UnsavedAttachments()
-    let dropsAttachment: Bool = parts.answers.hasHeld
-    hasPausedBeforeCommit = parts.hasUncommittedAttachment
-    parts.answers = KeptAnswers()
-    parts.edits.stopServing()
-    AnswerDelivery.recordRefunds(&parts, &step)
-    parts.creations.stopServing()
-    parts.claims.stopServing()
-    parts.postponedLoads = PostponedLoads()
-    parts.relay = Relay()
+    scene.sessions.stopServing()
+    doorRequests = DoorRequests(settings: scene.settings)
+    scene.guildStorages.stopServing(&step)
+    let dropsAttachment: Bool = guards.paid.answers.hasHeld
+    guards.stopServing(scene, &step)
+    scene.relay = Relay()
     hosts.stopServing()
-    parts.policy.forgetPlayers()
-    parts.backend.cache.forgetAll()
-    parts.backend.shards.forgetHandled()
-    parts.backend.upstream.stopServing(&step)
+    scene.backend.cache.forgetAll()
+    scene.backend.shards.forgetHandled()
+    scene.backend.upstream.stopServing(&step)
     // Its write may be lost, and only a new link puts it back into its mail.
-    if dropsAttachment, isLinked { charServer.reset(&parts, &step) }
+    if dropsAttachment, isLinked { charServer.reset(&guards, &scene, &step) }
   }
 
   private mutating func setOwner(of shard: ShardID, to reign: Reign?, _ step: inout Step) {
     step.wakesDoors = true
     let old = owner(of: shard)
     // A crossing can be answered before the next owner has caught up, and the mark stands still until then.
-    if isActive, old != reign { parts.sessions.unjudged.advanceMark(of: shard, in: parts.backend.shards, &step) }
-    guard parts.backend.shards.setOwner(of: shard, to: reign) else { return }
-    if old?.host != reign?.host { parts.policy.ownerChanged(of: shard) }
-    parts.backend.servers.followOwners(in: parts.backend.shards)
+    if isActive, old != reign { scene.sessions.unjudged.advanceMark(of: shard, in: scene.backend.shards, &step) }
+    guard scene.backend.shards.setOwner(of: shard, to: reign) else { return }
+    if old?.host != reign?.host { guards.policy.ownerChanged(of: shard) }
+    scene.backend.servers.followOwners(in: scene.backend.shards)
     if let old, old.host != reign?.host {
-      parts.sessions.endPlayers(of: old, &parts.backend, &step)
+      scene.sessions.endPlayers(of: old, &scene.backend, &step)
     } else {
-      parts.sessions.followOwner(of: shard, shards: parts.backend.shards, &step)
+      scene.sessions.followOwner(of: shard, shards: scene.backend.shards, &step)
     }
   }
 
   private mutating func mapServerGone(_ reign: Reign, _ step: inout Step) {
     guard owner(of: reign.shard) == reign else { return }
-    parts.backend.shards.update(reign.shard) { ($0.isGone, $0.unresent, $0.ending) = (true, nil, nil) }
+    scene.backend.shards.update(reign.shard) { ($0.isGone, $0.unresent, $0.ending) = (true, nil, nil) }
     step.wakesDoors = true
-    step.effects.closedStreams += parts.backend.servers.all.filter { $0.reign == reign && $0.phase >= .serving }.map(
+    step.effects.closedStreams += scene.backend.servers.all.filter { $0.reign == reign && $0.phase >= .serving }.map(
       \.id)
-    parts.sessions.endPlayers(of: reign, &parts.backend, &step)
+    scene.sessions.endPlayers(of: reign, &scene.backend, &step)
   }
 
   private mutating func openStream(_ stream: Downstream, _ step: inout Step) {
-    guard parts.policy.mayServe(stream.reign.shard, host: stream.reign.host) else {
+    guard guards.policy.mayServe(stream.reign.shard, host: stream.reign.host) else {
       return hosts.refuseForClass(stream, &step)
     }
-    guard let reign = parts.backend.servers.open(stream, shards: &parts.backend.shards, &step),
-      parts.backend.shards.isCurrent(reign)
+    guard let reign = scene.backend.servers.open(stream, shards: &scene.backend.shards, &step),
+      scene.backend.shards.isCurrent(reign)
     else { return }
     // A host that has lost count goes on from the acknowledged sequence.
-    parts.backend.upstream.acknowledge(reign, shards: parts.backend.shards, &step)
+    scene.backend.upstream.acknowledge(reign, shards: scene.backend.shards, &step)
   }
 
   private mutating func settleMapServers(_ step: inout Step) {
-    parts.backend.servers.settle(
-      shards: &parts.backend.shards, upstream: parts.backend.upstream, quarantined: firewall.quarantined, &step
+    scene.backend.servers.settle(
+      shards: &scene.backend.shards, upstream: scene.backend.upstream, quarantined: firewall.quarantined, &step
     ) { stream, step in
-      parts.guildStorages.askHost(of: stream, &step)
-      parts.relay.admit(stream, trustClass: parts.policy.trust(in: stream.reign.host).trustClass, &step)
+      scene.guildStorages.askHost(of: stream, &step)
+      scene.relay.admit(stream, trustClass: guards.policy.trust(in: stream.reign.host).trustClass, &step)
     }
-    for stream in parts.backend.servers.takeWithdrawn() { parts.chat.forget(stream, &step) }
-    let joined = parts.relay.follow(parts.backend.servers, parts.policy, quarantined: firewall.quarantined, &step)
-    AnswerDelivery.serversJoin(joined, &parts, &step)
-    parts.backend.upstream.link.announceMaps(of: parts.backend.shards, &step)
-    parts.reviewRounds(&step)
-    parts.sessions.releaseHolders(parts.backend, &step)
+    for stream in scene.backend.servers.takeWithdrawn() { scene.chat.forget(stream, &step) }
+    let joined = scene.relay.follow(scene.backend.servers, guards.policy, quarantined: firewall.quarantined, &step)
+    guards.serversJoin(joined, scene, &step)
+    scene.backend.upstream.link.announceMaps(of: scene.backend.shards, &step)
+    guards.reviewRounds(&scene.backend, &step)
+    scene.sessions.releaseHolders(scene.backend, &step)
   }
 }

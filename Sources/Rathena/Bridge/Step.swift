@@ -114,18 +114,6 @@ enum MultiplexerTimer: UInt8 {
   case lastRead
 }
 
-/// The servers on both sides of the bridge, which sessions act on.
-struct Backend {
-  var shards: ShardTable = ShardTable()
-  var servers: MapServers
-  var upstream: Upstream
-  var cache: CharacterCache = CharacterCache()
-  var tickets: CommitTickets = CommitTickets()
-
-  /// Some outbox may have saves of players who have gone on since.
-  var oweSaves: Bool { shards.oweSaves || upstream.checks.hasRejections }
-}
-
 extension [UInt8] {
   /// Reads a frame that the bridge has made or kept.
   @discardableResult

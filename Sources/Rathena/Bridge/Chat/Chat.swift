@@ -15,30 +15,39 @@ struct Chat {
 
   mutating func charServerLost() { (whispers, clans) = (Whispers(), ClanCounts()) }
 
+  /// The command with which other map-servers hear of this one. Nil if they do not.
+  static func mirror(of command: UInt16) -> UInt16? {
+    switch command {
+    case Command.announcement, Command.itemAnnouncement, Command.partyMessage, Command.guildMessage,
+      Command.clanMessage:
+      Command.mirrored(command)
+    case Command.clanJoined, Command.clanLeft: Command.clanCount
+    default: nil
+    }
+  }
+
   /// Handles a frame of a map-server, and returns whether it goes on to the char-server.
   ///
   /// - Parameters:
   ///   - hasRelay: the sender runs a clock event only if no other map-server does, so a repeated text is intended.
-  ///   - audience: the map-servers that may read the relayed frame with this command.
+  ///   - audience: the map-servers that may read the frame's `mirror`.
   mutating func receive(
-    _ frame: Frame, from sender: StreamID, hasRelay: Bool, _ step: inout Step, audience: (UInt16) -> [StreamID]
+    _ frame: Frame, from sender: StreamID, hasRelay: Bool, audience: [StreamID], _ step: inout Step
   ) throws(WireError) -> Bool {
     switch frame.command {
     case Command.whisper: whispers.asked(try frame.bytes(at: 8, count: 24), by: sender)
     case Command.whisperResult:
       return whispers.answered(try frame.u32(at: 2), by: sender, isNotHere: try frame.u8(at: 6) == 1)
     case Command.announcement where !hasRelay && announcements.isRepeated(frame, by: sender, at: step.time): break
-    case Command.announcement, Command.itemAnnouncement, Command.partyMessage, Command.guildMessage,
-      Command.clanMessage:
-      let relayed = Command.mirrored(frame.command)
-      step.counters.mirrored &+= 1
-      step.send(to: audience(relayed).filter { $0 != sender }, upTo: frame.count) { $0.frame(frame, command: relayed) }
     case Command.clanJoined, Command.clanLeft:
       let clan = try frame.u32(at: 2)
       guard let members = clans.change(clan, joined: frame.command == Command.clanJoined) else { break }
       step.counters.mirrored &+= 1
-      step.send(to: audience(Command.clanCount).filter { $0 != sender }, upTo: 8) { $0.clanCountFrame(clan, members) }
-    default: break
+      step.send(to: audience.filter { $0 != sender }, upTo: 8) { $0.clanCountFrame(clan, members) }
+    default:
+      guard let relayed = Chat.mirror(of: frame.command) else { break }
+      step.counters.mirrored &+= 1
+      step.send(to: audience.filter { $0 != sender }, upTo: frame.count) { $0.frame(frame, command: relayed) }
     }
     return true
   }

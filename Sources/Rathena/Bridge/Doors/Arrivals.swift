@@ -92,10 +92,10 @@ struct Arrivals {
 
   /// Once a second. A login that meets a known outage says nothing about its door.
   mutating func tick(_ multiplexer: Multiplexer, hasOutage: Bool, _ mesh: any MeshView) {
-    let (time, sessions) = (mesh.now.monotonic, multiplexer.parts.sessions.doors)
+    let (time, sessions) = (mesh.now.monotonic, multiplexer.scene.sessions.doors)
     for (account, way) in ways.sorted(by: { $0.key < $1.key }) {
       let session = way.session.flatMap { sessions[$0] }
-      let isMapDown = way.map.map { multiplexer.parts.backend.shards.readyReign(of: $0, at: time) == nil } ?? false
+      let isMapDown = way.map.map { multiplexer.scene.backend.shards.readyReign(of: $0, at: time) == nil } ?? false
       if let session, session.enteredAt != 0 {
         arrive(account)
       } else if hasOutage || isMapDown || !mesh.isAlive(way.host) || way.session != nil && session == nil {

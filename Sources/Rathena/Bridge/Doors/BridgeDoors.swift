@@ -47,8 +47,8 @@ struct BridgeDoors {
   mutating func note(_ answers: [DoorAnswer], _ multiplexer: Multiplexer, at time: UInt64) {
     for answer in answers {
       guard case .redirect(let address, _) = answer.verdict,
-        let player = multiplexer.parts.sessions.doors[answer.door]?.player,
-        let host = multiplexer.parts.sessions.changes.target(of: player)
+        let player = multiplexer.scene.sessions.doors[answer.door]?.player,
+        let host = multiplexer.scene.sessions.changes.target(of: player)
       else { continue }
       arrivals.noteChange(of: player.key.account, to: host, address, at: time)
     }

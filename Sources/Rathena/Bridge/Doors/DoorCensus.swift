@@ -9,7 +9,7 @@ struct DoorCensus {
 
   /// - Parameter movingShards: their players are about to re-enter anyway, and change doors then.
   init(of host: HostID, _ choice: DoorChoice, movingShards: Set<ShardID>) {
-    let sessions = choice.multiplexer.parts.sessions
+    let sessions = choice.multiplexer.scene.sessions
     let isStopping = choice.directory.state(of: host) == .stopping
     var openDoors: [PlayerSide: [DoorAddress]] = [:]
     clearance.moving = sessions.changes.count(fromOrTo: host)

@@ -67,7 +67,7 @@ struct DoorChoice {
   /// Whole players per Mbit/s of upload.
   private func load(of door: DoorAddress) -> Int {
     let upload = min(directory.upload(of: door.host)?.megabits ?? DoorChoice.usualUpload, DoorChoice.greatestUpload)
-    return multiplexer.parts.sessions.doors.count(at: door.host) / max(1, Int(upload))
+    return multiplexer.scene.sessions.doors.count(at: door.host) / max(1, Int(upload))
   }
 
   private func best(of candidates: [DoorAddress], for account: UInt32, owner: HostID?) -> DoorAddress? {

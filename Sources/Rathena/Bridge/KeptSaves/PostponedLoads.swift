@@ -13,13 +13,22 @@ struct PostponedLoads {
 
   private var loads: [SaveTarget: [Load]] = [:]
 
-  /// The saves whose data this answer loads.
-  static func target(of answer: Frame, for player: PlayerKey) -> SaveTarget? {
-    switch answer.command {
-    case Command.storage: SaveTarget(Command.saveStorage, of: player.character)
-    case Command.registry: SaveTarget(Command.saveRegistry, of: player.character)
-    default: nil
+  /// True if the answer loads something that is older than a rejected save.
+  mutating func takes(_ answer: Frame, _ route: AnswerRoute, _ scene: Scene, _ step: inout Step) -> Bool {
+    guard scene.backend.upstream.checks.hasRejections, case .account(let offset) = route,
+      let account = try? answer.u32(at: offset), let row = scene.presence.row(account: account),
+      answer.command == Command.storage || answer.command == Command.registry
+    else { return false }
+    let save: UInt16 = answer.command == Command.storage ? Command.saveStorage : Command.saveRegistry
+    let target = SaveTarget(save, of: row.player.character)
+    guard scene.backend.upstream.checks.isRejected(target) else { return false }
+    // A host asks again on each new stream.
+    if let request = scene.backend.upstream.requests.question(repeating: answer),
+      let stream = scene.backend.shards.servingStream(of: row.reign)
+    {
+      postpone(Load(request: request, stream: stream), for: target, &step)
     }
+    return true
   }
 
   mutating func postpone(_ load: Load, for target: SaveTarget, _ step: inout Step) {

@@ -9,65 +9,70 @@ package enum KeptSaveOrder: Hashable, Sendable {
 
 /// Decides which refused saves are kept, and ends their wait when a newer save or the operator has decided.
 enum SaveDecisions {
-  static func dropSuperseded(_ parts: inout BridgeParts, _ step: inout Step) {
-    for account in parts.sessions.unjudged.superseded(by: parts.presence, parts.backend.shards) {
-      drop(of: account, &parts, &step) { !$0.isOfKnownStay }
+  /// Takes a save through the policy and the firewall.
+  typealias HandIn = (UnjudgedSaves.Save, inout Scene, inout Step) -> FrameRefusal?
+
+  static func dropSuperseded(_ scene: inout Scene, _ step: inout Step) {
+    for account in scene.sessions.unjudged.superseded(by: scene.presence, scene.backend.shards) {
+      drop(of: account, &scene, &step) { !$0.isOfKnownStay }
     }
   }
 
   /// The holder has made this save under the present bridge, so it is the newest.
-  static func dropSuperseded(byStorage save: Frame, _ parts: inout BridgeParts, _ step: inout Step) {
+  static func dropSuperseded(byStorage save: Frame, _ scene: inout Scene, _ step: inout Step) {
     guard let target = SaveTarget(save) else { return }
-    drop(of: target.owner, &parts, &step) { $0.target == target }
+    drop(of: target.owner, &scene, &step) { $0.target == target }
   }
 
   /// A save that has passed replaces the earlier ones of its host and shard.
-  static func dropSuperseded(by save: Frame, of reign: Reign, _ parts: inout BridgeParts, _ step: inout Step) {
-    guard !parts.sessions.unjudged.cases.isEmpty, let target = SaveTarget(save), let kind = SaveKind(save)?.replaced
+  static func dropSuperseded(
+    by save: Frame, of reign: Reign, _ policy: Policy, _ scene: inout Scene, _ step: inout Step
+  ) {
+    guard !scene.sessions.unjudged.cases.isEmpty, let target = SaveTarget(save), let kind = SaveKind(save)?.replaced
     else { return }
-    let player = (try? save.subject()).flatMap(parts.identifier)
-    drop(of: player?.account ?? target.owner, &parts, &step) {
+    let player = (try? save.subject()).flatMap(scene.identifier(policy))
+    drop(of: player?.account ?? target.owner, &scene, &step) {
       $0.isOfKnownStay && $0.kind == kind && $0.reign.shard == reign.shard && $0.reign.host == reign.host
         && $0.reign.epoch <= reign.epoch
     }
   }
 
   private static func drop(
-    of owner: UInt32, _ parts: inout BridgeParts, _ step: inout Step, where isSuperseded: (UnjudgedSaves.Save) -> Bool
+    of owner: UInt32, _ scene: inout Scene, _ step: inout Step, where isSuperseded: (UnjudgedSaves.Save) -> Bool
   ) {
-    guard let saves = parts.sessions.unjudged.cases[owner]?.saves, saves.contains(where: isSuperseded) else { return }
-    releaseUnjudged(of: owner, except: saves.filter { !isSuperseded($0) }, &parts, &step)
+    guard let saves = scene.sessions.unjudged.cases[owner]?.saves, saves.contains(where: isSuperseded) else { return }
+    releaseUnjudged(of: owner, except: saves.filter { !isSuperseded($0) }, &scene, &step)
   }
 
   /// Keeps a refused save unless it is superseded or forged. False if there is no room, and the host must send it again.
   static func mayRefuse(
-    _ frame: Frame, _ sequence: UInt64, from sender: Sender, for refusal: FrameRefusal, _ parts: inout BridgeParts,
-    _ step: inout Step
+    _ frame: Frame, _ sequence: UInt64, from sender: Sender, for refusal: FrameRefusal, _ policy: Policy,
+    _ scene: inout Scene, _ step: inout Step
   ) -> Bool {
     guard let target = SaveTarget(frame) else { return true }
     let reign = sender.reign
-    let isTrusted = !parts.policy.isVolunteer(sender.host) && !parts.policy.isVolunteer(reign.host)
+    let isTrusted = !policy.isVolunteer(sender.host) && !policy.isVolunteer(reign.host)
     var (isWitnessed, isOfKnownStay) = (false, false)
     switch refusal {
     // These rest on the bridge's state, which is complete only for its own time.
     case .notHere, .unauthorised(.notVisitor), .unauthorised(.notOwner), .unauthorised(.storageNotOpen):
-      isWitnessed = parts.backend.shards.isWitnessed(sequence, of: reign)
+      isWitnessed = scene.backend.shards.isWitnessed(sequence, of: reign)
     // Only a recovered save of a forgotten reign gets here, and nothing tells its age.
     case .staleReign: break
     // Any other refusal is about the save's content or its sender, and does not show that there is a newer save.
     case _ where isTrusted:
-      isOfKnownStay = belongsToKnownStay(frame, target, from: sender, parts)
-      isWitnessed = !isOfKnownStay && parts.backend.shards.isWitnessed(sequence, of: reign)
+      isOfKnownStay = belongsToKnownStay(frame, target, from: sender, scene)
+      isWitnessed = !isOfKnownStay && scene.backend.shards.isWitnessed(sequence, of: reign)
     case .otherBuild, .unauthorised(.trustClass): guard sender.stream == nil else { return true }
-    default: guard !parts.policy.isVolunteer(reign.host) else { return true }
+    default: guard !policy.isVolunteer(reign.host) else { return true }
     }
-    let player = (try? frame.subject()).flatMap(parts.identifier)
+    let player = (try? frame.subject()).flatMap(scene.identifier(policy))
     let owner = player?.account ?? target.owner
-    guard parts.sessions.unjudged.isInDoubt(sequence, of: reign, owner: owner, isWitnessed: isWitnessed) else {
+    guard scene.sessions.unjudged.isInDoubt(sequence, of: reign, owner: owner, isWitnessed: isWitnessed) else {
       return true
     }
     step.wakesDoors = true
-    let isKept = parts.sessions.unjudged.keep(
+    let isKept = scene.sessions.unjudged.keep(
       frame, to: target, of: player, in: reign, isTrusted: isTrusted, isOfKnownStay: isOfKnownStay, at: step.now.wall)
     if isKept { return true }
     step.hitLimit(.waitingFrames)
@@ -76,67 +81,65 @@ enum SaveDecisions {
   }
 
   private static func belongsToKnownStay(
-    _ save: Frame, _ target: SaveTarget, from sender: Sender, _ parts: BridgeParts
+    _ save: Frame, _ target: SaveTarget, from sender: Sender, _ scene: Scene
   ) -> Bool {
     if target.command == Command.saveGuildStorage {
-      return (parts.guildStorages.holder(of: target.owner) ?? sender.reign.shard) == sender.reign.shard
+      return (scene.guildStorages.holder(of: target.owner) ?? sender.reign.shard) == sender.reign.shard
     }
-    return save.rule.flatMap { try? PresenceFence(scene: parts.scene, sender: sender).admits(save, $0) } ?? false
+    return save.rule.flatMap { try? PresenceFence(scene: scene, sender: sender).admits(save, $0) } ?? false
   }
 
   private static func releaseUnjudged(
-    of owner: UInt32, except rest: [UnjudgedSaves.Save] = [], refusal: FrameRefusal? = nil, _ parts: inout BridgeParts,
+    of owner: UInt32, except rest: [UnjudgedSaves.Save] = [], refusal: FrameRefusal? = nil, _ scene: inout Scene,
     _ step: inout Step
   ) {
-    let reigns = parts.sessions.unjudged.reduce(owner, to: rest, refusal: refusal)
+    let reigns = scene.sessions.unjudged.reduce(owner, to: rest, refusal: refusal)
     guard !reigns.isEmpty else { return }
     step.leftShards += reigns.map(\.shard)
-    step.effects.calledAnew += parts.backend.shards.callFullHosts()
-    parts.backend.upstream.release(reigns, shards: parts.backend.shards, &step)
+    step.effects.calledAnew += scene.backend.shards.callFullHosts()
+    scene.backend.upstream.release(reigns, shards: scene.backend.shards, &step)
   }
 
   /// Writes the saves of the listed shard. Those of another stay need a decision of their own.
-  private static func write(_ owner: UInt32, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step)
-  {
-    guard let entry = parts.sessions.unjudged.cases[owner], let leading = entry.leading else { return }
+  private static func write(_ owner: UInt32, _ scene: inout Scene, _ step: inout Step, handIn: HandIn) {
+    guard let entry = scene.sessions.unjudged.cases[owner], let leading = entry.leading else { return }
     var rest: [UnjudgedSaves.Save] = []
     var (cause, refused): (FrameRefusal?, Set<SaveTarget>) = (nil, [])
     for save in entry.saves {
       // The saves of one target must stay in order.
       if save.reign.shard == leading.reign.shard, save.isTrusted == leading.isTrusted, !refused.contains(save.target) {
-        let refusal =
-          recognize(save, &parts, &step) ? hosts.handIn(save.frame, of: save.reign, &parts, &step) : .notHere
+        let refusal = recognize(save, &scene, &step) ? handIn(save, &scene, &step) : .notHere
         guard let refusal else { continue }
         cause = cause ?? refusal
         refused.insert(save.target)
       }
       rest.append(save)
     }
-    parts.backend.upstream.noteLateSaves()
-    releaseUnjudged(of: owner, except: rest, refusal: cause, &parts, &step)
+    scene.backend.upstream.noteLateSaves()
+    releaseUnjudged(of: owner, except: rest, refusal: cause, &scene, &step)
   }
 
   /// Enters the save's stay or loan in the bridge's state. False while another shard has the guild's storage open.
-  private static func recognize(_ save: UnjudgedSaves.Save, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+  private static func recognize(_ save: UnjudgedSaves.Save, _ scene: inout Scene, _ step: inout Step) -> Bool {
     // A stay that still goes on must keep its row.
-    if let player = save.player, !save.isOfKnownStay || parts.presence.row(account: player.account)?.state != .playing {
-      parts.sessions.recognize(player, at: save.reign, shards: parts.backend.shards, &step)
+    if let player = save.player, !save.isOfKnownStay || scene.presence.row(account: player.account)?.state != .playing {
+      scene.sessions.recognize(player, at: save.reign, shards: scene.backend.shards, &step)
       // The char-server can drop an autosave of an offline character.
-      if save.target.command == Command.saveCharacter { parts.backend.upstream.link.setOnline(player, &step) }
+      if save.target.command == Command.saveCharacter { scene.backend.upstream.link.setOnline(player, &step) }
     }
     guard save.isOfGuild else { return true }
-    return parts.guildStorages.recognize(save.target.owner, at: save.reign.shard, parts.backend, &step)
+    return scene.guildStorages.recognize(save.target.owner, at: save.reign.shard, scene.backend, &step)
   }
 
-  static func obey(_ order: KeptSaveOrder, _ hosts: inout HostFrames, _ parts: inout BridgeParts, _ step: inout Step) {
+  static func obey(_ order: KeptSaveOrder, _ scene: inout Scene, _ step: inout Step, handIn: HandIn) {
     switch order {
-    case .write(let owner): write(owner, &hosts, &parts, &step)
+    case .write(let owner): write(owner, &scene, &step, handIn: handIn)
     case .discard(let owner):
-      releaseUnjudged(of: owner, &parts, &step)
-      let unwritten = parts.backend.upstream.checks.unwritten
+      releaseUnjudged(of: owner, &scene, &step)
+      let unwritten = scene.backend.upstream.checks.unwritten
       for target in unwritten.rejections.filter({ $1.player?.account ?? $0.owner == owner }).keys.sorted() {
-        parts.backend.upstream.checks.discard(target)
-        parts.backend.upstream.release(unwritten.reigns(of: target), shards: parts.backend.shards, &step)
+        scene.backend.upstream.checks.discard(target)
+        scene.backend.upstream.release(unwritten.reigns(of: target), shards: scene.backend.shards, &step)
       }
     }
   }

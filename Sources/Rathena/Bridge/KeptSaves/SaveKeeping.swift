@@ -21,67 +21,35 @@ package struct KeptSaveSight: Hashable, Sendable {
 /// What follows for sessions and acknowledgements from rejected saves.
 enum SaveKeeping {
   /// True if the frame answers an `SQLMarker` or the reload of a character.
-  static func takes(answer: Frame, _ parts: inout BridgeParts, _ step: inout Step) -> Bool {
+  static func takes(answer: Frame, _ policy: Policy, _ scene: inout Scene, _ step: inout Step) -> Bool {
     if SavePreludes.answersReload(answer) { return true }
-    if parts.isActive { parts.backend.upstream.checks.learn(from: answer, step.dialect.fields) }
+    if scene.isActive { scene.backend.upstream.checks.learn(from: answer, step.dialect.fields) }
     guard answer.command == Command.registry, let marker = SQLMarker(answer.bytes) else { return false }
-    let changes = parts.backend.upstream.checks.read(answer, to: marker, now: step.now, identify: parts.identifier)
-    follow(changes, &parts, &step)
+    let changes = scene.backend.upstream.checks.read(
+      answer, to: marker, now: step.now, identify: scene.identifier(policy))
+    follow(changes, &scene, &step)
     return true
-  }
-
-  /// True if the answer loads something that is older than a rejected save.
-  static func postpones(load answer: Frame, _ route: AnswerRoute, _ parts: inout BridgeParts, _ step: inout Step)
-    -> Bool
-  {
-    guard parts.backend.upstream.checks.hasRejections, case .account(let offset) = route,
-      let account = try? answer.u32(at: offset),
-      let row = parts.presence.row(account: account), let target = PostponedLoads.target(of: answer, for: row.player),
-      parts.backend.upstream.checks.isRejected(target)
-    else { return false }
-    // A host asks again on each new stream.
-    if let request = parts.backend.upstream.requests.question(repeating: answer),
-      let stream = parts.backend.shards.servingStream(of: row.reign)
-    {
-      parts.postponedLoads.postpone(PostponedLoads.Load(request: request, stream: stream), for: target, &step)
-    }
-    return true
-  }
-
-  static func resumeLoads(_ parts: inout BridgeParts, _ step: inout Step) {
-    for (target, load) in parts.postponedLoads.takeDue(parts.backend.upstream.checks) {
-      load.request.asFrame(.toCharServer) { request in
-        guard let reign = parts.backend.servers[load.stream]?.reign, let ids = try? request.subject(),
-          parts.presence.isHere(ids, at: reign)
-        else { return }
-        // The host has been told that the request is handled, so only the next tick can repeat it.
-        if parts.take(request, stream: load.stream, reign: reign, &step) == .noRoom {
-          parts.postponedLoads.postpone(load, for: target, &step)
-        }
-      }
-    }
   }
 
   /// Once a second.
-  static func tick(_ parts: inout BridgeParts, _ step: inout Step) {
-    let changes = parts.backend.upstream.checks.expire(now: step.now, identify: parts.identifier)
-    follow(changes, &parts, &step)
-    parts.sessions.reviewUnreported(&parts.backend, &step)
-    parts.backend.upstream.retryRejected(presence: parts.presence, &step)
-    resumeLoads(&parts, &step)
+  static func tick(_ policy: Policy, _ scene: inout Scene, _ step: inout Step) {
+    let changes = scene.backend.upstream.checks.expire(now: step.now, identify: scene.identifier(policy))
+    follow(changes, &scene, &step)
+    scene.sessions.reviewUnreported(&scene.backend, &step)
+    scene.backend.upstream.retryRejected(presence: scene.presence, &step)
   }
 
-  private static func follow(_ changes: [UnwrittenSaves.Change], _ parts: inout BridgeParts, _ step: inout Step) {
+  private static func follow(_ changes: [UnwrittenSaves.Change], _ scene: inout Scene, _ step: inout Step) {
     for change in changes {
       switch change {
-      case .written(let target): parts.sessions.noteReport(on: target.owner, &parts.backend, &step)
+      case .written(let target): scene.sessions.noteReport(on: target.owner, &scene.backend, &step)
       case .rejected(let player, let reign):
         guard let player else { continue }
         // The operator may discard the save.
-        parts.backend.cache.doubt(player)
-        parts.sessions.retain(player, savedIn: reign, shards: parts.backend.shards, &step)
-        parts.sessions.noteReport(on: player.character, &parts.backend, &step)
-      case .cured(let reigns): parts.backend.upstream.release(reigns, shards: parts.backend.shards, &step)
+        scene.backend.cache.doubt(player)
+        scene.sessions.retain(player, savedIn: reign, shards: scene.backend.shards, &step)
+        scene.sessions.noteReport(on: player.character, &scene.backend, &step)
+      case .cured(let reigns): scene.backend.upstream.release(reigns, shards: scene.backend.shards, &step)
       }
     }
   }
@@ -90,7 +58,7 @@ enum SaveKeeping {
 extension Multiplexer {
   /// Empty unless this bridge serves.
   package var keptSaves: [KeptSaveSight] {
-    let unwritten = parts.backend.upstream.checks.unwritten
+    let unwritten = scene.backend.upstream.checks.unwritten
     let rejected = unwritten.rejections.sorted { $0.key < $1.key }.compactMap { target, rejection in
       unwritten.reigns(of: target).last.map {
         KeptSaveSight(
@@ -98,7 +66,7 @@ extension Multiplexer {
           count: unwritten.count(of: target), since: rejection.since, failure: rejection.failure)
       }
     }
-    let unjudged = parts.sessions.unjudged.cases.sorted { $0.key < $1.key }.compactMap { owner, entry in
+    let unjudged = scene.sessions.unjudged.cases.sorted { $0.key < $1.key }.compactMap { owner, entry in
       entry.leading.map {
         KeptSaveSight(
           owner: owner, character: $0.isOfGuild ? nil : $0.player?.character ?? 0, reign: $0.reign,
@@ -109,31 +77,31 @@ extension Multiplexer {
   }
 
   package var hasKeptSaves: Bool {
-    parts.backend.upstream.checks.hasRejections || !parts.sessions.unjudged.cases.isEmpty
+    scene.backend.upstream.checks.hasRejections || !scene.sessions.unjudged.cases.isEmpty
   }
 
   /// What an acknowledgement for this reign must leave out.
   package func keptTargets(of reign: Reign) -> [SaveTarget] {
-    hasKeptSaves ? parts.sessions.keptTargets(of: reign, parts.backend).sorted() : []
+    hasKeptSaves ? scene.sessions.keptTargets(of: reign, scene.backend).sorted() : []
   }
 
   /// The shards with a kept save of an inventory, cart or storage.
   var shardsWithKeptItems: Set<ShardID> {
-    let unwritten = parts.backend.upstream.checks.unwritten
+    let unwritten = scene.backend.upstream.checks.unwritten
     let commands: [UInt16] = [Command.saveStorage, Command.saveGuildStorage]
     let rejected: [Reign] = unwritten.rejections.keys.filter { commands.contains($0.command) }.flatMap(unwritten.reigns)
-    let unjudged = parts.sessions.unjudged.cases.values.flatMap(\.saves).filter { commands.contains($0.target.command) }
+    let unjudged = scene.sessions.unjudged.cases.values.flatMap(\.saves).filter { commands.contains($0.target.command) }
     return Set(rejected.map(\.shard) + unjudged.map(\.reign.shard))
   }
 
-  package var adjustedSaves: [AdjustedSave] { parts.backend.upstream.checks.watch.adjusted }
+  package var adjustedSaves: [AdjustedSave] { scene.backend.upstream.checks.watch.adjusted }
 
   /// Home's servers that have run since before an upgrade, and adjust no values.
-  package var outdatedServers: Set<SQLMarker.Server> { parts.backend.upstream.checks.watch.outdated }
+  package var outdatedServers: Set<SQLMarker.Server> { scene.backend.upstream.checks.watch.outdated }
 
   /// Home's servers that cannot report SQL errors.
-  package var unwatchedServers: Set<SQLMarker.Server> { parts.backend.upstream.checks.watch.unwatched }
+  package var unwatchedServers: Set<SQLMarker.Server> { scene.backend.upstream.checks.watch.unwatched }
 
   /// The latest SQL error of home's servers outside a save, with its monotonic time.
-  package var strayFailure: (failure: SQLFailure, at: UInt64)? { parts.backend.upstream.checks.watch.strayFailure }
+  package var strayFailure: (failure: SQLFailure, at: UInt64)? { scene.backend.upstream.checks.watch.strayFailure }
 }

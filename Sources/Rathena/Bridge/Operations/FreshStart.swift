@@ -43,7 +43,7 @@ struct FreshStart {
     }
     let areServed = !shards.isEmpty && shards.allSatisfy { multiplexer.server(of: $0) != nil }
     // Another host must not fill the gaps of a large `mapreg` table from its outdated copy.
-    let count: Int = multiplexer.parts.relay.variables.shelf.count
+    let count: Int = multiplexer.scene.relay.variables.shelf.count
     let isReadingTable: Bool = count - variableCount > FreshStart.newVariablesInPlay
     variableCount = count
     servedSince = areServed && !isReadingTable ? servedSince ?? mesh.now.monotonic : nil

@@ -84,7 +84,7 @@ struct GameCut {
 
   /// - Parameter timer: the kind of timer after which the bridge calls `advance`.
   init(id: UInt64, timer: UInt8, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    (self.id, self.timer, connection) = (id, timer, multiplexer.parts.backend.upstream.link.connection)
+    (self.id, self.timer, connection) = (id, timer, multiplexer.scene.backend.upstream.link.connection)
     deadline = wake(after: GameCut.flushLimit, mesh, &effects)
   }
 
@@ -92,11 +92,11 @@ struct GameCut {
   mutating func advance(
     _ multiplexer: Multiplexer, _ streams: HostStreams, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> Action? {
-    let (now, isSynced) = (mesh.now.monotonic, multiplexer.parts.backend.upstream.isSynced)
+    let (now, isSynced) = (mesh.now.monotonic, multiplexer.scene.backend.upstream.isSynced)
     if let failure = failure(multiplexer, at: now) { return .report(.ended(.failure(failure))) }
     switch phase {
     // The second sync then covers the marks of all attachments so far, on which `home undo` relies.
-    case .flushing where isSynced && !multiplexer.parts.answers.hasHeld:
+    case .flushing where isSynced && !multiplexer.guards.paid.answers.hasHeld:
       phase = .pausingSQL(until: wake(after: GameCut.sqlLead, mesh, &effects))
       deadline = wake(after: CutLimits.bridge, mesh, &effects)
       return .report(.began)
@@ -105,14 +105,14 @@ struct GameCut {
       phase = .marking(until: wake(after: GameCut.markLimit, mesh, &effects))
       return advance(multiplexer, streams, mesh, &effects)
     // A claim changes the database by itself, and marked shards begin no further one.
-    case .marking(let until) where marks.count == asked.count && multiplexer.parts.claims.isIdle || now >= until:
+    case .marking(let until) where marks.count == asked.count && multiplexer.guards.paid.claims.isIdle || now >= until:
       phase = .draining
       return .sync
     case .draining where isSynced:
-      let shelf: VariableShelf = multiplexer.parts.relay.variables.shelf
+      let shelf: VariableShelf = multiplexer.scene.relay.variables.shelf
       let content = CutContent(
         shards: standing(multiplexer), variables: shelf.entries.compactMap(\.saved), variableCount: shelf.count,
-        answers: multiplexer.parts.answers.all,
+        answers: multiplexer.guards.paid.answers.all,
         keptOwners: Set(multiplexer.keptSaves.map(\.owner)).count, shardsWithKeptItems: multiplexer.shardsWithKeptItems)
       phase = .ready(content)
       let reigns = content.shards.map(\.reign)
@@ -122,7 +122,7 @@ struct GameCut {
   }
 
   mutating func noteMarker(on stream: StreamID, of host: MeshHost, hasRecords: Bool, _ multiplexer: Multiplexer) {
-    let backend = multiplexer.parts.backend
+    let backend = multiplexer.scene.backend
     guard case .marking = phase, asked[stream] != nil, marks[stream] == nil, let reign = backend.servers[stream]?.reign
     else { return }
     let shard = CutContent.Shard(
@@ -137,7 +137,7 @@ struct GameCut {
     guard case .ready(let content) = phase else { return .failure(.tooSlow) }
     // A shard that has not stood still may have saved an answer's value into the caller's view.
     let owed: [KeptAnswer] = content.answers.filter {
-      multiplexer.parts.answers.contains($0.number, of: $0.player.character)
+      multiplexer.guards.paid.answers.contains($0.number, of: $0.player.character)
     }
     return .success(
       CutContent(
@@ -154,14 +154,14 @@ struct GameCut {
 
   private func failure(_ multiplexer: Multiplexer, at now: UInt64) -> CutFailure? {
     let isLinked =
-      multiplexer.isActive && multiplexer.isLinked && multiplexer.parts.backend.upstream.link.connection == connection
+      multiplexer.isActive && multiplexer.isLinked && multiplexer.scene.backend.upstream.link.connection == connection
     return !isLinked ? .unlinked : now >= deadline ? .tooSlow : nil
   }
 
   private mutating func askForMarkers(
     _ multiplexer: Multiplexer, _ streams: HostStreams, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    for stream in multiplexer.parts.backend.servers.serving {
+    for stream in multiplexer.scene.backend.servers.serving {
       guard let origin = streams[stream], mesh.host(origin.host).revision >= .cuts else { continue }
       asked[stream] = origin.host
       effects.send(.mark(stream: origin.number, cut: id), to: origin.host)
@@ -171,7 +171,7 @@ struct GameCut {
   /// A shard that has failed over, or has sent a frame after its marker, may be ahead of its records.
   private func standing(_ multiplexer: Multiplexer) -> [CutContent.Shard] {
     marks.values.filter { mark in
-      let entry = multiplexer.parts.backend.shards[mark.shard.reign.shard]
+      let entry = multiplexer.scene.backend.shards[mark.shard.reign.shard]
       return entry.owner == mark.shard.reign && entry.serving == mark.stream && entry.handled == mark.handled
         && !entry.isFull
     }.map(\.shard).sorted { $0.reign.shard < $1.reign.shard }

@@ -8,9 +8,10 @@ struct Refusals {
 
   /// Counts a refusal, and answers where an honest map-server would otherwise wait or lose a player's items.
   mutating func refuse(
-    _ frame: Frame, from stream: Downstream, _ refusal: FrameRefusal, _ parts: inout BridgeParts, _ step: inout Step
+    _ frame: Frame, from stream: Downstream, _ refusal: FrameRefusal, _ guards: inout Safeguards, _ scene: inout Scene,
+    _ step: inout Step
   ) {
-    count(refusal, command: frame.command, about: try? frame.subject(), from: stream, parts, &step)
+    count(refusal, command: frame.command, about: try? frame.subject(), from: stream, guards.policy, scene, &step)
     step.journal(frame, of: stream.reign, from: stream.id, refusal)
     guard refusal != .malformed else { return }
     switch frame.command {
@@ -19,7 +20,7 @@ struct Refusals {
       step.effects.calledAnew.append(stream.reign.host)
     case Command.changeServer:
       if let change = try? ChangeServerFrame(frame) {
-        parts.refuseCrossing(of: change.player, change.address, stream.id, &step)
+        scene.refuseCrossing(of: change.player, change.address, stream.id, &step)
       }
     case Command.authRequest where refusal == .notHere || refusal.denial != nil:
       if let request = try? AuthRequestFrame(frame) {
@@ -27,23 +28,23 @@ struct Refusals {
       }
     case Command.saveCharacter where refusal == .staleReign || refusal == .notHere || refusal.denial != nil:
       guard let save = try? SaveFrame(frame) else { return }
-      if save.isFinal, !parts.settings.breaks(.staleFinalsUnanswered) {
+      if save.isFinal, !scene.settings.breaks(.staleFinalsUnanswered) {
         step.counters.staleFinalsAnswered &+= 1
         step.answer(stream.id, upTo: 10) { $0.saveAnswerFrame(save.player) }
       } else if !save.isFinal, refusal == .notHere {
         step.kick(save.player.account, from: stream.id)
       }
-    default: if refusal.denial != nil { parts.refund(frame, to: stream.id, &step) }
+    default: if refusal.denial != nil { guards.refund(frame, to: stream.id, &step) }
     }
   }
 
   /// For a frame that a linked map-server has lost as a whole.
   mutating func count(
-    _ refusal: FrameRefusal, command: UInt16, about ids: PlayerIDs? = nil, from stream: Downstream,
-    _ parts: BridgeParts, _ step: inout Step
+    _ refusal: FrameRefusal, command: UInt16, about ids: PlayerIDs? = nil, from stream: Downstream, _ policy: Policy,
+    _ scene: Scene, _ step: inout Step
   ) {
     count(refusal, command: command, of: stream.reign, from: stream.id, &step)
-    repeated.note(refusal, command: command, about: ids, from: stream, parts, at: step.time)
+    repeated.note(refusal, command: command, about: ids, from: stream, policy, scene.sessions, at: step.time)
   }
 
   mutating func count(

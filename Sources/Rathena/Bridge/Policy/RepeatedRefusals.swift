@@ -33,15 +33,15 @@ package struct RepeatedRefusals: Sendable {
   }
 
   mutating func note(
-    _ refusal: FrameRefusal, command: UInt16, about ids: PlayerIDs?, from stream: Downstream, _ parts: BridgeParts,
-    at time: UInt64
+    _ refusal: FrameRefusal, command: UInt16, about ids: PlayerIDs?, from stream: Downstream, _ policy: Policy,
+    _ sessions: Sessions, at time: UInt64
   ) {
-    guard !parts.policy.isVolunteer(stream.reign.host) else { return }
+    guard !policy.isVolunteer(stream.reign.host) else { return }
     switch refusal {
     case .staleReign, .notServing, .noRoom: return
     case .notHere:
       let departed = ids.flatMap {
-        parts.sessions.departures.player($0, whoLeft: stream.reign.shard, within: RepeatedRefusals.echoTime, at: time)
+        sessions.departures.player($0, whoLeft: stream.reign.shard, within: RepeatedRefusals.echoTime, at: time)
       }
       guard departed == nil, !RepeatedRefusals.guesses.contains(command) else { return }
     case .otherBuild, .malformed, .unauthorised: break

@@ -20,43 +20,43 @@ struct CustomEntries {
   private var postponed: [Postponed] = []
 
   /// Passes on any frame of a map-server that upstream does not have.
-  static func send(_ request: Frame, from stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
-    -> FrameRefusal?
-  {
+  static func send(
+    _ request: Frame, from stream: Downstream, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) -> FrameRefusal? {
     // A row outlives its map-server, and a fork's char-server may refuse to load a character that is online.
     for offset in 0..<(request.count <= longestRequest ? request.count : 0) {
       guard let id = try? request.u32(at: offset),
-        let row = parts.presence.row(character: id) ?? parts.presence.row(account: id), isAbandoned(row, parts)
+        let row = scene.presence.row(character: id) ?? scene.presence.row(account: id), isAbandoned(row, scene)
       else { continue }
-      parts.backend.upstream.setOffline(row.player, of: row.reign, &step)
+      scene.backend.upstream.setOffline(row.player, of: row.reign, &step)
     }
-    return parts.take(request, stream: stream.id, reign: stream.reign, &step)
+    return guards.take(request, stream: stream.id, reign: stream.reign, &scene, &step)
   }
 
   /// Returns the map-server that does not get the character, unless that only waits for the character's last saves.
-  mutating func receive(_ entry: CustomEntry, in frame: Frame, _ parts: inout BridgeParts, _ step: inout Step)
-    -> (stream: Downstream, refusal: FrameRefusal)?
-  {
-    let (asked, shards) = (parts.backend.upstream.requests.openCustomRequest, parts.backend.shards)
+  mutating func receive(
+    _ entry: CustomEntry, in frame: Frame, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) -> (stream: Downstream, refusal: FrameRefusal)? {
+    let (asked, shards) = (scene.backend.upstream.requests.openCustomRequest, scene.backend.shards)
     let reign = asked?.reign.map(shards.reignToday) ?? shards.owner(of: entry.lastMap)
     guard let reign, shards.isCurrent(reign), let id = shards.servingStream(of: reign), asked?.stream ?? id == id,
-      let stream = parts.backend.servers[id]
+      let stream = scene.backend.servers[id]
     else {
       step.counters.withoutReceiver &+= 1
-      if let reign { parts.undoLoad(of: entry.player, askedIn: reign, &step) }
+      if let reign { scene.undoLoad(of: entry.player, askedIn: reign, &step) }
       return nil
     }
-    let row = parts.presence.row(account: entry.player.account)
-    if parts.policy.isVolunteer(reign.host) {
-      parts.undoLoad(of: entry.player, askedIn: reign, &step)
+    let row = scene.presence.row(account: entry.player.account)
+    if guards.policy.isVolunteer(reign.host) {
+      scene.undoLoad(of: entry.player, askedIn: reign, &step)
       return (stream, .unauthorised(.operatorOnly))
     } else if row?.reign == reign, row?.state == .playing {
       // That map-server has the account, and decides as it would alone.
       step.send([UInt8](frame.bytes), to: id)
-    } else if CustomEntries.isFree(entry.player, parts) {
-      CustomEntries.admit(entry, to: stream, &parts, &step)
+    } else if CustomEntries.isFree(entry.player, scene) {
+      CustomEntries.admit(entry, to: stream, &guards, &scene, &step)
     } else {
-      parts.undoLoad(of: entry.player, askedIn: reign, &step)
+      scene.undoLoad(of: entry.player, askedIn: reign, &step)
       guard let request = asked?.customRequest, !request.isEmpty else { return (stream, .notHere) }
       postpone(Postponed(request: request, player: entry.player, reign: reign, process: stream.process), &step)
       if row?.state == .playing { return (stream, .notHere) }
@@ -64,20 +64,20 @@ struct CustomEntries {
     return nil
   }
 
-  mutating func retry(_ parts: inout BridgeParts, _ step: inout Step) {
+  mutating func retry(_ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step) {
     postponed.removeAll { load in
-      let reign = parts.backend.shards.reignToday(load.reign)
-      guard parts.backend.shards.isCurrent(reign) else { return true }
-      guard let id = parts.backend.shards.servingStream(of: reign), let stream = parts.backend.servers[id] else {
+      let reign = scene.backend.shards.reignToday(load.reign)
+      guard scene.backend.shards.isCurrent(reign) else { return true }
+      guard let id = scene.backend.shards.servingStream(of: reign), let stream = scene.backend.servers[id] else {
         return false
       }
       guard stream.process == load.process,
-        parts.presence.row(account: load.player.account)
+        scene.presence.row(account: load.player.account)
           != PresenceRow(player: load.player, reign: reign)
       else { return true }
-      guard CustomEntries.isFree(load.player, parts) else { return false }
+      guard CustomEntries.isFree(load.player, scene) else { return false }
       return load.request.asFrame(step.dialect.toCharServer) {
-        CustomEntries.send($0, from: stream, &parts, &step) != .noRoom
+        CustomEntries.send($0, from: stream, &guards, &scene, &step) != .noRoom
       } ?? true
     }
   }
@@ -89,30 +89,31 @@ struct CustomEntries {
   }
 
   /// The character has no client and no map-server, and the bridge has all its saves.
-  private static func isAbandoned(_ row: PresenceRow, _ parts: BridgeParts) -> Bool {
-    parts.sessions.isClientless(row.player.account)
-      && (row.state == .atDoor || !parts.backend.shards.isCurrent(row.reign))
-      && !parts.sessions.awaitsSaves(of: row.player.account, parts.backend)
-      && !parts.backend.upstream.requests.isEntering(row.player.account)
+  private static func isAbandoned(_ row: PresenceRow, _ scene: Scene) -> Bool {
+    scene.sessions.isClientless(row.player.account)
+      && (row.state == .atDoor || !scene.backend.shards.isCurrent(row.reign))
+      && !scene.sessions.awaitsSaves(of: row.player.account, scene.backend)
+      && !scene.backend.upstream.requests.isEntering(row.player.account)
   }
 
   /// Nobody has the account, and the database has its newest saves.
-  private static func isFree(_ player: PlayerKey, _ parts: BridgeParts) -> Bool {
-    guard !parts.backend.upstream.hasUnprovenSaves(of: player) else { return false }
-    if let row = parts.presence.row(account: player.account) { return isAbandoned(row, parts) }
-    return parts.sessions.door(of: player.account) == nil
-      && !parts.sessions.awaitsSaves(of: player.account, parts.backend)
-      && !parts.backend.upstream.requests.isEntering(player.account)
+  private static func isFree(_ player: PlayerKey, _ scene: Scene) -> Bool {
+    guard !scene.backend.upstream.hasUnprovenSaves(of: player) else { return false }
+    if let row = scene.presence.row(account: player.account) { return isAbandoned(row, scene) }
+    return scene.sessions.door(of: player.account) == nil
+      && !scene.sessions.awaitsSaves(of: player.account, scene.backend)
+      && !scene.backend.upstream.requests.isEntering(player.account)
   }
 
-  private static func admit(_ entry: CustomEntry, to stream: Downstream, _ parts: inout BridgeParts, _ step: inout Step)
-  {
+  private static func admit(
+    _ entry: CustomEntry, to stream: Downstream, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
+  ) {
     entry.stockFrame.asFrame(.toMapServer) { frame -> Void in
       guard let accepted = try? AuthAcceptedFrame(frame, step.dialect.character.entry) else { return }
-      parts.deliver(entry: frame, as: entry, to: stream, &step)
-      parts.noteEntry(accepted, ExpectedAnswers.Entry(.auth, stream: stream.id, reign: stream.reign), &step)
+      guards.deliver(entry: frame, as: entry, to: stream, &scene, &step)
+      guards.noteEntry(accepted, ExpectedAnswers.Entry(.auth, stream: stream.id, reign: stream.reign), &scene, &step)
       // The end of an earlier stay may have followed the request.
-      parts.backend.upstream.link.setOnline(entry.player, &step)
+      scene.backend.upstream.link.setOnline(entry.player, &step)
     }
   }
 }

@@ -7,7 +7,6 @@ struct DoorRequests {
   private enum Source { case cache, cacheAheadOfCharServer, charServer }
 
   private let settings: MultiplexerSettings
-  private var evictions: Evictions = Evictions()
   private var lost: LostSessions = LostSessions()
 
   init(settings: MultiplexerSettings) { self.settings = settings }
@@ -70,7 +69,7 @@ struct DoorRequests {
   }
 
   /// Answers the doors' questions that this input has made answerable.
-  mutating func answerDoors(_ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+  func answerDoors(_ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
     guard step.wakesDoors || !sessions.doors.touched.isEmpty else { return }
     let concerned =
       step.wakesDoors ? sessions.doors.waiting : sessions.doors.touched.compactMap { sessions.door(of: $0) }
@@ -129,7 +128,7 @@ struct DoorRequests {
     return finalSaves == request.finalSaves && !(isUnsaved && time < request.since &+ settings.endingWait)
   }
 
-  private mutating func advance(
+  private func advance(
     _ door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
   ) {
     guard backend.shards.isActive, let request = sessions.doors[door]?.request else { return }
@@ -181,7 +180,7 @@ struct DoorRequests {
       case .undecided: break
       case .sameDoor: admit(login, from: source, at: goal, reign, for: door, &sessions, &backend, &step)
       case .otherDoor(let next):
-        evictions.end(at: door, &sessions.doors, time: step.time)
+        sessions.evictions.end(at: door, &sessions.doors, time: step.time)
         if let old = sessions.changes.abandon(player.key.account) { sessions.close(old, &backend, &step) }
         let verdict = sessions.changes.begin(
           request.question, from: door, to: next, goal: goal, within: settings.doorWait, &step)
@@ -239,7 +238,7 @@ struct DoorRequests {
     return .cacheAheadOfCharServer
   }
 
-  private mutating func admit(
+  private func admit(
     _ login: KnownLogin, from source: Source, at goal: DoorPlace, _ reign: Reign, for door: DoorID,
     _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
   ) {
@@ -251,11 +250,11 @@ struct DoorRequests {
     }
     sessions.vouch(for: player, at: goal, &step)
     sessions.doors.update(door) { $0.isOnHisWay = true }
-    route(player, to: reign, map: goal.map, door, &sessions, &step)
+    Self.route(player, to: reign, map: goal.map, door, &sessions, &step)
   }
 
   /// Sends a 2b05 in the name of the map-server that the player has left.
-  private mutating func announce(
+  private func announce(
     _ login: KnownLogin, at place: DoorPlace, _ reign: Reign, for door: DoorID, _ sessions: inout Sessions,
     _ backend: inout Backend,
     _ step: inout Step
@@ -273,7 +272,7 @@ struct DoorRequests {
   }
 
   /// The 2b06 of an announcement, which no map-server gets.
-  mutating func announcementAnswered(
+  static func announcementAnswered(
     _ answer: ChangeServerFrame, of door: DoorID, _ sessions: inout Sessions, _ backend: Backend, _ step: inout Step
   ) {
     // Without a question the player has entered from the cache, or has been set offline behind the 2b05.
@@ -291,12 +290,12 @@ struct DoorRequests {
     route(answer.player, to: reign, map: answer.map, door, &sessions, &step)
   }
 
-  private mutating func route(
+  private static func route(
     _ player: PlayerKey, to reign: Reign, map: LinkMapName, _ door: DoorID, _ sessions: inout Sessions,
     _ step: inout Step
   ) {
     sessions.expect(player, at: reign, &step)
-    evictions.end(at: door, &sessions.doors, time: step.time)
+    sessions.evictions.end(at: door, &sessions.doors, time: step.time)
     sessions.answer(door, .route(reign, map: map), &step)
   }
 
@@ -335,15 +334,15 @@ struct DoorRequests {
   }
 
   /// The door is draining or stopping.
-  mutating func vacate(_ door: DoorID, atOnce: Bool, _ sessions: inout Sessions, _ backend: Backend, _ step: inout Step)
-  {
+  func vacate(_ door: DoorID, atOnce: Bool, _ sessions: inout Sessions, _ backend: Backend, _ step: inout Step) {
     let row = sessions.doors[door].flatMap { sessions.presence.row(account: $0.player.key.account) }
     let server = row.flatMap { backend.shards.servingStream(of: $0.reign) }.flatMap { backend.servers[$0] }
-    evictions.evict(door, atOnce: atOnce, from: server?.hasRelay == true ? server?.id : nil, &sessions.doors, &step)
+    sessions.evictions.evict(
+      door, atOnce: atOnce, from: server?.hasRelay == true ? server?.id : nil, &sessions.doors, &step)
   }
 
   /// Answers a `DoorQuestion`.
-  mutating func decide(
+  func decide(
     _ door: DoorID, next: DoorAddress?, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step
   ) {
     if sessions.changes.choose(next, for: door, &sessions.doors) { advance(door, &sessions, &backend, &step) }

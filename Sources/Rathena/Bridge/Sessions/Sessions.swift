@@ -13,9 +13,10 @@ struct Sessions {
   private var unreported: [UInt32: (player: PlayerKey, reign: Reign)] = [:]
   private(set) var departures: Departures = Departures()
   private(set) var logins: KnownLogins = KnownLogins()
-  /// `DoorRequests` keeps the progress of each request in these two.
+  /// `DoorRequests` keeps the progress of each request in these three.
   var doors: DoorTable = DoorTable()
   var changes: DoorChanges = DoorChanges()
+  var evictions: Evictions = Evictions()
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
   /// By account, from a crossing until the arrival. The door does not know it if the map-server fails in between.

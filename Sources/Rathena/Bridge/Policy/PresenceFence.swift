@@ -1,14 +1,6 @@
 import RathenaProtocol
 import Wire
 
-/// The bridge's state as the policy reads it.
-struct Scene {
-  let sessions: Sessions
-  let backend: Backend
-  let guildStorages: GuildStorages
-  let relay: Relay
-}
-
 /// Who hands a frame to the bridge.
 struct Sender {
   /// The reign in which the frame was made.
