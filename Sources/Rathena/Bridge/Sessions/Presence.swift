@@ -14,8 +14,8 @@ package struct PresenceRow: Hashable, Sendable {
   }
 
   package let player: PlayerKey
-  package var reign: Reign
-  package var state: State
+  package let reign: Reign
+  package let state: State
 
   package init(player: PlayerKey, reign: Reign, state: State = .playing) {
     self.player = player
@@ -24,8 +24,6 @@ package struct PresenceRow: Hashable, Sendable {
   }
 
   var isBetweenServers: Bool { state == .crossing || state == .atDoor }
-
-  func with(_ state: State) -> PresenceRow { PresenceRow(player: player, reign: reign, state: state) }
 }
 
 /// Account → (character, shard, host, epoch): the one answer to "where is this player".
@@ -73,29 +71,25 @@ package struct Presence: Sendable {
     rows.values.contains { $0.reign == reign && $0.state != .crossing }
   }
 
-  /// False when the table is full: the player is not taken in.
-  package mutating func set(_ row: PresenceRow) -> Bool {
-    let account = row.player.account
+  /// Nil when the table is full: the player is not taken in.
+  mutating func apply(_ transition: PresenceTransition, to player: PlayerKey, at reign: Reign) -> PresenceRow? {
+    let account = player.account
+    let row = PresenceRow(
+      player: player, reign: reign, state: transition.state(of: player, at: reign, after: rows[account]))
     if let old = rows[account] {
       if accounts[old.player.character] == account { accounts[old.player.character] = nil }
     } else if rows.count >= Presence.limit {
-      return false
+      return nil
     }
     rows[account] = row
     accounts[row.player.character] = account
-    return true
-  }
-
-  @discardableResult
-  package mutating func remove(account: UInt32) -> PresenceRow? {
-    guard let row = rows.removeValue(forKey: account) else { return nil }
-    if accounts[row.player.character] == account { accounts[row.player.character] = nil }
     return row
   }
 
-  package mutating func removeAll() {
-    rows.removeAll()
-    accounts.removeAll()
+  mutating func remove(account: UInt32) -> PresenceRow? {
+    guard let row = rows.removeValue(forKey: account) else { return nil }
+    if accounts[row.player.character] == account { accounts[row.player.character] = nil }
+    return row
   }
 
   func isHere(_ ids: PlayerIDs, at reign: Reign) -> Bool {

@@ -66,10 +66,10 @@ struct Sessions {
       hasInherited = true
       waitForDoors(&step)
     }
-    for var row in rows {
+    for row in rows {
       shards.awaitResending(of: row.reign)
-      row.reign = shards.reignToday(row.reign)
-      if !presence.set(row) { step.hitLimit(.players) }
+      let reign: Reign = shards.reignToday(row.reign)
+      if presence.apply(.inherited(row.state), to: row.player, at: reign) == nil { step.hitLimit(.players) }
       shards.update(row.reign.shard) { $0.isUnlisted = true }
     }
   }
@@ -107,10 +107,12 @@ struct Sessions {
 
   // MARK: Rows
 
-  private mutating func set(_ row: PresenceRow, _ step: inout Step) {
-    let account = row.player.account
+  private mutating func apply(
+    _ transition: PresenceTransition, to player: PlayerKey, at reign: Reign, _ step: inout Step
+  ) {
+    let account = player.account
     let old = presence.row(account: account)
-    guard presence.set(row) else { return step.hitLimit(.players) }
+    guard let row = presence.apply(transition, to: player, at: reign) else { return step.hitLimit(.players) }
     if let old, old.reign.shard != row.reign.shard || old.player != row.player { departures.note(old, at: step.time) }
     if let old, old.reign != row.reign || old.player != row.player { step.leftShards.append(old.reign.shard) }
     step.effects.presence.append(.set(row))
@@ -120,11 +122,19 @@ struct Sessions {
     if row.state == .crossing, door(of: account) == nil { awaitReturn(of: account, &step) }
   }
 
-  private mutating func remove(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+  /// - Parameter isWithdrawn: the client left during its entry, which began only after all earlier saves.
+  private mutating func remove(
+    _ account: UInt32, isWithdrawn: Bool = false, _ backend: inout Backend, _ step: inout Step
+  ) {
     if backend.upstream.checks.unwritten.isRejected(account: account), let row = presence.row(account: account) {
-      return linger(row, shards: backend.shards, &step)
+      setWithoutServer(row, shards: backend.shards, &step)
+      loggingOut.insert(account)
+      return
     }
     guard let row = presence.remove(account: account) else { return }
+    invariant(
+      isWithdrawn || !custody.awaitsSaves(of: row, shards: backend.shards) || settings.breaks(.savesNotAwaited),
+      "a row outlives the saves that a shard's log may have")
     backend.cache.doubt(row.player)
     departures.note(row, at: step.time)
     step.leftShards.append(row.reign.shard)
@@ -175,18 +185,18 @@ struct Sessions {
   mutating func retain(_ player: PlayerKey, savedIn reign: Reign, shards: ShardTable, _ step: inout Step) {
     custody.keep(player.character, &step)
     guard presence.row(account: player.account) == nil else { return }
-    linger(PresenceRow(player: player, reign: shards.reignToday(reign)), shards: shards, &step)
+    linger(player, at: shards.reignToday(reign), &step)
   }
 
   /// The operator says that the player's last stay was in this reign.
   mutating func recognize(_ player: PlayerKey, at reign: Reign, shards: ShardTable, _ step: inout Step) {
     custody.note(player.character, heldBy: reign, &step)
-    linger(PresenceRow(player: player, reign: shards.reignToday(reign)), shards: shards, &step)
+    linger(player, at: shards.reignToday(reign), &step)
   }
 
-  private mutating func linger(_ row: PresenceRow, shards: ShardTable, _ step: inout Step) {
-    setWithoutServer(row, shards: shards, &step)
-    loggingOut.insert(row.player.account)
+  private mutating func linger(_ player: PlayerKey, at reign: Reign, _ step: inout Step) {
+    apply(.keptForSave, to: player, at: reign, &step)
+    loggingOut.insert(player.account)
   }
 
   mutating func finishLogouts(_ backend: inout Backend, _ step: inout Step) {
@@ -204,12 +214,9 @@ struct Sessions {
 
   private mutating func setWithoutServer(_ row: PresenceRow, shards: ShardTable, _ step: inout Step) {
     guard row.state != .atDoor else { return }
-    var waiting = row.with(.atDoor)
     // The player has not arrived, so saves from that map-server would be of an earlier stay.
-    if row.state == .crossing, let holder = custody.holder(of: row.player.character) {
-      waiting.reign = shards.reignToday(holder)
-    }
-    set(waiting, &step)
+    let holder: Reign? = row.state == .crossing ? custody.holder(of: row.player.character) : nil
+    apply(.lostServer, to: row.player, at: holder.map(shards.reignToday) ?? row.reign, &step)
   }
 
   /// Ends the session of a player who has no map-server, no door and no entry under way.
@@ -248,9 +255,8 @@ struct Sessions {
 
   /// The same host reigns on, so its map-server keeps its players. An inherited table may be several reigns old.
   mutating func followOwner(of shard: ShardID, shards: ShardTable, _ step: inout Step) {
-    for var row in presence.rows(where: { $0.shard == shard && shards.reignToday($0) != $0 }) {
-      row.reign = shards.reignToday(row.reign)
-      set(row, &step)
+    for row in presence.rows(where: { $0.shard == shard && shards.reignToday($0) != $0 }) {
+      apply(.followedOwner, to: row.player, at: shards.reignToday(row.reign), &step)
     }
   }
 
@@ -264,7 +270,11 @@ struct Sessions {
     backend.shards.update(reign.shard) { $0.isStopping = true }
     step.wakesDoors = true
     for row in presence.rows(of: reign) where row.state == .playing {
-      if door(of: row.player.account) != nil { set(row.with(.atDoor), &step) } else { logOut(row, &backend, &step) }
+      if door(of: row.player.account) != nil {
+        apply(.lostServer, to: row.player, at: reign, &step)
+      } else {
+        logOut(row, &backend, &step)
+      }
     }
   }
 
@@ -286,13 +296,13 @@ struct Sessions {
     for player in users {
       let row = presence.row(account: player.account)
       if let row, row.player == player, isUnrecordedEntry(row, at: stream.reign, entry, isTrusted: mayAdopt) {
-        set(PresenceRow(player: player, reign: stream.reign), &step)
+        apply(.listed, to: player, at: stream.reign, &step)
         custody.note(player.character, heldBy: stream.reign, &step)
       } else if let row, row.player == player, row.reign == stream.reign {
         continue
       } else if row == nil, adopts {
         step.counters.usersAdopted &+= 1
-        set(PresenceRow(player: player, reign: stream.reign), &step)
+        apply(.listed, to: player, at: stream.reign, &step)
         backend.upstream.link.setOnline(player, &step)
       } else {
         step.counters.usersRefused &+= 1
@@ -354,7 +364,7 @@ struct Sessions {
     let (account, reign) = (accepted.player.account, backend.shards.reignToday(asked))
     doors.touched.append(account)
     // 2b17 follows the request.
-    guard !entry.isWithdrawn else { return remove(account, &backend, &step) }
+    guard !entry.isWithdrawn else { return remove(account, isWithdrawn: true, &backend, &step) }
     if let old = presence.row(account: account), old.reign != reign, old.state == .playing,
       let stream = backend.shards.servingStream(of: old.reign)
     {
@@ -366,8 +376,7 @@ struct Sessions {
     }
     // A map-server that has lost its link has given the player up.
     let isThere = backend.servers.linked(entry.stream) != nil
-    let row = PresenceRow(player: accepted.player, reign: reign, state: isThere ? .playing : .atDoor)
-    set(row, &step)
+    apply(.loaded(isServed: isThere), to: accepted.player, at: reign, &step)
     let status = accepted.status.verified(step.dialect.character)
     characters.note(accepted.player, status, begins: !accepted.isChangingServers, at: step.now.wall)
     diary.note(account, accepted.isChangingServers ? .served(reign) : .entered(reign), at: step.now.wall)
@@ -382,7 +391,8 @@ struct Sessions {
     backend.cache.learn(entry: accepted, layout: step.dialect.character)
     custody.note(accepted.player.character, heldBy: reign, &step)
     backend.shards.update(reign.shard) { $0.isKnown = true }
-    endIfUnserved(row, &backend, &step)
+    endIfUnserved(
+      PresenceRow(player: accepted.player, reign: reign, state: isThere ? .playing : .atDoor), &backend, &step)
   }
 
   /// Lets in a player for whom the bridge has vouched, and returns the 2afd. Nil when the request is for the char-server.
@@ -396,7 +406,7 @@ struct Sessions {
       let entry = cache.entry(of: login, at: place, layout: step.dialect.character)
     else { return nil }
     vouched[account] = nil
-    set(PresenceRow(player: request.player, reign: stream.reign), &step)
+    apply(.enteredFromCache, to: request.player, at: stream.reign, &step)
     // The holder changes with the first save, which shows that the host has received the copies of the earlier ones.
     arrive(login.player, at: step.time)
     diary.note(account, .served(stream.reign), at: step.now.wall)
@@ -422,11 +432,11 @@ struct Sessions {
     characters.note(save.player, status, begins: false, at: step.now.wall)
     guard save.isFinal else { return }
     shards.update(reign.shard) { $0.finalSaves &+= 1 }
-    set(PresenceRow(player: save.player, reign: reign, state: .leaving), &step)
+    apply(.savedFinally, to: save.player, at: reign, &step)
   }
 
   mutating func recoveredFinalSave(of account: UInt32, _ step: inout Step) {
-    if let row = presence.row(account: account) { set(row.with(.leaving), &step) }
+    if let row = presence.row(account: account) { apply(.savedFinally, to: row.player, at: row.reign, &step) }
   }
 
   /// 2b21.
@@ -493,8 +503,8 @@ struct Sessions {
   /// The row keeps its reign, because the saves are still with that host, and the next bridge takes them only from there.
   mutating func beginCrossing(_ row: PresenceRow, to place: DoorPlace, _ backend: inout Backend, _ step: inout Step) {
     if logins[row.player.account] != nil { destinations[row.player.account] = place }
-    set(row.with(.crossing), &step)
-    endIfUnserved(row.with(.crossing), &backend, &step)
+    apply(.beganCrossing, to: row.player, at: row.reign, &step)
+    if let row = presence.row(account: row.player.account) { endIfUnserved(row, &backend, &step) }
   }
 
   /// The crossing is refused, so the map-server will send the player away. The door brings the player back.
@@ -538,7 +548,7 @@ struct Sessions {
 
   /// A door is bringing the player to this map-server.
   mutating func expect(_ player: PlayerKey, at reign: Reign, _ step: inout Step) {
-    set(PresenceRow(player: player, reign: reign, state: .crossing), &step)
+    apply(.expected, to: player, at: reign, &step)
   }
 
   mutating func close(_ door: DoorID, _ backend: inout Backend, _ step: inout Step) {
