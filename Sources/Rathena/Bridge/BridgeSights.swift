@@ -100,7 +100,7 @@ extension Multiplexer {
     let holder = (row?.player.character ?? login?.player.key.character).flatMap(sessions.custody.holder)
     return """
       bridge: row \(row.map { "\($0.state) at \($0.reign)" } ?? "none"), holder \(holder.map { "\($0)" } ?? "none"), \
-      login \(login != nil), auth \(backend.upstream.requests.isEntering(account)), vouched \(sessions.vouched[account] != nil), \
+      login \(login != nil), auth \(backend.upstream.requests.isEntering(account)), vouched \(sessions.logins.vouched[account] != nil), \
       door \(sessions.door(of: account).flatMap { sessions.doors[$0] }.map { "\($0)" } ?? "none")
       """
   }

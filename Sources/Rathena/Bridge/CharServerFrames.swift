@@ -243,7 +243,7 @@ struct CharServerFrames {
     case .senderName(let offset):
       forward(frame, to: (try? frame.bytes(at: offset, count: 24)).flatMap(scene.chat.stream), scene, &step)
     case .everyone(let audience):
-      scene.sessions.noteDismissal(by: frame)
+      scene.sessions.logins.noteDismissal(by: frame, scene.presence)
       scene.backend.cache.learn(announcement: frame)
       guards.note(announcement: frame, scene, &step)
       if frame.command == Command.guildLeft {

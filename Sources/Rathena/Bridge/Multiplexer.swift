@@ -138,7 +138,7 @@ package struct Multiplexer {
       scene.backend.shards.setHandled(sequence, of: reign)
     case .written(let reign, let sequence, let targets): hosts.restore(writtenOf: reign, sequence, except: targets)
     case .chosen(let player, let map, let isExposed):
-      scene.sessions.choose(map, for: player)
+      scene.sessions.logins.choose(map, for: player)
       guards.policy.noteChoice(for: player, isExposed: isExposed)
     case .door(let door, let report):
       guard isActive else { return }

@@ -202,7 +202,7 @@ struct Judgement {
       // The login's number stays the same for all of the account's characters, and earlier hosts know it.
       let destinations = [
         scene.sessions.presence.row(account: request.player.account)?.reign.shard,
-        scene.sessions.chosen[request.player].flatMap(shards.shard),
+        scene.sessions.logins.chosen[request.player].flatMap(shards.shard),
       ]
       // A new bridge knows neither; the char-server still checks the number.
       return destinations.contains(shard) || destinations == [nil, nil] ? .granted([]) : .playerElsewhere

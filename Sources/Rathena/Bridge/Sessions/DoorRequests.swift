@@ -14,7 +14,7 @@ struct DoorRequests {
   /// Any door may claim the logins of an earlier bridge.
   mutating func restore(_ known: [KnownLogin], _ sessions: inout Sessions, _ step: inout Step) {
     for login in known {
-      guard sessions.restore(login, &step) else { return step.hitLimit(.players) }
+      guard sessions.logins.restore(login, &step) else { return step.hitLimit(.players) }
       lost.add(login.player, at: nil)
     }
   }
@@ -101,7 +101,8 @@ struct DoorRequests {
     case .crossing: sessions.abandonCrossing(of: account, &backend, &step)
     case .doorAway:
       lost.expire(account)
-      sessions.releaseLogin(of: account, &backend, &step)
+      sessions.logins.endKeeping(account)
+      sessions.forgetLogin(account, &backend, &step)
     default: assertionFailure("not a timer of sessions")
     }
   }
@@ -136,7 +137,7 @@ struct DoorRequests {
     switch request.question {
     case .enter(let player):
       // A client whose packets its door cannot read crosses by connecting again.
-      if let goal = sessions.destinations[player.key.account], let login = sessions.returningLogin(of: player),
+      if let goal = sessions.logins.destinations[player.key.account], let login = sessions.logins.returning(player),
         let from = sessions.presence.row(account: player.key.account)?.reign
       {
         guard hasLetGo(of: player.key, from, sessions, backend),
@@ -145,7 +146,7 @@ struct DoorRequests {
         else { return }
         return admit(login, from: source, at: goal, reign, for: door, &sessions, &backend, &step)
       }
-      guard let map = sessions.chosen[player.key] else { return sessions.answer(door, .refused, &step) }
+      guard let map = sessions.logins.chosen[player.key] else { return sessions.answer(door, .refused, &step) }
       guard !sessions.awaitsSaves(of: player.key.account, backend) else { return }
       // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
       if let row = sessions.presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
@@ -158,13 +159,13 @@ struct DoorRequests {
       }
     case .reenter(let player, let from, let place, let isDead, let cause):
       // Somebody else has logged in since, or the login is unknown.
-      guard let login = sessions.returningLogin(of: player)
+      guard let login = sessions.logins.returning(player)
       else { return sessions.answer(door, .refused, &step) }
       if cause == .dismissed, let session = sessions.doors[door], !session.isStranded {
         guard isDismissingAll(from, enteredAt: session.enteredAt, at: request.since, backend.shards) else { return }
         sessions.doors.update(door) { $0.isStranded = true }
       }
-      let warp: DoorPlace? = sessions.destinations[player.key.account]
+      let warp: DoorPlace? = sessions.logins.destinations[player.key.account]
       let (goal, shard) = backend.shards.destination(
         from: warp ?? place, in: from.shard, isDead: isDead && warp == nil, login.savePoint)
       guard hasLetGo(of: player.key, from, sessions, backend), let shard,
@@ -259,7 +260,7 @@ struct DoorRequests {
     _ backend: inout Backend,
     _ step: inout Step
   ) {
-    sessions.stopVouching(for: login.player.key.account)
+    sessions.logins.vouched[login.player.key.account] = nil
     backend.cache.doubt(login.player.key)
     sessions.doors.update(door) {
       $0.request?.isAnnounced = true
@@ -317,7 +318,7 @@ struct DoorRequests {
 
   private mutating func lose(_ door: DoorID, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
     if let player = sessions.doors[door]?.player {
-      sessions.keepLogin(of: player.key.account, &step)
+      sessions.logins.keep(player.key.account, &step)
       if sessions.doors.holder(of: player) == door { lost.add(player, at: door) }
     }
     sessions.close(door, &backend, &step)

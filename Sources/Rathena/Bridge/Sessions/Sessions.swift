@@ -12,19 +12,11 @@ struct Sessions {
   /// By character: final saves that the char-server has answered, and that the database may still have rejected.
   private var unreported: [UInt32: (player: PlayerKey, reign: Reign)] = [:]
   private(set) var departures: Departures = Departures()
-  private(set) var logins: KnownLogins = KnownLogins()
+  var logins: Logins
   /// `DoorRequests` keeps the progress of each request in these three.
   var doors: DoorTable = DoorTable()
   var changes: DoorChanges = DoorChanges()
   var evictions: Evictions = Evictions()
-  /// The map that the char-server has sent each player to. The player's map door does not know it.
-  private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
-  /// By account, from a crossing until the arrival. The door does not know it if the map-server fails in between.
-  private(set) var destinations: [UInt32: DoorPlace] = [:]
-  /// Where accounts will enter by the bridge's own word.
-  private(set) var vouched: [UInt32: DoorPlace] = [:]
-  /// Accounts that the char-server has banned or changed during their stay.
-  private var dismissed: Set<UInt32> = []
   /// This bridge is new, and doors have not had time to report their players.
   private var areDoorsUnknown: Bool = false
   /// An earlier bridge has left its table, so whoever is not in it was not in the game.
@@ -34,7 +26,9 @@ struct Sessions {
   private(set) var diary: PlayerDiary = PlayerDiary()
   private(set) var characters: SeenCharacters = SeenCharacters()
 
-  init(settings: MultiplexerSettings) { (self.settings, unjudged) = (settings, UnjudgedSaves(settings: settings)) }
+  init(settings: MultiplexerSettings) {
+    (self.settings, unjudged, logins) = (settings, UnjudgedSaves(settings: settings), Logins(settings: settings))
+  }
 
   /// The door that has the socket of this account's login.
   func door(of account: UInt32) -> DoorID? { logins[account].flatMap { doors.holder(of: $0.player) } }
@@ -77,13 +71,6 @@ struct Sessions {
   mutating func restoreHolder(of character: UInt32, _ reign: Reign, shards: inout ShardTable) {
     custody.restore(character, heldBy: reign)
     shards.awaitResending(of: reign)
-  }
-
-  /// False when the table is full.
-  mutating func restore(_ login: KnownLogin, _ step: inout Step) -> Bool {
-    guard logins.set(login) else { return false }
-    keepLogin(of: login.player.key.account, &step)
-    return true
   }
 
   /// Until the time is up no player is taken for gone: a door may still report, or a last save come.
@@ -336,11 +323,6 @@ struct Sessions {
 
   // MARK: Entering
 
-  mutating func choose(_ map: LinkMapName, for player: PlayerKey) {
-    chosen.set(map, for: player)
-    if destinations[player.account]?.map != map { destinations[player.account] = nil }
-  }
-
   /// Whether a map-server may load a character as an `@autotrade` shop. The char-server checks nothing for a shop, and would
   /// hand out a player who is elsewhere.
   func mayOpenShop(of player: PlayerKey, at reign: Reign, shards: ShardTable) -> Bool {
@@ -386,8 +368,7 @@ struct Sessions {
       sex: (try? status?.sex) ?? entry.request?.sex ?? 0, clientAddress: entry.request?.clientAddress ?? 0,
       group: accepted.group, savePoint: status?.savePoint, device: Array(accepted.device))
     arrive(login.player, at: step.time)
-    dismissed.remove(account)
-    remember(login, &step)
+    logins.begin(login, &step)
     backend.cache.learn(entry: accepted, layout: step.dialect.character)
     custody.note(accepted.player.character, heldBy: reign, &step)
     backend.shards.update(reign.shard) { $0.isKnown = true }
@@ -400,12 +381,12 @@ struct Sessions {
     _ request: AuthRequestFrame, to stream: Downstream, cache: CharacterCache, _ step: inout Step
   ) -> [UInt8]? {
     let account = request.player.account
-    guard let place = vouched[account], let login = logins[account],
+    guard let place = logins.vouched[account], let login = logins[account],
       login.player == DoorPlayer(key: request.player, loginID1: request.loginID1),
       let row = presence.row(account: account), row.state == .crossing, row.reign == stream.reign,
       let entry = cache.entry(of: login, at: place, layout: step.dialect.character)
     else { return nil }
-    vouched[account] = nil
+    logins.vouched[account] = nil
     apply(.enteredFromCache, to: request.player, at: stream.reign, &step)
     // The holder changes with the first save, which shows that the host has received the copies of the earlier ones.
     arrive(login.player, at: step.time)
@@ -414,7 +395,7 @@ struct Sessions {
   }
 
   private mutating func arrive(_ player: DoorPlayer, at time: UInt64) {
-    destinations[player.key.account] = nil
+    logins.note(destination: nil, of: player.key.account)
     if let door = doors.holder(of: player) {
       doors.update(door) { ($0.isOnHisWay, $0.isStranded, $0.enteredAt) = (false, false, time) }
     }
@@ -425,10 +406,7 @@ struct Sessions {
 
   mutating func saved(_ save: SaveFrame, at reign: Reign, shards: inout ShardTable, _ step: inout Step) {
     let status = save.status.verified(step.dialect.character)
-    if let place = status?.savePoint, var login = logins[save.player.account], login.player.key == save.player {
-      login.savePoint = place
-      remember(login, &step)
-    }
+    if let place = status?.savePoint { logins.note(savePoint: place, of: save.player, &step) }
     characters.note(save.player, status, begins: false, at: step.now.wall)
     guard save.isFinal else { return }
     shards.update(reign.shard) { $0.finalSaves &+= 1 }
@@ -486,23 +464,11 @@ struct Sessions {
     return true
   }
 
-  /// On these frames a map-server closes the player's connection without a word, which a door takes for a crash.
-  mutating func noteDismissal(by frame: Frame) {
-    guard frame.command == Command.banned || frame.command == Command.sexChanged, let id = try? frame.u32(at: 2) else {
-      return
-    }
-    let isCharacter = frame.command == Command.banned && (try? frame.u8(at: 6)) == 2
-    guard let account = isCharacter ? presence.row(character: id)?.player.account : id, logins[account] != nil else {
-      return
-    }
-    dismissed.insert(account)
-  }
-
   // MARK: Crossing
 
   /// The row keeps its reign, because the saves are still with that host, and the next bridge takes them only from there.
   mutating func beginCrossing(_ row: PresenceRow, to place: DoorPlace, _ backend: inout Backend, _ step: inout Step) {
-    if logins[row.player.account] != nil { destinations[row.player.account] = place }
+    logins.note(destination: place, of: row.player.account)
     apply(.beganCrossing, to: row.player, at: row.reign, &step)
     if let row = presence.row(account: row.player.account) { endIfUnserved(row, &backend, &step) }
   }
@@ -538,13 +504,10 @@ struct Sessions {
 
   mutating func vouch(for player: PlayerKey, at place: DoorPlace, _ step: inout Step) {
     step.counters.vouched &+= 1
-    vouched[player.account] = place
+    logins.vouched[player.account] = place
     // The next host gets the unwritten saves only when the player enters.
     custody.keep(player.character, &step)
   }
-
-  /// The char-server is to answer the account's next entry.
-  mutating func stopVouching(for account: UInt32) { vouched[account] = nil }
 
   /// A door is bringing the player to this map-server.
   mutating func expect(_ player: PlayerKey, at reign: Reign, _ step: inout Step) {
@@ -573,38 +536,11 @@ struct Sessions {
     forgetLogin(account, &backend, &step)
   }
 
-  // MARK: Logins
-
-  /// Nil unless this login may re-enter.
-  func returningLogin(of player: DoorPlayer) -> KnownLogin? {
-    guard let login = logins[player.key.account], login.player == player, !dismissed.contains(player.key.account)
-    else { return nil }
-    return login
-  }
-
-  private mutating func remember(_ login: KnownLogin, _ step: inout Step) {
-    guard logins[login.player.key.account] != login else { return }
-    guard logins.set(login) else { return step.hitLimit(.players) }
-    step.effects.logins.append(.set(login))
-  }
-
-  mutating func keepLogin(of account: UInt32, _ step: inout Step) {
-    logins.keep(account: account)
-    step.schedule(.doorAway, after: settings.doorAway, subject: UInt64(account))
-  }
-
-  mutating func releaseLogin(of account: UInt32, _ backend: inout Backend, _ step: inout Step) {
-    logins.endKeeping(account: account)
-    forgetLogin(account, &backend, &step)
-  }
-
-  private mutating func forgetLogin(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
-    guard presence.row(account: account) == nil, door(of: account) == nil, let login = logins.remove(account: account)
+  /// Does nothing while the player has a row or a door.
+  mutating func forgetLogin(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    guard presence.row(account: account) == nil, door(of: account) == nil, let login = logins.remove(account, &step)
     else { return }
     backend.cache.forget(login.player.key)
-    (vouched[account], destinations[account]) = (nil, nil)
-    dismissed.remove(account)
-    step.effects.logins.append(.removed(account: account))
     diary.note(account, .left, at: step.now.wall)
   }
 }
