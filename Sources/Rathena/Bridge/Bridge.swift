@@ -5,9 +5,6 @@ package import Wire
 /// The bridge role: it admits the messages of hosts to the multiplexer, and connects that to the char-server, the doors and
 /// the state of the shard `@bridge`.
 package struct Bridge {
-  /// Lower kinds belong to the multiplexer.
-  private enum TimerKind: UInt8 { case keepTaken = 100, charServer, drill, cut }
-
   package private(set) var multiplexer: Multiplexer
   package private(set) var isActive: Bool = false
   package private(set) var clients: ClientLedger = ClientLedger()
@@ -23,11 +20,8 @@ package struct Bridge {
   private var doors: BridgeDoors = BridgeDoors()
   private var standbyEdits: StandbyEdits = StandbyEdits()
   private var isEnding: Bool = false
-  private var moves: PlannedMoves = PlannedMoves()
-  private var takeovers: StandbyTakeovers = StandbyTakeovers()
-  private var drill: Drill?
+  private var operations: Operations = Operations()
   private var freshStart: FreshStart?
-  private var cut: GameCut?
   private var pause: BridgePause?
 
   /// - Parameter freshStart: the state with which a `FreshStart` begins; nil to continue the mesh's own.
@@ -122,7 +116,7 @@ package struct Bridge {
       publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
-      if isActive, pause == nil { takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
+      if isActive, pause == nil { operations.takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
       if isClosed { close(mesh, &effects) }
       if isActive, freshStart?.advance(multiplexer, mesh, &effects) == true {
         for host in freshStart.take()?.ignored.sorted() ?? [] { effects.send(.serving, to: host) }
@@ -135,12 +129,7 @@ package struct Bridge {
       isEnding = true
       run(.stopMerging, mesh, &effects)
     case .probed(let address, let isOpen): doors.directory.note(address, isOpen: isOpen)
-    case .drill(let reign):
-      guard isActive, drill == nil, multiplexer.owner(of: reign.shard) == reign else { return }
-      drill = Drill(reign, in: multiplexer, now: mesh.now)
-      effects.send(.kill(reign.shard, reign.epoch), to: reign.host)
-      effects.schedule(
-        TimerKind.drill.rawValue, for: .bridge, subject: mesh.now.monotonic, at: mesh.now.monotonic &+ Drill.limit)
+    case .drill(let reign): if isActive { operations.beginDrill(reign, multiplexer, now: mesh.now, &effects) }
     case .firewall(let input): run(.firewall(input), mesh, &effects)
     case .keptSaves(let order): run(.keptSaves(order), mesh, &effects)
     case .editWanted(let account):
@@ -153,12 +142,9 @@ package struct Bridge {
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
     case .database(let state): deliver(charServer.endCheck(with: state, &effects), mesh, &effects)
     case .beginCut(let id):
-      guard cut == nil else { return events.append(.cut(id, .ended(.failure(.underWay)))) }
-      cut = GameCut(id: id, timer: TimerKind.cut.rawValue, multiplexer, mesh, &effects)
-      run(.sync, mesh, &effects)
-    case .endCut(let id):
-      guard let cut, cut.id == id else { return }
-      report(.ended(pause == nil ? cut.outcome(multiplexer, mesh) : .failure(.unlinked)), mesh, &effects)
+      guard !operations.isCutting else { return events.append(.cut(id, .ended(.failure(.underWay)))) }
+      run(operations.beginCut(id, multiplexer, mesh, &effects), mesh, &effects)
+    case .endCut(let id): operations.endCut(id, isPaused: pause != nil, multiplexer, mesh, &effects, &events)
     case .deadline(let timer): fire(timer, mesh, &effects)
     }
   }
@@ -181,7 +167,7 @@ package struct Bridge {
       let (delay, rest) = charServer.closed()
       deliver(rest, mesh, &effects)
       run(.upstreamClosed, mesh, &effects)
-      effects.schedule(TimerKind.charServer.rawValue, for: .bridge, at: mesh.now.monotonic &+ delay)
+      effects.schedule(BridgeTimer.charServer.rawValue, for: .bridge, at: mesh.now.monotonic &+ delay)
     }
   }
 
@@ -237,15 +223,15 @@ package struct Bridge {
   /// Without a shard: the one with the fewest players among those that have a standby, preferring any with players.
   package func drillTarget(_ shard: ShardID?) throws(Drill.Refusal) -> Reign {
     guard isActive else { throw .notBridge }
-    guard drill == nil else { throw .underWay }
+    guard !operations.isDrilling else { throw .underWay }
     return try Drill.target(shard, in: multiplexer)
   }
 
   private mutating func fire(_ timer: Timer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    switch TimerKind(rawValue: timer.kind) {
+    switch BridgeTimer(rawValue: timer.kind) {
     case .keepTaken: outgoing.keepTaken(isActive: isActive, &effects)
     case .charServer: charServer.open(&effects)
-    case .drill: if drill?.start.monotonic == timer.subject { endDrill() }
+    case .drill: operations.endDrill(begunAt: timer.subject, &events)
     case .cut: advanceCut(mesh, &effects)
     case nil:
       let input = MultiplexerInput.deadline(Timer(kind: timer.kind, subject: timer.subject, token: timer.token))
@@ -262,26 +248,10 @@ package struct Bridge {
     }
   }
 
-  private mutating func endDrill() { if let drill = drill.take() { events.append(.drilled(drill)) } }
-
-  private mutating func advanceCut(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    switch cut?.advance(multiplexer, streams, mesh, &effects) {
-    case .sync: run(.sync, mesh, &effects)
-    case .report(let event): report(event, mesh, &effects)
-    case nil: break
-    }
-  }
-
-  private mutating func report(_ event: CutEvent, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    guard let id = cut?.id else { return }
-    events.append(.cut(id, event))
-    if case .ended = event { cut.take()?.releaseHosts(mesh, &effects) }
-  }
-
   // MARK: Serving
 
   private mutating func close(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    moves = PlannedMoves()
+    operations.moves = PlannedMoves()
     run(.stopMerging, mesh, &effects)
     run(.closeGame, mesh, &effects)
     for host in mesh.linkedHosts where mesh.host(host).revision >= .trust {
@@ -330,7 +300,7 @@ package struct Bridge {
     outgoing.commitGate.abandon(nil, &effects)
     doors.spares.reset()
     doors.arrivals.stopServing()
-    endDrill()
+    operations.endDrill(&events)
     run(.active(false), mesh, &effects)
     waiting?.forEachInput { run($0, mesh, &effects) }
     for timer in waiting?.timers ?? [] { run(.deadline(timer), mesh, &effects) }
@@ -494,8 +464,9 @@ package struct Bridge {
       }
     case .relay(let number, let message): if let id = streams[host, number] { run(.relay(message, id), mesh, &effects) }
     case .marker(let number, let id, let hasRecords):
-      guard id == cut?.id, let stream = streams[host, number] else { return }
-      cut?.noteMarker(on: stream, of: sender, hasRecords: hasRecords, multiplexer)
+      guard let stream = streams[host, number],
+        operations.noteMarker(of: id, on: stream, from: sender, hasRecords: hasRecords, multiplexer)
+      else { return }
       advanceCut(mesh, &effects)
     case .left(let earlier, let epoch, let sequence, let bytes):
       guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
@@ -508,13 +479,18 @@ package struct Bridge {
       }
     case .caughtUp(let shard, let epoch): run(.caughtUp(reign(shard, epoch)), mesh, &effects)
     case .close(let number): if let id = streams.close(host, number) { run(.streamClosed(id), mesh, &effects) }
-    case .gone(let shard, let epoch): mapServerEnded(reign(shard, epoch), mesh, &effects)
+    case .gone(let shard, let epoch):
+      let (ended, planned) = (reign(shard, epoch), operations.moves.target(of: shard))
+      run(.gone(ended), mesh, &effects)
+      let input = operations.askForTakeover(of: ended, planned: planned, multiplexer, at: mesh.now.monotonic, &effects)
+      if let input { run(input, mesh, &effects) }
     case .moving(let shard, let epoch, let next):
       guard multiplexer.owner(of: shard) == reign(shard, epoch), !isClosed else { return }
-      moves.plan(reign(shard, epoch), to: next)
+      operations.moves.plan(reign(shard, epoch), to: next)
       advanceMoves(mesh, &effects)
     case .leaving(let shard, let epoch):
-      if multiplexer.owner(of: shard) == reign(shard, epoch) { evacuate(reign(shard, epoch), mesh, &effects) }
+      guard multiplexer.owner(of: shard) == reign(shard, epoch) else { return }
+      run(Operations.evacuate(reign(shard, epoch), multiplexer, doors, &effects), mesh, &effects)
     case .door(let number, let report):
       if isClosed, report != .closed { return effects.send(.verdict(door: number, .refused), to: host) }
       doors.notePlayer(at: host)
@@ -556,7 +532,7 @@ package struct Bridge {
     outgoing.record(output, isActive: isActive, multiplexer, streams, mesh, &effects)
     for save in output.refusedSaves { events.append(.refusedSave(save)) }
     for request in output.succeeded { events.append(.requestSucceeded(request)) }
-    if drill?.follow(output.presence, in: multiplexer, now: mesh.now) == true { endDrill() }
+    if operations.isDrilling { operations.followDrill(output, multiplexer, now: mesh.now, &events) }
     for effect in output.firewall { events.append(.firewall(effect)) }
     for event in output.events { events.append(.multiplexer(event)) }
     if !output.doors.isEmpty { doors.note(output.doors, multiplexer, at: mesh.now.monotonic) }
@@ -565,15 +541,25 @@ package struct Bridge {
     }
     output.removeAll()
     for input in exposed + nextDoors { run(input, mesh, &effects) }
-    if !moves.isEmpty { advanceMoves(mesh, &effects) }
-    if cut != nil { advanceCut(mesh, &effects) }
-    outgoing.scheduleKeeping(timer: TimerKind.keepTaken.rawValue, mesh, &effects)
+    if !operations.moves.isEmpty { advanceMoves(mesh, &effects) }
+    if operations.isCutting { advanceCut(mesh, &effects) }
+    outgoing.scheduleKeeping(mesh, &effects)
+  }
+
+  private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for order in operations.moves.advance(multiplexer, at: mesh.now.monotonic) {
+      if let input = Operations.carryOut(order, multiplexer, doors, mesh, &effects) { run(input, mesh, &effects) }
+    }
+  }
+
+  private mutating func advanceCut(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if let input = operations.advanceCut(multiplexer, streams, mesh, &effects, &events) { run(input, mesh, &effects) }
   }
 
   // MARK: Doors
 
   private func census(of host: HostID, _ mesh: any MeshView) -> DoorCensus {
-    DoorCensus(of: host, doors.choice(multiplexer, mesh), movingShards: moves.shards)
+    DoorCensus(of: host, doors.choice(multiplexer, mesh), movingShards: operations.moves.shards)
   }
 
   /// Moves the players of a door that is draining or stopping.
@@ -584,43 +570,10 @@ package struct Bridge {
     for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
     effects.send(.order(.clearance(census.clearance)), to: host.id)
   }
-
-  // MARK: Moves
-
-  private mutating func mapServerEnded(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    let planned = moves.target(of: reign.shard)
-    run(.gone(reign), mesh, &effects)
-    // That may have completed the planned move.
-    guard multiplexer.owner(of: reign.shard) == reign, planned == moves.target(of: reign.shard) else { return }
-    let standbys = multiplexer.standbys(of: reign.shard)
-    guard let next = standbys.first(where: { $0 == planned }) ?? standbys.first else { return }
-    takeovers.ask(reign, toYieldTo: next, at: mesh.now.monotonic, &effects)
-    run(.ending(reign), mesh, &effects)
-  }
-
-  private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for order in moves.advance(multiplexer, at: mesh.now.monotonic) {
-      switch order {
-      case .leave(let reign): doors.tell(.leave(reign, atOnce: false), &effects)
-      case .empty(let reign):
-        effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
-        // An older host admits players during the move, and they could not be saved after it.
-        if mesh.host(reign.host).revision < .keptSaves, !multiplexer.isMapServerGone(reign.shard) {
-          run(.ending(reign), mesh, &effects)
-        }
-      case .stop(let reign):
-        effects.send(.stop(reign.shard, reign.epoch), to: reign.host)
-        evacuate(reign, mesh, &effects)
-      }
-    }
-  }
-
-  /// Admits no more players. Without the extension, the remaining players leave at once.
-  private mutating func evacuate(_ reign: Reign, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    if !multiplexer.hasExtension(reign.shard) { doors.tell(.leave(reign, atOnce: true), &effects) }
-    run(.ending(reign), mesh, &effects)
-  }
 }
+
+/// Lower kinds belong to the multiplexer.
+enum BridgeTimer: UInt8 { case keepTaken = 100, charServer, drill, cut }
 
 extension MeshView {
   package var otherBridges: [HostID] { hosts(withRole: .bridge).map(\.id).filter { $0 != ownHost } }

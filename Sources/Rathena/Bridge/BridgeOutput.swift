@@ -111,11 +111,11 @@ struct BridgeOutput {
     effects.send(.taken(taken.reign, sequence: taken.sequence, except: kept), to: keeper)
   }
 
-  /// The timer is to call `keepTaken`.
-  mutating func scheduleKeeping(timer: UInt8, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+  mutating func scheduleKeeping(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard !isKeepingTaken, !unkept.isEmpty else { return }
     isKeepingTaken = true
-    effects.schedule(timer, for: .bridge, at: mesh.now.monotonic &+ BridgeOutput.keepTakenPeriod)
+    effects.schedule(
+      BridgeTimer.keepTaken.rawValue, for: .bridge, at: mesh.now.monotonic &+ BridgeOutput.keepTakenPeriod)
   }
 
   mutating func keepTaken(isActive: Bool, _ effects: inout RathenaEffects) {

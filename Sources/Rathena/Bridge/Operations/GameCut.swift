@@ -76,15 +76,13 @@ struct GameCut {
 
   let id: UInt64
   private let connection: UInt32?
-  private let timer: UInt8
   private var phase: Phase = .flushing
   private var deadline: UInt64 = 0
   private var asked: [StreamID: HostID] = [:]
   private var marks: [StreamID: Mark] = [:]
 
-  /// - Parameter timer: the kind of timer after which the bridge calls `advance`.
-  init(id: UInt64, timer: UInt8, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    (self.id, self.timer, connection) = (id, timer, multiplexer.scene.backend.upstream.link.connection)
+  init(id: UInt64, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    (self.id, connection) = (id, multiplexer.scene.backend.upstream.link.connection)
     deadline = wake(after: GameCut.flushLimit, mesh, &effects)
   }
 
@@ -178,7 +176,7 @@ struct GameCut {
   }
 
   private func wake(after span: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects) -> UInt64 {
-    effects.schedule(timer, for: .bridge, at: mesh.now.monotonic &+ span)
+    effects.schedule(BridgeTimer.cut.rawValue, for: .bridge, at: mesh.now.monotonic &+ span)
     return mesh.now.monotonic &+ span
   }
 }
