@@ -349,9 +349,6 @@ package struct Steward: Sendable {
       decision.lists.append(list)
     }
   }
-
-  /// Tells everything again: after a change of the steward, or when a host has come back without memory.
-  package mutating func forgetTold() { told = [:] }
 }
 
 extension Drafting {
