@@ -17,4 +17,13 @@ import Testing
     #expect(allowed(0.9, standing: 7) == 6 && allowed(0.9) == 0)
     #expect(allowed(nil, standing: 7) == 0, "unknown")
   }
+
+  @Test func aSmallHostKeepsRoomForItsTemplateAndHomeForADeploy() {
+    func allowed(_ template: StandbyRoom.TemplateState, isHome: Bool = false) -> Int {
+      StandbyRoom.allowed(
+        wanted: 64, standing: 0, loading: 0, memoryRatio: 0.5, limit: 1 << 30, template: template, isHome: isHome)
+    }
+    #expect([allowed(.ready), allowed(.ready, isHome: true), allowed(.impossible), allowed(.missing)] == [3, 1, 1, 0])
+    #expect([0.5, 0.6, nil].map { StandbyRoom.allowsTemplate(memoryRatio: $0, limit: 1 << 30) } == [true, false, false])
+  }
 }

@@ -16,7 +16,7 @@ package enum StandbyRoom {
   /// What `mesh-ctl deploy` and its trial need.
   package static let homeReserve: UInt64 = 400 << 20
 
-  /// Whether a template fits that no map-server needs yet. The forks of an earlier one keep that one's memory.
+  /// Whether a new template fits. The forks of an earlier one keep that one's memory.
   package static func allowsTemplate(memoryRatio ratio: Double?, limit: UInt64?) -> Bool {
     guard let ratio, let limit else { return false }
     return Double(limit) * (1 - ratio) - Double(StandbyRoom.template) >= Double(limit) / 8

@@ -369,7 +369,9 @@ package final class Supervisor {
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
     let start = makeStart(server, wish)
-    let look: TemplateStart? = unforkable.remove(server.shard) == nil ? beginTemplateLook(mayStart: true) : nil
+    // Beside map-servers that share nothing with a new template, one shard's maps may fit where all maps do not.
+    let mayStart: Bool = hasRoomForTemplate || running.values.allSatisfy(\.isLoading)
+    let look: TemplateStart? = unforkable.remove(server.shard) == nil ? beginTemplateLook(mayStart: mayStart) : nil
     let work: @Sendable () -> (template: TemplateStart.Outcome?, server: MapServerStart.Outcome) = {
       let template = look?.prepare()
       return (template, start.prepare(forks: template?.allowsForks == true))

@@ -33,7 +33,7 @@ struct TemplateStart: Sendable {
     case kept
     /// It replaces any other.
     case new(ChildPlan, folder: String)
-    /// There is none until a map-server needs one.
+    /// There is none until the memory has room for one.
     case postponed
     /// The tree is not the world's just now.
     case unknown
