@@ -19,11 +19,12 @@ KNOWN: dict[str, str] = {
     "suspects.hpp": "main_loop_ frame_ player_ script_",
     # What stands behind a callback without user data
     "client_packets.hpp": "outermost taps_",
-    "databases_with_maps.hpp": "nowhere cell key other_maps_ shown_ is_showing_",
+    "databases_with_maps.hpp": "nowhere cell key shown_ is_showing_",
     "forwarded_commands.hpp": "is_allowed",
     "hook.hpp": "bound slots_ used_",
-    "opened_files.hpp": "replace_file",
+    "opened_files.hpp": "replace_file replace_settings",
     "script_values.hpp": "original_ observe_",
+    "spare_sockets.hpp": "sockets_ is_offering_",
     "wrap.hpp": "outermost",
     # Set for the length of one call into rAthena
     "door_changes.hpp": "is_under_way_",

@@ -51,7 +51,8 @@ struct RehearsalTests {
       for (command, isRepeated) in [(".@x = 1", false), ("no_such_command(", false), ("getitem 909, 1", true)] {
         try tree.replace(edited, with: deployed + "-\tscript\tEdit\t-1,{\nOnInit:\n\(command);\nend;\n}\n")
         let output = try mesh.home.run(["deploy", "--dry-run"])
-        guard (output.status == 0) == (command == ".@x = 1"), output.errors.contains("a whole start") == isRepeated else {
+        guard (output.status == 0) == (command == ".@x = 1"), output.errors.contains("a whole start") == isRepeated
+        else {
           throw LabError("the trial of `\(command)` has gone wrong: \(output.errors)")
         }
         if !isRepeated { try requireFork("trial") }

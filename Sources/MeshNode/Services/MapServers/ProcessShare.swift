@@ -19,7 +19,8 @@ package struct ProcessShare {
   }()
 
   private let process: Int32
-  private var isYielding: Bool = false
+  /// `nil` at first, because a fork has the priority of its template.
+  private var isYielding: Bool?
   private var lastSample: (at: UInt64, used: UInt64)?
 
   package init(process: Int32) { self.process = process }

@@ -238,6 +238,9 @@ package final class Supervisor {
 
   /// Once a second. A map-server that waits for a processor or the disk is slow, and does not hang.
   func watchWaits() {
+    if let wait = template?.takeWait(at: loop.now.monotonic), wait > 0 {
+      for server in awaitingForks { handle(.news(.waited(wait), of: server)) }
+    }
     for server in running.values.filter({ $0.exit == nil }).map(\.server) {
       guard let wait = running[server.shard]?.share.takeWait(at: loop.now.monotonic), wait > 0 else { continue }
       handle(.news(.waited(wait), of: server))
@@ -247,6 +250,7 @@ package final class Supervisor {
   func stalled(by span: UInt64) { handle(.stall(span)) }
 
   private func adjustPriorities() {
+    template?.adjustPriority(isAwaited: awaitingForks.contains { !keeper.loadsAtLeisure($0.shard) })
     for shard in running.keys where running[shard]?.exit == nil { running[shard]?.share.yield(keeper.loadsAtLeisure(shard)) }
   }
 
@@ -505,7 +509,8 @@ package final class Supervisor {
     let wish = MapServerWish(
       shard: server.shard, name: "the world", maps: worldMaps.map(\.name.text), isOwner: false, isHeld: false)
     return TemplateStart(
-      start: makeStart(server, wish), hasShards: hasSeveralShards, plan: reloadPlan, mayStart: mayStart, record: template.record)
+      start: makeStart(server, wish), hasShards: hasSeveralShards, plan: reloadPlan, mayStart: mayStart,
+      record: template.record)
   }
 
   /// So that the template follows each deploy, and is there before a shard needs it.

@@ -30,10 +30,12 @@ e_guild_storage_log storage_guild_log_read_sub(map_session_data* sd, std::vector
 [[gnu::weak]] int32 map_sql_close();
 [[gnu::weak]] int32 map_sql_init();
 
-namespace mesh {
-
-inline const bool can_repeat_configuration =
+namespace mesh::weak {
+inline const bool are_all_defined =
     &::inter_config_read && &::log_sql_init && &::map_config_read && &::map_sql_close && &::map_sql_init;
+}
+
+namespace mesh {
 
 // mesh-ctl reads this list to explain the compiler's errors.
 // clang-format off

@@ -54,6 +54,12 @@ struct Context {
   Renames renames;
   /// The NPCs that are copies of NPCs on other shards, by id.
   std::unordered_set<int32> guest_ids;
+  /// The ids of the loaded maps, the shard's own first. In a forked map-server, the slots between them are empty.
+  std::vector<int16> own_maps;
+  /// The indices of the other shards' maps. They are known before any shard runs.
+  std::vector<uint16> other_maps;
+  /// A template's, set before the modules are installed. It runs once, when the quests have been loaded.
+  std::function<void()> after_quests;
 
   // To use one of these, a header must include its type, which the layers may forbid.
   AtCommandWrappers& at_command_wrappers;

@@ -104,7 +104,7 @@ class TeamExits {
                               : allows_return(member.entry_point.map) || find_map(member.sd->status.save_point.map)) {
       return;
     }
-    for (const int16 id : ListedMaps::own()) {
+    for (const int16 id : context.own_maps) {
       if (!battle_config.feature_bgqueue || !allows_return(::map[id].index)) continue;
       member.entry_point = {};
       member.entry_point.map = exits_[character].substitute = ::map[id].index;

@@ -161,7 +161,7 @@ class InstanceLists {
   /// A client loads this map on its way. Every client has the towns and the oldest maps.
   static std::string choose_gate() {
     std::optional<std::tuple<bool, uint16, std::string>> best;
-    for (const int16 id : ListedMaps::own()) {
+    for (const int16 id : context.own_maps) {
       map_data& candidate = *map_getmapdata(id);
       if (strchr(candidate.name, '@') != nullptr || OtherShards::is_template(id)) continue;
       const std::tuple<bool, uint16, std::string> rank{candidate.getMapFlag(MF_TOWN) == 0, candidate.index,

@@ -27,7 +27,7 @@ inline std::uint64_t world_checksum() {
     file.seekg(0).read(text.data(), static_cast<std::streamsize>(text.size()));
     sum += Fingerprint().add_text(text).value();
   }
-  for (const int16 id : ListedMaps::own()) sum += Fingerprint().add_text(::map[id].name).value();
+  for (const int16 id : context.own_maps) sum += Fingerprint().add_text(::map[id].name).value();
   return sum;
 }
 

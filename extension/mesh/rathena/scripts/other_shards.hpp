@@ -5,7 +5,6 @@
 #include "../../fingerprint.hpp"
 #include "../../npc_index.hpp"
 #include "../access/wrap.hpp"
-#include "../maps/listed_maps.hpp"
 #include "npc_goods.hpp"
 #include "script_files.hpp"
 #include "script_values.hpp"
@@ -35,7 +34,7 @@ class OtherShards {
 
   /// A map by which other shards can address this one, whichever map-server serves it.
   static std::string own_map() {
-    for (const int16 id : ListedMaps::own()) {
+    for (const int16 id : context.own_maps) {
       if (!is_template(id)) return ::map[id].name;
     }
     return {};

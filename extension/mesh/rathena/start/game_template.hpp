@@ -10,10 +10,10 @@
 #include "../../fork_server.hpp"
 #include "../../scoped_value.hpp"
 #include "../../zero_pages.hpp"
+#include "../access/listed_maps.hpp"
 #include "../access/opened_files.hpp"
 #include "../access/spare_sockets.hpp"
 #include "../access/wrap.hpp"
-#include "../maps/listed_maps.hpp"
 #include "../reloads/database_reload.hpp"
 #include "../scripts/other_shards.hpp"
 
@@ -27,7 +27,7 @@ class GameTemplate {
   /// Call before any script has loaded. Returns only in a fork, which is then as far as if it had started by itself.
   static void serve() {
     if (fake_nd != nullptr) ForkServer::refuse("it loads its scripts before its quests");
-    if (!can_repeat_configuration) ForkServer::refuse("its sources have changed how it reads its configuration");
+    if (!weak::are_all_defined) ForkServer::refuse("its sources have changed how it reads its configuration");
     close_listener();
     map_sql_close();
     if (const char* obstacle = ForkServer::obstacle()) ForkServer::refuse(obstacle);
@@ -137,8 +137,8 @@ class GameTemplate {
   /// Each leaves an empty slot, as a deleted instance does, so the map ids in the databases stay true. Freeing the
   /// cells would only copy the template's pages.
   static void remove_other_maps() {
-    ListedMaps::read();
-    for (const uint16 index : ListedMaps::elsewhere()) {
+    read_listed_maps();
+    for (const uint16 index : context.other_maps) {
       map_data* map = map_getmapdata(map_mapindex2mapid(index));
       if (map == nullptr) continue;
       map_removemapdb(map);

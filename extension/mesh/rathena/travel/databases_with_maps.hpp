@@ -3,7 +3,6 @@
 
 #include <new>
 
-#include "../maps/listed_maps.hpp"
 #include "remote_maps.hpp"
 
 namespace mesh {
@@ -13,18 +12,15 @@ namespace mesh {
 /// therefore resolves to a map slot on which nobody stands.
 class DatabasesWithMaps : public Module {
  public:
-  /// Runs once, when the quests have been loaded. Set it before `install`.
-  static inline std::function<void()> after_quests;
-
   void install() override {
-    if (ListedMaps::elsewhere().empty() && !after_quests) return;
+    if (context.other_maps.empty() && !context.after_quests) return;
     extend(achievement_db);
     extend(quest_db);
   }
 
   /// Whether the world has the map on another shard. This is known before any shard runs.
   static bool is_elsewhere(uint16 index) {
-    return std::count(ListedMaps::elsewhere().begin(), ListedMaps::elsewhere().end(), index) > 0;
+    return std::count(context.other_maps.begin(), context.other_maps.end(), index) > 0;
   }
 
  private:
@@ -39,7 +35,8 @@ class DatabasesWithMaps : public Module {
     void loadingFinished() override {
       hide_other_maps();
       Database::loadingFinished();
-      if (std::is_same_v<Database, decltype(quest_db)> && after_quests) std::exchange(after_quests, nullptr)();
+      if (std::is_same_v<Database, decltype(quest_db)> && context.after_quests)
+        std::exchange(context.after_quests, nullptr)();
     }
   };
 
@@ -57,7 +54,7 @@ class DatabasesWithMaps : public Module {
     if (std::exchange(is_showing_, true)) return;
     nowhere.m = RemoteMaps::spare_slot;
     nowhere.cell = &cell;
-    for (const uint16 index : ListedMaps::elsewhere()) {
+    for (const uint16 index : context.other_maps) {
       if (map_mapindex2mapid(index) >= 0) continue;
       // At a reload, the map's entry holds the address of its map-server.
       const std::optional<MapAddress> address = address_of_map(index);

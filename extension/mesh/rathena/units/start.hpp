@@ -8,7 +8,6 @@
 #include "../runs/script_waits.hpp"
 #include "../runtime.hpp"
 #include "../start/game_template.hpp"
-#include "../travel/databases_with_maps.hpp"
 
 namespace mesh {
 
@@ -64,9 +63,9 @@ void on_at_commands_loading(const char* version) {
     ShowStatus("%s is active.\n", version);
     // Never destroyed, because rAthena may call into it while exiting.
     static Runtime* const runtime = new Runtime();
-    ListedMaps::read();
+    read_listed_maps();
     const bool is_template = GameTemplate::reload_list() != nullptr;
-    if (is_template) DatabasesWithMaps::after_quests = [] { GameTemplate::serve(), runtime->configure(); };
+    if (is_template) context.after_quests = [] { GameTemplate::serve(), runtime->configure(); };
     runtime->install();
     if (!is_template) runtime->configure();
     add_timer(

@@ -21,6 +21,7 @@ final class MapServerTemplate {
     let server: MapServer
     let process: MapServerProcess
     let output: MapServerOutput
+    var share: ProcessShare
     var isReady: Bool = false
   }
 
@@ -86,7 +87,8 @@ final class MapServerTemplate {
           self.ended(server, $0, output)
         }
         sql?.started(server, as: process.processID)
-        running = Running(server: server, process: process, output: output)
+        running = Running(
+          server: server, process: process, output: output, share: ProcessShare(process: process.processID))
         processCount += 1
         listen(to: output, of: server)
       } catch {
@@ -98,6 +100,15 @@ final class MapServerTemplate {
   }
 
   func resumeReading() { running?.output.resume() }
+
+  /// Once a second. The time for which it has waited for a processor or the disk.
+  func takeWait(at now: UInt64) -> UInt64 { running?.share.takeWait(at: now) ?? 0 }
+
+  /// Like a standby, it loads at a low priority while no player waits for it.
+  func adjustPriority(isAwaited: Bool) {
+    let yields: Bool = loading != nil && !isAwaited
+    running?.share.yield(yields)
+  }
 
   /// The next start makes a new one.
   func discard() {
