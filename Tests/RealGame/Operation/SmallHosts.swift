@@ -39,7 +39,7 @@ struct SmallHosts {
     // `setup` has stopped the plain servers.
     game.record("setup", problems: [], tolerating: [.bridgeLost, .charServerLost])
     let (shards, towns) = (try mesh.shards().map(\.name), try FarTowns(mesh))
-    for (shard, host) in zip(shards, mesh.hosts) { try mesh.pin(shard, to: host) }
+    for (shard, host) in zip(shards, mesh.hosts) { try mesh.move(shard, to: host) }
     let players = try game.meshed.newPlayers(shards.map { .poor(at: try towns.town(in: $0)) })
     var (edition, rate, items): (Int, Int, Int) = (0, 100, 0)
     /// Each step must leave the game with the deployed files, and the players with what they have earned.
@@ -83,11 +83,13 @@ struct SmallHosts {
       try mesh.rathena.tree.replace(SmallHosts.script, with: SmallHosts.edition(edition))
       try deploy("a replacing deploy", by: ["--replace"], keeping: [])
     }
-    step("template-killed") { try killTemplate(of: mesh.hosts[1], beside: players) }
+    step("template-killed") { try killTemplate(under: shards[1], beside: players) }
     step("host-lost") {
       let atItsDoor: [String?] = try mesh.players().filter { $0.door?.name == mesh.hosts[2].name }.map(\.name)
       try mesh.hosts[2].machine.powerOff()
-      try mesh.wait(for: "the takeover") { mesh.serving(shards[2]).map { $0 !== mesh.hosts[2] } ?? false }
+      try mesh.wait(for: "the takeover") {
+        shards.allSatisfy { shard in mesh.serving(shard).map { $0 !== mesh.hosts[2] } ?? false }
+      }
       for player in players where atItsDoor.contains(player.name) { player.disconnect() }
       try game.meshed.reconnect()
       try game.meshed.awaitAnswers()
@@ -109,16 +111,19 @@ struct SmallHosts {
     guard templates == before else { throw LabError("a template was replaced") }
   }
 
-  private func killTemplate(of host: Host, beside players: [GameClient]) throws {
-    func servers() throws -> [pid_t?] { try mesh.shards().map { host.mapServer(of: $0.name) } }
+  private func killTemplate(under shard: String, beside players: [GameClient]) throws {
+    guard let host = mesh.serving(shard) else { throw LabError("nobody serves \(shard)") }
+    func servers() throws -> [pid_t] { try mesh.shards().compactMap { host.mapServer(of: $0.name) } }
     guard let template = host.mapServer(of: ".template") else { throw LabError("\(host.name) has no template") }
     let (loads, before) = (players.map { $0.loads }, try servers())
     kill(template, SIGKILL)
     // Another template would have loaded by then, if the node found room for it.
     try game.loop.run(for: 20)
-    guard players.map({ $0.loads }) == loads, try servers() == before else { throw LabError("a map-server has ended") }
+    guard players.map({ $0.loads }) == loads, Set(try servers()).isSuperset(of: before) else {
+      throw LabError("a map-server has ended")
+    }
     // The node still learns how a fork of the first template ends.
-    try awaitReturn(of: players[1]) { try mesh.killMapServer(of: mesh.shard(of: players[1].map)) }
+    try awaitReturn(of: players[1]) { try mesh.killMapServer(of: shard) }
   }
 
   private var templates: [pid_t?] { mesh.hosts.map { $0.mapServer(of: ".template") } }

@@ -142,7 +142,7 @@ final class MapServerService: Service {
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit,
       template: supervisor.templateState, isHome: supervisor.usesDeployedTree)
     supervisor.hasRoomForTemplate = StandbyRoom.allowsTemplate(
-      memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
+      loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
     var requirements: Settings.HostRequirements = shell.settings.hostRequirements
     requirements.adopt(world.settings)
     supervisor.mayGetShards =

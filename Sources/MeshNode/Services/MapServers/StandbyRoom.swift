@@ -17,9 +17,10 @@ package enum StandbyRoom {
   package static let homeReserve: UInt64 = 400 << 20
 
   /// Whether a new template fits. The forks of an earlier one keep that one's memory.
-  package static func allowsTemplate(memoryRatio ratio: Double?, limit: UInt64?) -> Bool {
+  package static func allowsTemplate(loading: Int, memoryRatio ratio: Double?, limit: UInt64?) -> Bool {
     guard let ratio, let limit else { return false }
-    return Double(limit) * (1 - ratio) - Double(StandbyRoom.template) >= Double(limit) / 8
+    let needed: UInt64 = StandbyRoom.template + UInt64(loading) * StandbyRoom.each
+    return Double(limit) * (1 - ratio) - Double(needed) >= Double(limit) / 8
   }
 
   /// - Parameters:
