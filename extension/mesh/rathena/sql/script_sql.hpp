@@ -23,6 +23,8 @@ class ScriptSql : public Module {
       const char* name = is_for_logs ? "query_logsql" : "query_sql";
       wrap_script_command(name, [this, is_for_logs](ScriptCommand original, script_state* st) {
         if (context.suspended_runs.contains(*st)) return context.suspended_runs.proceed(*st);
+        // A fork on trial has this module from its template.
+        if (!SqlLink::is_offered()) return original(st);
         const bool is_mistake = (is_for_logs && !log_config.sql_logs) || !SqlResults::has_valid_targets(st);
         return is_mistake || is_nodes_sql(script_getstr(st, 2)) ? original(st) : query(*st, is_for_logs);
       });
