@@ -85,10 +85,13 @@ struct SmallHosts {
     }
     step("template-killed") { try killTemplate(under: shards[1], beside: players) }
     step("host-lost") {
-      let atItsDoor: [String?] = try mesh.players().filter { $0.door?.name == mesh.hosts[2].name }.map(\.name)
-      try mesh.hosts[2].machine.powerOff()
+      guard let lost = shards.compactMap(mesh.serving).first(where: { $0 !== mesh.home }) else {
+        throw LabError("only home serves shards")
+      }
+      let atItsDoor: [String?] = try mesh.players().filter { $0.door?.name == lost.name }.map(\.name)
+      try lost.machine.powerOff()
       try mesh.wait(for: "the takeover") {
-        shards.allSatisfy { shard in mesh.serving(shard).map { $0 !== mesh.hosts[2] } ?? false }
+        shards.allSatisfy { shard in mesh.serving(shard).map { $0 !== lost } ?? false }
       }
       for player in players where atItsDoor.contains(player.name) { player.disconnect() }
       try game.meshed.reconnect()
