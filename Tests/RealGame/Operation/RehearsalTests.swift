@@ -42,23 +42,7 @@ struct RehearsalTests {
     try game.startMesh()
     // `setup` stops the plain map-server, the char-server and the login-server, in this order.
     game.record("switch", problems: [], expecting: [.bridgeLost, .charServerLost])
-    game.test("forks") {
-      try requireFork("trial-prontera")
-      // An error outside the edited file could come from a fork's stricter isolation.
-      let (tree, edited) = (mesh.rathena.tree, GameTree.scriptPath)
-      let deployed: String = tree.text(of: edited)
-      defer { try? tree.replace(edited, with: deployed) }
-      for (command, isRepeated) in [(".@x = 1", false), ("no_such_command(", false), ("getitem 909, 1", true)] {
-        try tree.replace(edited, with: deployed + "-\tscript\tEdit\t-1,{\nOnInit:\n\(command);\nend;\n}\n")
-        let output = try mesh.home.run(["deploy", "--dry-run"])
-        guard (output.status == 0) == (command == ".@x = 1"), output.errors.contains("a whole start") == isRepeated
-        else {
-          throw LabError("the trial of `\(command)` has gone wrong: \(output.errors)")
-        }
-        if !isRepeated { try requireFork("trial") }
-      }
-      try expectRows(starts: 2)
-    }
+    game.test("forks") { try checkForks() }
     game.test("deploy") {
       try expectRefusal(of: RehearsalTests.deploy)
       try expectRows(starts: 2)
@@ -86,6 +70,30 @@ struct RehearsalTests {
     guard output.status == ExitCode.refused.rawValue, wanted.allSatisfy({ output.errors.contains($0) }) else {
       throw LabError("\(command[0]) was not refused: \(output.errors)")
     }
+  }
+
+  private func checkForks() throws {
+    try requireFork("trial-prontera")
+    let (tree, edited) = (mesh.rathena.tree, GameTree.scriptPath)
+    let deployed: String = tree.text(of: edited)
+    defer { try? tree.replace(edited, with: deployed) }
+    func expectTrial(of command: String, passes: Bool, isForked: Bool) throws {
+      try tree.replace(edited, with: deployed + "-\tscript\tEdit\t-1,{\nOnInit:\n\(command);\nend;\n}\n")
+      let output = try mesh.home.run(["deploy", "--dry-run"])
+      guard (output.status == 0) == passes, output.errors.contains("a whole start") != isForked else {
+        throw LabError("the trial of `\(command)` has gone wrong: \(output.errors)")
+      }
+      if isForked { try requireFork("trial") }
+    }
+    try expectTrial(of: ".@x = 1", passes: true, isForked: true)
+    try expectTrial(of: "no_such_command(", passes: false, isForked: true)
+    // As if the template had ended.
+    let socket: String = mesh.home.nodeFolder + "/data/map-servers/.template/socket"
+    try Command.demand(["mv", socket, socket + ".away"], folder: tree.root)
+    try Files.replace(socket, with: "")
+    try expectTrial(of: ".@x = 2", passes: true, isForked: false)
+    try Command.demand(["mv", socket + ".away", socket], folder: tree.root)
+    try expectRows(starts: 2)
   }
 
   private func requireFork(_ name: String) throws {
