@@ -85,7 +85,9 @@ struct FarTowns {
   }
 
   func town(in shard: String) throws -> Stage.Place {
-    guard let town = places.first(where: { shardOfMap[$0.map] == shard }) else { throw LabError("\(shard) has no town") }
+    guard let town = places.first(where: { shardOfMap[$0.map] == shard }) else {
+      throw LabError("\(shard) has no town")
+    }
     return town
   }
 
