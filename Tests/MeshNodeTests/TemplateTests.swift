@@ -151,7 +151,7 @@ import WorldData
     }
     bench.run { bench.events.count { $0.sentence.contains("the template has ended") } == kills }
     // A map-server that has lost its template may print before the node ends it.
-    bench.run { bench.text("map-servers/shard-1/output").contains("\n\(start) ") }
+    bench.run { ("\n" + bench.text("map-servers/shard-1/output")).contains("\n\(start) ") }
     #expect(bench.events.contains { $0.sentence.contains("by itself, because") } == (start == "alone"))
     try bench.close()
   }
