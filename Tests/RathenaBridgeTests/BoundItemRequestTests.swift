@@ -40,6 +40,24 @@ import Wire
     #expect(rig.upstream == [removal])
   }
 
+  /// The next bridge would not know that the inventory is written.
+  @Test(arguments: [true, false]) func aRefusedWriteSettlesNothing(entersAgain: Bool) throws {
+    var rig = stage()
+    rig.commits = false
+    rig.send(Made.save(player, final: true))
+    rig.send(removal)
+    rig.prove()
+    rig.handle(.committed(ticket: try #require(rig.lastTicket), isRefused: true))
+    rig.pass(Nanoseconds.seconds(21))
+    if entersAgain {
+      rig.enter(player, at: 2)
+      #expect(rig.send(load) == .passed)
+    }
+    #expect(!rig.upstream.contains(removal))
+    rig.handle(.committed(ticket: try #require(rig.lastTicket)))
+    #expect(rig.upstream.contains(removal) == !entersAgain)
+  }
+
   /// The bridge crashes before the periodic write of its acknowledgements, and the shard's log still has the save.
   @Test(arguments: [false, true]) func theNextBridgeDoesNotWriteTheInventoryAgain(isOrphaned: Bool) {
     let reign = isOrphaned ? Made.reign(2, host: 2, epoch: 0) : BridgeRig.reign

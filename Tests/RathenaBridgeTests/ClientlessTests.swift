@@ -135,7 +135,7 @@ extension Rig {
     var old = Fork.stage()
     old.load(at: 1)
     var rig = Fork.stage(serving: 0)
-    for case .set(let login) in old.logins { rig.handle(.restoreLogins([login])) }
+    for case .login(_, let login?) in old.logins { rig.handle(.restoreLogins([login])) }
     rig.handle(.restore(old.multiplexer.presence.sorted))
     rig.handle(.owner(successor.shard, successor))
     rig.promote(successor)

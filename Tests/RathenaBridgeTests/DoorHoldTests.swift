@@ -44,7 +44,7 @@ extension ReEntryTests {
         rig.down(Made.authAccepted(player))
       }
       #expect(rig.upstream == [Made.offline(player)], "step \(step)")
-      #expect(rig.row(player) == nil && rig.logins.last == .removed(account: player.account), "step \(step)")
+      #expect(rig.row(player) == nil && rig.logins.last == .login(account: player.account, nil), "step \(step)")
     }
   }
 
@@ -125,7 +125,7 @@ extension ReEntryTests {
     first.handle(.chosen(player, Made.map("map1")))
     first.enter(player, at: 1)
     first.enter(Made.player(2), at: 1)
-    let logins = first.logins.compactMap { if case .set(let login) = $0 { login } else { nil } }
+    let logins = first.logins.compactMap { if case .login(_, let login?) = $0 { login } else { nil } }
     #expect(logins.map(\.player) == [Made.doorPlayer(1), Made.doorPlayer(2)] && old.logins.isEmpty)
 
     var rig = Rig()
@@ -159,6 +159,17 @@ extension ReEntryTests {
     // A later list may be older than a crossing that this bridge has seen.
     rig.up(StreamID(1), Rig.reign(1), Made.users([player, other]))
     #expect(rig.row(other)?.state == .crossing)
+  }
+
+  @Test("an inherited crossing or logout without a client ends on a map-server that goes on", arguments: [PresenceRow.State.crossing, .leaving])
+  func inheritedWithoutClient(state: PresenceRow.State) {
+    var rig = Rig.stage(serving: 1)
+    rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(1), state: state)]))
+    rig.up(StreamID(1), Rig.reign(1), Made.users([]))
+    rig.pass(Nanoseconds.seconds(29))
+    #expect(rig.row(player)?.state == state)
+    rig.pass(Nanoseconds.seconds(2))
+    #expect(rig.row(player) == nil && rig.upstream.contains(Made.offline(player)) == (state == .crossing))
   }
 
   @Test("who logs in anew while the next bridge waits for doors need not wait with it")

@@ -58,7 +58,7 @@ import Wire
     var rig = stage()
     rig.send(Made.save(player, final: true))
     rig.prove()
-    rig.handle(.restoreHolder(character: player.character, Made.reign(.init(shard), host: 9, epoch: 5)))
+    rig.handle(.inherit(.holder(character: player.character, Made.reign(.init(shard), host: 9, epoch: 5))))
     rig.handle(.editWanted(account: player.account))
     #expect(mayEdit(rig) == isAllowed)
   }

@@ -94,24 +94,72 @@ import Wire
     #expect(rig.relays == expected)
   }
 
-  @Test(arguments: [true, false], [true, false])
-  func anEndingOutlastsAPauseOfTheOnlyBridge(wasAlone: Bool, isAlone: Bool) throws {
+  @Test(arguments: [true, false]) func anEndingOutlastsAPauseIfItIsStored(isStored: Bool) throws {
     var rig = stage()
-    rig.handle(.onlyBridge(wasAlone))
     rig.commits = false
     rig.send(Made.save(player, final: true))
     rig.down(divorced)
     rig.prove()
     let outdated = try #require(rig.lastTicket)
     rig.handle(.active(false))
-    rig.handle(.onlyBridge(isAlone))
+    for entry in rig.endings where isStored { rig.handle(.inherit(entry)) }
     rig.handle(.active(true))
     rig.handle(.committed(ticket: outdated))
     #expect(!rig.upstream.contains(repeatedDivorce))
     rig.commits = true
     for reign in [Rig.reign(1), Rig.reign(2)] { rig.handle(.caughtUp(reign)) }
-    let isKept: Bool = wasAlone && isAlone
-    #expect(rig.upstream.contains(repeatedDivorce) == isKept)
+    #expect(rig.upstream.contains(repeatedDivorce) == isStored)
+  }
+
+  /// The bridge crashes after the divorce, and the host hands the final save with the marriage to the next one.
+  @Test(arguments: [nil, LinkRevision.crowds, .current], [true, false])
+  func theNextBridgeRepeatsADivorceAfterTheResentSave(otherBridge: LinkRevision?, hasRow: Bool) {
+    let save: [UInt8] = Made.save(player, final: true)
+    var rig = BridgeRig { if let otherBridge { $0.admit(3, .bridge, class: 0, revision: otherBridge) } }
+    rig.startMapServer()
+    rig.enter(player, group: 0)
+    rig.up(save)
+    if !hasRow { rig.down(Made.saveAnswer(player)) }
+    rig.commits = false
+    rig.down(divorced)
+    var stored: [[UInt8]: [UInt8]] = [:]
+    for write in rig.effects.writes { stored[write.key] = write.value }
+    var mesh = rig.mesh
+    mesh.stored = stored.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+
+    var next = BridgeRig { $0 = mesh }
+    next.receive(.caughtUp(BridgeRig.reign.shard, BridgeRig.reign.epoch))
+    next.receive(.open(stream: 1, BridgeRig.reign.shard, BridgeRig.reign.epoch, ProcessNumber(1)))
+    for frame in [Made.login(LinkAddress(ipv4: 1, port: 1)), Made.mapList(["map2"])] {
+      frame.withUnsafeBytes { next.receive(.frame(stream: 1, BridgeRig.reign.epoch, sequence: 0, $0)) }
+    }
+    save.withUnsafeBytes { next.receive(.left(BridgeRig.reign, by: BridgeRig.reign.epoch, sequence: 1, $0)) }
+    for _ in 1...2 { next.up(Made.users([])) }
+    next.down(Made.saveAnswer(player))
+    next.bridge.settle(in: next.mesh, into: &next.effects)
+    let sent: [UInt8] = next.effects.actions.flatMap { action -> [UInt8] in
+      if case .write(_, let bytes) = action { Array(next.effects.bytes(of: bytes)) } else { [] }
+    }
+    let written = sent.ranges(of: save).last
+    let repeated = sent.ranges(of: repeatedDivorce).last
+    #expect(written != nil && (repeated != nil) == (otherBridge != .crowds))
+    #expect(repeated?.lowerBound ?? .max > written?.lowerBound ?? 0)
+  }
+
+  @Test(arguments: [true, false]) func anEndingIsErasedOnlyWhenTheCharServerHasRepeatedIt(isProven: Bool) {
+    var rig = stage()
+    rig.send(Made.save(player, final: true))
+    rig.down(divorced)
+    rig.prove()
+    #expect(rig.upstream.contains(repeatedDivorce) && rig.endings.count == 1)
+    if isProven {
+      rig.send(Made.save(other, final: true))
+      rig.prove()
+    }
+    rig.forget()
+    rig.handle(.upstreamClosed)
+    rig.connect()
+    #expect(rig.upstream.contains(repeatedDivorce) == !isProven && rig.endings.count == (isProven ? 2 : 1))
   }
 
   @Test func nothingIsRepeatedForACharacterInPlay() {

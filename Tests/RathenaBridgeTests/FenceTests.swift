@@ -126,7 +126,8 @@ struct FenceTests {
     #expect(rig.takeDownstream(one) == [Made.saveAnswer(player)])
     #expect(
       rig.presence == [
-        .set(PresenceRow(player: player, reign: Rig.reign(1), state: .leaving)), .removed(account: player.account),
+        .player(account: player.account, PresenceRow(player: player, reign: Rig.reign(1), state: .leaving)),
+        .player(account: player.account, nil),
       ])
   }
 
@@ -246,7 +247,7 @@ struct FenceTests {
   @Test("a bridge that has the table of the one before takes nobody from a list, also when that table is empty")
   func adoptsNobody() {
     var rig = Rig.stage(serving: 2)
-    rig.handle(.handled(Rig.reign(2), sequence: 5))
+    rig.handle(.inherit(.acknowledgement(.init(reign: Rig.reign(2), sequence: 5))))
     rig.forget()
     rig.up(one, Rig.reign(1), Made.users([player]))
     rig.up(one, Rig.reign(1), Made.save(player))

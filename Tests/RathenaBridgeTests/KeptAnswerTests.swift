@@ -180,7 +180,9 @@ import Wire
     rig.connect()
     rig.handle(.active(false))
     rig.connect()
-    if isRestored { rig.handle(.restoreAnswer(KeptAnswer(number: number, player: player.key, frame: attachment))) }
+    if isRestored {
+      rig.handle(.inherit(.answer(number: number, KeptAnswer(number: number, player: player.key, frame: attachment))))
+    }
     rig.handle(.active(true))
     #expect(!rig.upstream.contains(endOfEscrow))
     #expect(rig.upstreamCloses == (isRestored ? 2 : 1))
@@ -191,7 +193,7 @@ import Wire
 
   @Test func theNextBridgeEmptiesTheMailOfAStoredAttachment() {
     var rig = stage(isReplicated: true)
-    rig.handle(.restoreAnswer(KeptAnswer(number: 7, player: player.key, frame: attachment)))
+    rig.handle(.inherit(.answer(number: 7, KeptAnswer(number: 7, player: player.key, frame: attachment))))
     rig.handle(.restore([]))
     #expect(rig.upstream.contains(endOfEscrow))
   }

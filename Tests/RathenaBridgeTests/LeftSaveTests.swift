@@ -207,7 +207,7 @@ struct LeftSaveTests {
     let bytes = Made.save(player, value: 1)
     rig.handle(.active(false))
     rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(2), state: .crossing)]))
-    rig.handle(.restoreHolder(character: player.character, old))
+    rig.handle(.inherit(.holder(character: player.character, old)))
     rig.handle(.active(true))
     if isOwnerDead {
       outbox.frame(bytes, old, 10)
@@ -228,7 +228,7 @@ struct LeftSaveTests {
   func neverOvertakenAfterRestart() {
     var (rig, outbox) = stageWithLaterHolder()
     rig.handle(.active(false))
-    rig.handle(.restoreHolder(character: player.character, Rig.reign(2)))
+    rig.handle(.inherit(.holder(character: player.character, Rig.reign(2))))
     rig.handle(.active(true))
     rig.forget()
     var successor = succeed(&rig, outbox, as: next)
@@ -313,7 +313,7 @@ struct LeftSaveTests {
       save(Made.save(player, value: value), UInt64(9 + value), &rig, &outbox, arrives: false)
     }
     rig.handle(.active(false))
-    rig.handle(.handled(old, sequence: 11))
+    rig.handle(.inherit(.acknowledgement(.init(reign: old, sequence: 11))))
     rig.handle(.active(true))
     var successor = succeed(&rig, outbox, as: next)
     rig.forget()

@@ -56,7 +56,7 @@ struct PandasLinkTests {
   }
 
   @Test func theNextBridgeKnowsTheDevice() throws {
-    guard case .set(let login)? = playing().logins.last else { throw WireError.invalid }
+    guard case .login(_, let login?)? = playing().logins.last else { throw WireError.invalid }
     let read = try written(KnownLogin.sizeLimit) { login.write(into: &$0) }.withUnsafeBytes {
       var reader = Reader($0)
       return try KnownLogin(from: &reader)

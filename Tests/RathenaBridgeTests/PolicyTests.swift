@@ -170,7 +170,7 @@ extension [UInt8] {
     var rig = Rig.stage(serving: 0)
     rig.ownersCatchUp = false
     rig.handle(.host(HostID(rawValue: 3), HostTrust(trustClass: trustClass)))
-    for record in earlier.accounts.values { rig.handle(.restoreAccount(record)) }
+    for record in earlier.accounts.values { rig.handle(.inherit(.account(record.player.account, record))) }
     rig.handle(.owner(Rig.reign(2).shard, Made.reign(2, host: 3, epoch: 2)))
     rig.passGrace()
     rig.forget()

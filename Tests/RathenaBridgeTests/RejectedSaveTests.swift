@@ -305,7 +305,10 @@ extension Rig {
   /// A host of an earlier release has had no acknowledgement since the rejection.
   @Test func theNextBridgeRepeatsOnlyTheRejectedSaves() {
     var rig = stage()
-    rig.handle(.written(Rig.reign(2), sequence: 50, except: [SaveTarget(Command.saveCharacter, of: player.character)]))
+    rig.handle(
+      .inherit(
+        .acknowledgement(
+          .init(reign: Rig.reign(2), sequence: 50), except: [SaveTarget(Command.saveCharacter, of: player.character)])))
     #expect(rig.send(player.save()) == .passed && rig.send(other.save()) == .withheld)
   }
 

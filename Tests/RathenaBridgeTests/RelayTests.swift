@@ -239,7 +239,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     var (first, second) = (Rig.relayStage(), Rig.relayStage())
     first.relay(message(64, .variable, to: key, body: [7]))
     let stored = try #require(first.variables.first)
-    second.handle(.restoreVariable(try #require(try VariableEntry(key: stored.key, value: stored.value ?? []))))
+    second.handle(.inherit(.variable(try #require(try VariableEntry(key: stored.key, value: stored.value ?? [])))))
     #expect(second.failOver().filter { $0.route == .variable }.map(\.body) == [[7]])
   }
 

@@ -135,7 +135,7 @@ import Wire
 
   @Test func aRefundThatWaitsForItsPlayerEndsTheMail() {
     var rig = nextBridge()
-    rig.handle(.restoreAnswer(KeptAnswer(number: 1, player: player.key, frame: refund)))
+    rig.handle(.inherit(.answer(number: 1, KeptAnswer(number: 1, player: player.key, frame: refund))))
     link(&rig, reading: .lacksIt)
     expectOutcome(of: .hasIt, rig)
   }

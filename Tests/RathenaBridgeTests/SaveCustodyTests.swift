@@ -17,7 +17,7 @@ import Wire
   /// The player has made `save` on shard 1 during an outage of the char-server.
   private func outage(_ change: (inout MultiplexerSettings) -> Void = { _ in }) -> Rig {
     var rig = OutageTests().stage(CharStatus.usualSize, change)
-    rig.presence = rig.multiplexer.presence.sorted.map { .set($0) }
+    rig.presence = rig.multiplexer.presence.sorted.map { .player(account: $0.player.account, $0) }
     rig.handle(.upstreamClosed)
     rig.up(one, Rig.reign(1), save)
     return rig
@@ -30,8 +30,7 @@ import Wire
     var (rows, holders): ([UInt32: PresenceRow], [UInt32: Reign]) = ([:], [:])
     for change in rig.presence {
       switch change {
-      case .set(let row): rows[row.player.account] = row
-      case .removed(let account): rows[account] = nil
+      case .player(let account, let row): rows[account] = row
       case .holder(let character, let reign): holders[character] = reign
       default: break
       }
@@ -41,10 +40,10 @@ import Wire
       if volunteers { next.handle(.host(HostID(rawValue: number), HostTrust(trustClass: 1))) }
       next.handle(.owner(Rig.reign(number).shard, Rig.reign(number)))
     }
-    for record in rig.accounts.values { next.handle(.restoreAccount(record)) }
-    for (character, reign) in holders { next.handle(.restoreHolder(character: character, reign)) }
-    for (shard, mark) in rig.marks { next.handle(.restoreMark(shard, mark)) }
-    for case .guildStorage(let guild, let shard?) in rig.presence { next.handle(.restoreGuildStorage(guild, shard)) }
+    for record in rig.accounts.values { next.handle(.inherit(.account(record.player.account, record))) }
+    for (character, reign) in holders { next.handle(.inherit(.holder(character: character, reign))) }
+    for (shard, mark) in rig.marks { next.handle(.inherit(.mark(shard, mark))) }
+    for case .guildStorage(let guild, let shard?) in rig.presence { next.handle(.inherit(.guildStorage(guild, shard))) }
     next.handle(.restore(Array(rows.values)))
     for number: UInt64 in 1...2 {
       let (stream, reign) = (StreamID(number), Rig.reign(number))
@@ -163,7 +162,9 @@ import Wire
   @Test(arguments: [false, true])
   func aStayAtALaterOwnerOverridesAnInheritedRow(volunteers: Bool) {
     var rig = Rig()
-    rig.presence = [.set(PresenceRow(player: player, reign: Made.reign(1, host: 9, epoch: 0)))]
+    rig.presence = [
+      .player(account: player.account, PresenceRow(player: player, reign: Made.reign(1, host: 9, epoch: 0)))
+    ]
     var next = nextBridge(after: rig, volunteers: volunteers)
     Made.users([player]).withUnsafeBytes { next.handle(.frame($0, one, Rig.reign(1).epoch, sequence: 0)) }
     next.up(one, Rig.reign(1), save)
@@ -423,7 +424,7 @@ import Wire
     let (reign, rows) = (Rig.reign(1), rig.multiplexer.presence.sorted)
     rig.handle(.active(false))
     rig.handle(.streamClosed(one))
-    for (shard, mark) in rig.marks { rig.handle(.restoreMark(shard, mark)) }
+    for (shard, mark) in rig.marks { rig.handle(.inherit(.mark(shard, mark))) }
     rig.handle(.restore(rows))
     rig.handle(.active(true))
     rig.handle(.door(door, .holds(Made.doorPlayer(1))))

@@ -16,7 +16,7 @@ private struct Game {
   init(after earlier: Game) throws {
     state = earlier.state
     for (key, value) in state.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
-      rig.handle(.restoreVariable(try #require(try VariableEntry(key: key, value: value))))
+      rig.handle(.inherit(.variable(try #require(try VariableEntry(key: key, value: value)))))
     }
   }
 

@@ -41,6 +41,16 @@ import Testing
     #expect(rig.toCharServer == packets)
   }
 
+  @Test(arguments: [
+    (0x0068, 46), (0x01fb, 56), (0x0827, 6), (0x0829, 12), (0x082b, 6), (0x028f, 6), (0x08fc, 30), (0x08d4, 8),
+  ])
+  func anEditBehindAForksPacketWaits(command: Int, size: Int) {
+    var rig = stage()
+    let custom: [UInt8] = [0x55, 0x55, 1]
+    rig.send(custom + [UInt8(command & 0xff), UInt8(command >> 8)] + [UInt8](repeating: 0, count: size - 2))
+    #expect(rig.toCharServer == custom && rig.door.takeEditQuestions() == [account])
+  }
+
   @Test(arguments: [true, false]) func aWaitHasLimits(isTooLong: Bool) {
     var rig = stage()
     rig.send(move)

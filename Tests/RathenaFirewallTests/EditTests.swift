@@ -87,6 +87,24 @@ struct EditTests {
     #expect(throws: EditFailure.otherBuild) { try CharacterEdit(restoring: foreign, over: present.state, .stock) }
   }
 
+  @Test("a restore brings back neither a used rename nor the items that a guild has taken", arguments: [true, false])
+  func restoreAfterEdits(hasChanged: Bool) throws {
+    let layout = SaveLayout(["mmo_charstatus.rename": 8_802, "mmo_charstatus.font": 8_828])
+    var player = Player(1)
+    player.inventory = [Item(id: 501), Item(id: 502)]
+    var (version, present) = (player.state, player.state)
+    var (status, inventory) = (player.status, box(player.inventory))
+    (status[104], status[8_802], inventory[24 + 77 + 63]) = (7, 1, 2)
+    (version.status, version.storages[.inventory]) = (PackedStruct(status), PackedStruct(inventory))
+    status[8_802] = 0
+    if hasChanged { (status[104], status[169]) = (0, UInt8(ascii: "I")) }
+    present.status = PackedStruct(status)
+    let edit = try CharacterEdit(restoring: version, over: present, layout)
+    #expect(edit.result.status == (hasChanged ? present : version).status)
+    #expect(edit.result.storages[.inventory] == PackedStruct(hasChanged ? box([Item(id: 501)]) : inventory))
+    #expect(edit.notes.contains { $0.contains("guild-bound") } == hasChanged)
+  }
+
   @Test("a storage that is loaded late completes the entry, and nothing that the host saved does")
   func lateStorage() throws {
     var (rig, player) = (Rig(), Player(1))

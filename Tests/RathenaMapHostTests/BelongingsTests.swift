@@ -221,7 +221,7 @@ struct BelongingsTests {
     var first = stage()
     first.up(one, Rig.reign(1), conquer)
     var next = stage()
-    for case .castle(let castle, let shard) in first.presence { next.handle(.restoreCastle(castle, shard)) }
+    for case .castle(let castle, let shard) in first.presence { next.handle(.inherit(.castle(castle, shard))) }
     for var rig in [first, next] {
       rig.forget()
       rig.up(StreamID(2), Rig.reign(2), free)

@@ -281,7 +281,7 @@ struct GuildStorageTests {
   func nextBridge() {
     var (first, next) = (bridge(), bridge())
     #expect(opens(&first, 1))
-    for case .guildStorage(let guild, let shard?) in first.presence { next.handle(.restoreGuildStorage(guild, shard)) }
+    for case .guildStorage(let guild, let shard?) in first.presence { next.handle(.inherit(.guildStorage(guild, shard))) }
     #expect(!opens(&next, 2))
     let again = StreamID(9)
     next.handle(.streamOpened(again, Rig.reign(1), process: ProcessNumber(99), door: Made.door(1)))

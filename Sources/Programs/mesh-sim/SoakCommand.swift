@@ -53,11 +53,15 @@ struct SoakCommand: ParsableCommand {
   @Flag(help: "Prints the trace, one line per event (--seeds 1 of shards, or of a world with a game).")
   var trace = false
 
+  @Flag(help: "Adds mail, late answers and stalled hosts to breaks, economy or moves, in a shorter run.")
+  var mail = false
+
   @Flag(help: "One JSON object instead of lines.")
   var json = false
 
   func validate() throws {
     if seeds < 1 { throw ValidationError("--seeds must be at least 1") }
+    if mail, ![.breaks, .economy, .moves].contains(world) { throw ValidationError("--mail is for breaks, economy and moves") }
     if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves, .mail, .stalls].contains(world) || seeds > 1 || json {
       throw ValidationError("--trace is for one world: --seeds 1 of shards, or of a world with a game")
     }
@@ -111,9 +115,9 @@ struct SoakCommand: ParsableCommand {
     case .gossip: SoakOutcome(Soak.run(seed: seed))
     case .shards: SoakOutcome(ShardSoak.run(seed: seed, isNarrated: trace))
     case .game: SoakOutcome(GameSoak.run(seed: seed), isTraced: trace)
-    case .breaks: SoakOutcome(GameSoak.run(seed: seed, kind: .breaks), isTraced: trace)
-    case .economy: SoakOutcome(GameSoak.run(seed: seed, kind: .economy), isTraced: trace)
-    case .moves: SoakOutcome(GameSoak.run(seed: seed, kind: .moves), isTraced: trace)
+    case .breaks: SoakOutcome(GameSoak.run(seed: seed, kind: .breaks, addsMail: mail), isTraced: trace)
+    case .economy: SoakOutcome(GameSoak.run(seed: seed, kind: .economy, addsMail: mail), isTraced: trace)
+    case .moves: SoakOutcome(GameSoak.run(seed: seed, kind: .moves, addsMail: mail), isTraced: trace)
     case .mail: SoakOutcome(GameSoak.run(seed: seed, kind: .mail), isTraced: trace)
     case .stalls: SoakOutcome(GameSoak.run(seed: seed, kind: .stalls), isTraced: trace)
     case .crowd: SoakOutcome(GameSoak.run(seed: seed, kind: .crowd), isTraced: trace)

@@ -49,11 +49,11 @@ package struct Bridge {
     gateMessages(from: first, mesh, &effects)
   }
 
-  /// Sends the messages that have waited for the writes up to this barrier.
+  /// Sends the messages that have waited for the writes up to this barrier. `.max`: the log has refused a write.
   package mutating func commit(through barrier: UInt64, in mesh: any MeshView, into effects: inout RathenaEffects) {
     guard let ticket = outgoing.commitGate.release(through: barrier, &effects) else { return }
     let first = effects.toHosts.count
-    run(.committed(ticket: ticket), mesh, &effects)
+    run(.committed(ticket: ticket, isRefused: barrier == .max), mesh, &effects)
     gateMessages(from: first, mesh, &effects)
   }
 
@@ -267,10 +267,8 @@ package struct Bridge {
     let beginning = freshStart?.takeBeginning()
     // Another bridge may have written since.
     if beginning != nil || !mesh.otherBridges.isEmpty { outgoing.forgetRecentWrites() }
-    let settings = multiplexer.settings
-    var inputs = BridgeState.restore(
-      from: mesh, recent: outgoing.recentWrites, erasingGame: beginning != nil, settings, &effects)
-    if let beginning { inputs += BridgeState.adopt(beginning, settings, &effects) }
+    let inputs = BridgeState.restore(
+      from: mesh, recent: outgoing.recentWrites, backup: beginning, multiplexer.settings, &effects)
     for input in inputs + [.onlyBridge(mesh.otherBridges.isEmpty), .active(true)] { run(input, mesh, &effects) }
     BridgeState.shareLogins(of: multiplexer, mesh, &effects)
     events.append(.active(true))
@@ -490,7 +488,7 @@ package struct Bridge {
       advanceMoves(mesh, &effects)
     case .leaving(let shard, let epoch):
       guard multiplexer.owner(of: shard) == reign(shard, epoch) else { return }
-      run(Operations.evacuate(reign(shard, epoch), multiplexer, doors, &effects), mesh, &effects)
+      run(PlannedMoves.evacuate(reign(shard, epoch), multiplexer, doors, &effects), mesh, &effects)
     case .door(let number, let report):
       if isClosed, report != .closed { return effects.send(.verdict(door: number, .refused), to: host) }
       doors.notePlayer(at: host)
@@ -530,7 +528,7 @@ package struct Bridge {
     if output.closesUpstream { charServer.reset() }
     let exposed = outgoing.sendFrames(of: output, multiplexer, streams, doors, mesh, &effects)
     outgoing.record(output, isActive: isActive, multiplexer, streams, mesh, &effects)
-    for save in output.refusedSaves { events.append(.refusedSave(save)) }
+    for save in output.journal { events.append(.refusedSave(save)) }
     for request in output.succeeded { events.append(.requestSucceeded(request)) }
     if operations.isDrilling { operations.followDrill(output, multiplexer, now: mesh.now, &events) }
     for effect in output.firewall { events.append(.firewall(effect)) }
@@ -547,9 +545,7 @@ package struct Bridge {
   }
 
   private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for order in operations.moves.advance(multiplexer, at: mesh.now.monotonic) {
-      if let input = Operations.carryOut(order, multiplexer, doors, mesh, &effects) { run(input, mesh, &effects) }
-    }
+    for input in operations.moves.advance(multiplexer, doors, mesh, &effects) { run(input, mesh, &effects) }
   }
 
   private mutating func advanceCut(_ mesh: any MeshView, _ effects: inout RathenaEffects) {

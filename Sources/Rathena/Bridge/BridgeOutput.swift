@@ -9,7 +9,7 @@ struct BridgeOutput {
 
   var commitGate: CommitGate = CommitGate()
   /// Acknowledged sequences that are not yet in the bridge's state.
-  private var unkept: [ShardID: (taken: MultiplexerEffects.Taken, except: [SaveTarget])] = [:]
+  private var unkept: [ShardID: StateWrite] = [:]
   private var isKeepingTaken: Bool = false
   private(set) var recentWrites: RecentWrites = RecentWrites()
 
@@ -50,7 +50,6 @@ struct BridgeOutput {
     _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     let firstWrite = effects.writes.count
-    effects.writes += output.variables.map(BridgeState.write)
     for (stream, save) in output.comeAlong {
       guard let origin = streams[stream] else { continue }
       save.bytes.withUnsafeBytes { effects.send(.comeAlong(stream: origin.number, $0), to: origin.host) }
@@ -59,38 +58,23 @@ struct BridgeOutput {
     for answer in output.doors {
       effects.send(.verdict(door: answer.door.number, answer.verdict), to: answer.door.host)
     }
-    // Before the refunds are erased, because a bridge that finds neither would repeat the mail.
-    for (serial, mail) in output.finishedMail {
-      effects.writes.append(BridgeState.write(finished: mail, serial: serial))
-    }
-    for (number, answer) in output.answers {
-      effects.writes.append(BridgeState.write(answer, number: number, multiplexer.settings))
-    }
-    // After the requests, because a mark without its request would lose it.
-    for (shard, mark) in output.creationMarks {
-      effects.writes.append(BridgeState.write(creationMark: mark, of: shard))
-    }
-    for (shard, mark) in output.marks { effects.writes.append(BridgeState.write(mark, of: shard)) }
-    for change in output.presence { effects.writes.append(BridgeState.write(change)) }
-    for (account, record) in output.accounts { effects.writes.append(BridgeState.write(record, of: account)) }
-    for change in output.logins { BridgeState.write(change, mesh, &effects) }
     for id in output.closedStreams {
       guard let origin = streams[id] else { continue }
       effects.send(.close(stream: origin.number, isOutdated: output.events.contains(.outdated(id))), to: origin.host)
     }
     for host in output.calledAnew { effects.send(.serving, to: host) }
     effects.schedule(output.deadlines, for: .bridge)
+    var entries: [StateEntry] = output.variables.map(StateEntry.variable) + output.entries
     for case .quarantine(let host, let since) in output.firewall {
-      effects.writes.append(BridgeState.write(quarantineOf: host, since: since))
+      entries.append(.quarantine(host, since: since))
       effects.commands.append(.announceQuarantines)
     }
-    if isActive { recentWrites.note(effects.writes[firstWrite...]) }
-    // Not among the recent writes, whose repetition would undo the later ones of `keepTaken`.
-    for taken in output.storedTaken {
-      let isOfOwner = multiplexer.owner(of: taken.reign.shard) == taken.reign
-      let kept: [SaveTarget] = multiplexer.keptTargets(of: taken.reign)
-      effects.writes.append(
-        isOfOwner ? BridgeState.write(taken, except: kept) : BridgeState.write(orphans: taken, except: kept))
+    for entry in entries.sorted(by: { $0.rank < $1.rank }) {
+      let first = effects.writes.count
+      BridgeState.write(entry, multiplexer.settings, mesh, &effects)
+      // The repetition of an acknowledgement would undo the later ones of `keepTaken`.
+      if case .acknowledgement = entry { continue }
+      if isActive { recentWrites.note(effects.writes[first...]) }
     }
     if !output.awaitingCommit.isEmpty || output.commitTicket != nil, effects.writes.count > firstWrite,
       !multiplexer.settings.breaks(.entryNotCommitted)
@@ -105,7 +89,9 @@ struct BridgeOutput {
     let (owner, kept) = (multiplexer.owner(of: taken.reign.shard), multiplexer.keptTargets(of: taken.reign))
     // Beyond the limit, the shard's outbox keeps all saves.
     guard kept.count <= SaveTarget.listLimit else { return }
-    if owner == taken.reign { unkept[taken.reign.shard] = (taken, kept) }
+    if owner == taken.reign {
+      unkept[taken.reign.shard] = StateEntry.acknowledgement(taken, except: kept).write(multiplexer.settings)
+    }
     let keeper = (multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host) ?? taken.reign.host
     guard kept.isEmpty || mesh.host(keeper).revision >= .keptSaves else { return }
     effects.send(.taken(taken.reign, sequence: taken.sequence, except: kept), to: keeper)
@@ -121,21 +107,11 @@ struct BridgeOutput {
   mutating func keepTaken(isActive: Bool, _ effects: inout RathenaEffects) {
     isKeepingTaken = false
     guard isActive else { return }
-    effects.writes += unkept.sorted { $0.key < $1.key }.map {
-      BridgeState.write($0.value.taken, except: $0.value.except)
-    }
+    effects.writes += unkept.sorted { $0.key < $1.key }.map(\.value)
     unkept.removeAll(keepingCapacity: true)
   }
 }
 
 extension MultiplexerEffects {
   func bytes(_ message: MessageRange) -> UnsafeRawBufferPointer { UnsafeRawBufferPointer(buffer.bytes(of: message)) }
-
-  var refusedSaves: [RefusedSave] {
-    journal.map {
-      RefusedSave(
-        reign: $0.reign, refusal: $0.refusal, account: $0.account, character: $0.character, request: $0.request,
-        frame: [UInt8](bytes($0.message)))
-    }
-  }
 }

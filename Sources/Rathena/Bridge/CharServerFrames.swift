@@ -81,11 +81,10 @@ struct CharServerFrames {
       if frame.command == Command.boundItems { step.record(undelivered: frame) }
       guard CharServerFrames.handovers.contains(frame.command) else { return }
       // The database may lack the new row, and the next link repeats the request.
-      guard !guards.discards(creation: frame) else { return }
+      guard !discards(creation: frame, &scene) else { return }
       guard case .asker(let kind)? = FrameCatalogue.route(of: frame.command) else {
         return receive(frame, &hosts, &guards, &scene, &step)
       }
-      scene.backend.upstream.requests.unrepeatable.end(by: frame)
       let request = scene.backend.upstream.requests.removeRequest(kind)
       let asker = request?.stream
       if kind == .mail {
@@ -95,15 +94,24 @@ struct CharServerFrames {
         // The database may have lost a confirmed mail, so the next link looks for it.
         if frame.isMailRefund { scene.backend.upstream.storedMail.note(answer: frame, &step) }
       }
-      if guards.keeps(frame, askedIn: request?.reign, &scene, &step) { return }
+      if PaidAnswers.keeps(frame, for: request, &scene, &step) { return }
       forward(frame, to: asker, scene, &step)
     }
-    guard cut != nil, !scene.backend.upstream.requests.unrepeatable.isEmpty else {
+    guard cut != nil, scene.backend.upstream.paid.hasUnrepeatable else {
       return reset(&guards, &scene, &step)
     }
     scene.backend.upstream.requests.ping(&step)
     endLink(&guards, &scene, &step)
     self.cutter = cutter
+  }
+
+  /// True if the frame answers a request for a companion, which the next link or bridge then repeats.
+  private func discards(creation frame: Frame, _ scene: inout Scene) -> Bool {
+    let request: PaidRecord? = scene.backend.upstream.paid.request(answeredBy: frame)
+    guard let request, Recovery(request.request, scene.settings) == .askAgain else { return false }
+    _ = scene.backend.upstream.paid.takeRequest(answeredBy: frame)
+    if let kept = request.kept { scene.backend.upstream.paid.restore(kept) }
+    return true
   }
 
   /// A char-server that has waited for its database still carries out the requests that it has read.
@@ -116,13 +124,11 @@ struct CharServerFrames {
       guard let frame = try? Frame(bytes, table: step.dialect.toMapServer) else { return }
       if frame.command == Command.keepaliveAnswer { keepalives += 1 }
       if frame.command == Command.boundItems { step.record(undelivered: frame) }
-      // A request whose answer reaches nobody stays open.
-      guard let request = scene.backend.upstream.requests.unrepeatable.request(answeredBy: frame) else { return }
-      if !guards.keeps(frame, askedIn: request.reign, &scene, &step) {
-        guard let stream = scene.backend.servers.linked(request.stream) else { return }
-        step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
-      }
-      scene.backend.upstream.requests.unrepeatable.end(by: frame)
+      guard let request = scene.backend.upstream.paid.request(answeredBy: frame),
+        !PaidAnswers.keeps(frame, &scene, &step)
+      else { return }
+      guard let stream = scene.backend.servers.linked(request.stream) else { return step.record(unanswered: request) }
+      step.send(to: stream, upTo: frame.count) { $0.append(frame.bytes) }
     }
     lastKeepalives -= keepalives
     if cut == nil || lastKeepalives <= 0 || !scene.backend.upstream.isDraining { reset(&guards, &scene, &step) }
@@ -143,7 +149,7 @@ struct CharServerFrames {
 
   mutating func closeUpstream(_ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step) {
     cutter = FrameCutter(table: .toMapServer)
-    scene.backend.upstream.requests.unrepeatable.giveUp(&step)
+    scene.backend.upstream.paid.giveUpUnrepeatable(&step)
     endLink(&guards, &scene, &step)
   }
 
@@ -200,7 +206,7 @@ struct CharServerFrames {
       if frame.command == Command.boundItems { step.record(undelivered: frame) }
       // If this bridge serves again, this link counts the mail as delivered.
       if frame.isMailRefund { step.record(undelivered: frame) }
-      guards.discards(creation: frame)
+      _ = discards(creation: frame, &scene)
       if frame.command == Command.whisperToServers { scene.chat.expectResult(of: frame, from: [], &step) }
       if frame.command == Command.keepaliveAnswer {
         _ = scene.backend.upstream.requests.request(answeredBy: .keepalive, &step)
@@ -211,7 +217,6 @@ struct CharServerFrames {
     let isPostponed = guards.postpones(frame, route, scene, &step)
     scene.backend.upstream.requests.endQuestion(answeredBy: frame)
     if isPostponed { return }
-    let request = scene.backend.upstream.requests.unrepeatable.end(by: frame)
     scene.backend.upstream.completeSaves(after: frame, &step)
     switch route {
     case .account(let offset):
@@ -230,7 +235,7 @@ struct CharServerFrames {
         step.sendUp(upTo: frame.count) { $0.frame(frame, command: Command.saveBonusScripts) }
       }
       let row = (try? frame.u32(at: offset)).flatMap { scene.presence.row(character: $0) }
-      forward(frame, toPlayer: row, askedIn: request?.reign, &guards, &scene, &step)
+      forward(frame, toPlayer: row, &guards, &scene, &step)
     case .asker(.auth): receiveEntry(frame, &guards, &scene, &step)
     case .asker(.changeServer): receiveCrossing(frame, &guards, &scene, &step)
     case .asker(.finalSave): receiveFinalSave(frame, &scene, &step)
@@ -307,13 +312,12 @@ struct CharServerFrames {
   }
 
   private func forward(
-    _ frame: Frame, toPlayer row: PresenceRow?, askedIn reign: Reign? = nil, _ guards: inout Safeguards,
-    _ scene: inout Scene, _ step: inout Step
+    _ frame: Frame, toPlayer row: PresenceRow?, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
   ) {
     let stream = row.flatMap { $0.state == .atDoor ? nil : scene.backend.shards.servingStream(of: $0.reign) }
     guards.policy.learn(answer: frame, for: row?.player, &step)
-    if guards.keeps(creation: frame, scene, &step) { return }
-    if guards.keeps(frame, askedIn: reign, &scene, &step) { return }
+    let reign: Reign? = scene.backend.upstream.paid.request(answeredBy: frame)?.reign
+    if PaidAnswers.keeps(frame, &scene, &step) { return }
     switch frame.command {
     case Command.kick:
       guard let account = try? frame.u32(at: 2), let reason = try? frame.u8(at: 6) else { break }
@@ -338,7 +342,9 @@ struct CharServerFrames {
       }
     case Command.attachment:
       step.effects.succeeded += RequestLabel.all(answeredBy: frame)
-      if let row { guards.noteForwarded(attachment: frame, to: row, at: stream, &scene, &step) }
+      if let row {
+        PaidAnswers.noteForwarded(attachment: frame, to: row, at: stream, guards.policy, &scene.backend, &step)
+      }
     case Command.vipStatus:
       guard let stream, let row, let bytes = guards.policy.withoutGroup(frame, for: row.player.account) else { break }
       return step.send(bytes, to: stream)
@@ -366,9 +372,7 @@ struct CharServerFrames {
     {
       return
     }
-    // A map-server's request to load a companion has the same answer.
-    if entry?.stream == nil, guards.keeps(creation: frame, scene, &step) { return }
-    if guards.keeps(frame, askedIn: entry?.reign, &scene, &step) { return }
+    if PaidAnswers.keeps(frame, for: entry, &scene, &step) { return }
     if frame.isMailRefund, let reign = entry?.reign, scene.backend.servers.linked(entry?.stream) == nil {
       step.record(unanswered: frame, of: reign)
     }

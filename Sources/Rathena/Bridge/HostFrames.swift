@@ -187,7 +187,7 @@ struct HostFrames {
     _ frame: Frame, from sender: Sender, until deadline: UInt64 = 0, _ guards: inout Safeguards, _ scene: inout Scene,
     _ step: inout Step
   ) -> FrameRefusal? {
-    switch guards.judge(frame, from: sender, scene, &step) {
+    switch guards.judge(frame, from: sender, &scene, &step) {
     case nil: return .malformed
     case .refuse(let refusal): return refusal
     case .pass: return carryOut(frame, from: sender, &guards, &scene, &step)
@@ -214,7 +214,7 @@ struct HostFrames {
     _ message: RelayMessage, from id: StreamID, until deadline: UInt64, _ guards: inout Safeguards,
     _ scene: inout Scene, _ step: inout Step
   ) {
-    guard let stream = scene.backend.servers[id], !guards.takes(message, from: stream, scene, now: step.now) else {
+    guard let stream = scene.backend.servers[id], !guards.takes(message, from: stream, &scene, now: step.now) else {
       return
     }
     if message.topic == RelayTopic.variablePages.rawValue { return scene.relay.sendPages(to: id, &step) }
@@ -269,7 +269,8 @@ struct HostFrames {
     do throws(WireError) {
       switch frame.command {
       case Command.saveCharacter: return try save(frame, from: sender, &guards, &scene, &step)
-      case Command.saveRegistry: if guards.takes(receipt: frame, from: sender, &scene, &step) { return nil }
+      case Command.saveRegistry:
+        if PaidAnswers.takes(receipt: frame, from: sender.host, &scene.backend.upstream, &step) { return nil }
       case Command.saveGuildStorage:
         guard scene.guildStorages.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
       case Command.saveCastle:

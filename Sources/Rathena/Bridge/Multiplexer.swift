@@ -25,12 +25,11 @@ package struct Multiplexer {
   package var relay: RelaySight { scene.relay.sight(scene.backend.servers) }
   package var firewall: Firewall { guards.gate.firewall }
   /// Those for whom an answer with value waits.
-  package var owedCharacters: [UInt32] { guards.paid.answers.characters }
+  package var owedCharacters: [UInt32] { scene.backend.upstream.paid.owedCharacters }
   /// Lists of guild-bound items that are on their way to a storage, of which the next bridge would know nothing.
   package var pendingItemReturns: Int {
     scene.guildStorages.pendingItemReturns + scene.backend.upstream.requests.count(of: .boundItems)
   }
-  private var hasUncommittedAttachment: Bool { guards.paid.answers.awaitsCommit(in: scene.backend.tickets) }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func repeatedRefusals(at time: UInt64) -> [RepeatedRefusals.Entry] {
@@ -47,7 +46,8 @@ package struct Multiplexer {
 
   /// Whether a mail's content may be neither in the database nor among the kept answers.
   func hasMailInFlight(in reigns: [Reign]) -> Bool {
-    hosts.hasParkedMail || guards.paid.unsaved.contains { reigns.contains($0.reign) } || !guards.paid.claims.isIdle
+    hosts.hasParkedMail || !guards.paid.claims.isIdle
+      || scene.backend.upstream.paid.contains { $0.isUnsavedAttachment && $0.reign.map(reigns.contains) == true }
   }
 
   /// Whether the char-server's next bytes answer every open keepalive, so that it has read all before them.
@@ -61,12 +61,12 @@ package struct Multiplexer {
   }
 
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
-    let (answeredDoors, changedRows) = (effects.doors.count, effects.presence.count)
+    let (answeredDoors, firstEntry) = (effects.doors.count, effects.entries.count)
     var step = Step(now: now, dialect: dialect, counters: counters, effects: consume effects)
     let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
     guards.advanceFirewall(&scene, &step)
-    if step.wakesDoors || step.wakesMapServers || step.effects.presence.count > changedRows {
+    if step.wakesDoors || step.wakesMapServers || step.effects.entries.count > firstEntry {
       SaveDecisions.dropSuperseded(&scene, &step)
     }
     if step.wakesMapServers {
@@ -85,9 +85,7 @@ package struct Multiplexer {
       guard case .route(let reign, _) = answer.verdict else { continue }
       guards.policy.noteRoute(of: answer.door, to: reign.host, sessions: scene.sessions, &step)
     }
-    for index in changedRows..<step.effects.presence.count {
-      if case .removed(let account) = step.effects.presence[index] { scene.relay.playerLeft(account: account, &step) }
-    }
+    for case .player(let account, nil) in step.effects.entries[firstEntry...] { scene.relay.playerLeft(account: account, &step) }
     if scene.backend.upstream.needsFlush, let connection = scene.backend.upstream.link.connection {
       step.schedule(.flush, after: 0, token: connection)
     }
@@ -100,8 +98,8 @@ package struct Multiplexer {
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
     switch input {
-    case .vacate, .nextDoor, .probeServers, .onlyBridge, .committed, .editWanted, .restoreFinishedMail: break
-    case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .restoreVariable, .restoreAnswer: break
+    case .vacate, .nextDoor, .probeServers, .onlyBridge, .committed, .editWanted: break
+    case .frame, .upstream, .leftSave, .door, .chosen, .firewall, .relay, .inherit: break
     default: step.wakesMapServers = true
     }
     switch input {
@@ -127,16 +125,24 @@ package struct Multiplexer {
       scene.sessions.restore(rows, shards: &scene.backend.shards, &step)
       guards.policy.inherit(rows, sessions: scene.sessions, &step)
       guards.resume(&scene, &step)
-    case .restoreHolder(let character, let reign):
+    case .inherit(.holder(let character, let reign?)):
       scene.sessions.restoreHolder(of: character, reign, shards: &scene.backend.shards)
-    case .restoreCastle(let castle, let shard): hosts.restore(castle: castle, conqueredIn: shard)
-    case .restoreGuildStorage(let guild, let shard): scene.guildStorages.restore(guild, heldBy: shard)
-    case .restoreAccount(let record): guards.policy.restore(record)
-    case .restoreLogins(let known): doorRequests.restore(known, &scene.sessions, &step)
-    case .handled(let reign, let sequence):
+    case .inherit(.castle(let castle, let shard)): hosts.restore(castle: castle, conqueredIn: shard)
+    case .inherit(.guildStorage(let guild, let shard?)): scene.guildStorages.restore(guild, heldBy: shard)
+    case .inherit(.account(_, let record?)): guards.policy.restore(record)
+    case .inherit(.mark(let shard, let mark)): scene.sessions.unjudged.restore(mark, of: shard)
+    case .inherit(.variable(let variable)): scene.relay.restore(variable)
+    case .inherit(.finishedMail(let mail, let serial)): scene.backend.upstream.storedMail.restore(finished: mail, serial: serial)
+    case .inherit(.acknowledgement(let taken, [], _)):
       scene.sessions.noteInheritance()
-      scene.backend.shards.setHandled(sequence, of: reign)
-    case .written(let reign, let sequence, let targets): hosts.restore(writtenOf: reign, sequence, except: targets)
+      scene.backend.shards.setHandled(taken.sequence, of: taken.reign)
+    // A host of an earlier release was told nothing while saves were kept, and resends all.
+    case .inherit(.acknowledgement(let taken, let kept, _)): hosts.restore(writtenOf: taken.reign, taken.sequence, except: Set(kept))
+    case .unverifiedAnswer(let number, let character): scene.backend.upstream.paid.noteUnverified(number, of: character)
+    case .storedMail(let stamps):
+      scene.backend.upstream.storedMail.noteRead(stamps, at: step.now.wall)
+      if settings.isDatabaseReplicated { scene.backend.upstream.paid.takeUnsaved(of: nil) }
+    case .restoreLogins(let known): doorRequests.restore(known, &scene.sessions, &step)
     case .chosen(let player, let map, let isExposed):
       scene.sessions.logins.choose(map, for: player)
       guards.policy.noteChoice(for: player, isExposed: isExposed)
@@ -156,7 +162,7 @@ package struct Multiplexer {
       doorRequests.decide(door, next: next, &scene.sessions, &scene.backend, &step)
     case .upstreamOpened:
       // The attachment is back in its mail. A mark now could lose it, and without one its player could ask again.
-      guard !hasUncommittedAttachment else { return charServer.reset(&guards, &scene, &step) }
+      guard !scene.backend.hasUncommittedAttachment else { return charServer.reset(&guards, &scene, &step) }
       charServer.closeUpstream(&guards, &scene, &step)
       scene.backend.upstream.open(&step)
     case .upstream(let bytes): charServer.receiveUpstream(bytes, &hosts, &guards, &scene, &step)
@@ -168,9 +174,7 @@ package struct Multiplexer {
       guards.resumeLoads(&scene, &step)
       hosts.retryCustomEntries(&guards, &scene, &step)
       guards.advanceEdits(only: .atCharacterSelect, &scene, &step)
-    case .editWanted, .firewall, .stopMerging, .committed, .onlyBridge, .storedMail, .restoreAnswer, .unverifiedAnswer,
-      .restoreCreationMark, .restoreFinishedMail:
-      guards.handle(input, &scene, &step)
+    case .editWanted, .firewall, .stopMerging, .committed, .onlyBridge, .inherit: guards.handle(input, &scene, &step)
     case .keptSaves(let order): hosts.obey(order, &guards, &scene, &step)
     case .databaseMayHaveRestarted: scene.backend.upstream.link.doubtDatabaseConnections()
     case .upstreamAbandoned(let bytes): charServer.abandonUpstream(after: bytes, &hosts, &guards, &scene, &step)
@@ -183,8 +187,6 @@ package struct Multiplexer {
     case .sync: scene.backend.upstream.sync(&step)
     case .relay(let message, let id):
       hosts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &guards, &scene, &step)
-    case .restoreMark(let shard, let mark): scene.sessions.unjudged.restore(mark, of: shard)
-    case .restoreVariable(let variable): scene.relay.restore(variable)
     case .frame(let bytes, let id, let epoch, let sequence):
       step.sequence = sequence
       hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &guards, &scene, &step)
@@ -226,16 +228,16 @@ package struct Multiplexer {
     scene.backend.shards.isActive = active
     guard !active else {
       scene.sessions.activate(at: step.time)
-      guards.beginServing(&scene, &step)
-      if hasUncommittedAttachment { charServer.reset(&guards, &scene, &step) }
+      guards.paid.beginServing(&scene.backend, &step)
+      if scene.backend.hasUncommittedAttachment { charServer.reset(&guards, &scene, &step) }
       // The char-server counts the players as the other bridge's until this one names them.
       return guards.resume(&scene, &step)
     }
     scene.sessions.stopServing()
     doorRequests = DoorRequests(settings: scene.settings)
     scene.guildStorages.stopServing(&step)
-    let dropsAttachment: Bool = guards.paid.answers.hasHeld
-    guards.stopServing(scene, &step)
+    let dropsAttachment: Bool = scene.backend.upstream.paid.escrowTicket != nil
+    guards.stopServing(scene.backend)
     scene.relay = Relay()
     hosts.stopServing()
     scene.backend.cache.forgetAll()
@@ -289,7 +291,7 @@ package struct Multiplexer {
     }
     for stream in scene.backend.servers.takeWithdrawn() { scene.chat.forget(stream, &step) }
     let joined = scene.relay.follow(scene.backend.servers, guards.policy, quarantined: firewall.quarantined, &step)
-    guards.serversJoin(joined, scene, &step)
+    PaidAnswers.serversJoin(joined, &scene, &step)
     scene.backend.upstream.link.announceMaps(of: scene.backend.shards, &step)
     guards.reviewRounds(&scene.backend, &step)
     scene.sessions.releaseHolders(scene.backend, &step)

@@ -23,35 +23,6 @@ package struct MultiplexerEffects {
     }
   }
 
-  /// A save that was refused, whole.
-  package struct Journal: Sendable {
-    /// Nil for one that was left of an earlier reign.
-    package var stream: StreamID?
-    package var reign: Reign
-    package var refusal: FrameRefusal
-    /// Whose it is, as far as the frame says.
-    package var account: UInt32?
-    package var character: UInt32?
-    package var request: String?
-    package var message: MessageRange
-  }
-
-  package enum PresenceChange: Hashable, Sendable {
-    case set(PresenceRow)
-    case removed(account: UInt32)
-    /// Who has a character's newest saves, while the player's row does not say so; nil: no save can come any more.
-    case holder(character: UInt32, Reign?)
-    /// The shard in which a castle was conquered last.
-    case castle(UInt16, ShardID)
-    /// The shard that had the storage of a guild last; nil: it is forgotten.
-    case guildStorage(UInt32, ShardID?)
-  }
-
-  package enum LoginChange: Hashable, Sendable {
-    case set(KnownLogin)
-    case removed(account: UInt32)
-  }
-
   package let buffer: MessageBuffer
   /// Bytes for the char-server.
   package var upstream: [MessageRange] = []
@@ -64,31 +35,17 @@ package struct MultiplexerEffects {
   /// To be kept where the next bridge finds them.
   package var variables: [VariableEntry] = []
   package var taken: [Taken] = []
-  /// Those of `taken` that are to be stored at once, behind `answers`. They have no kept targets.
-  package var storedTaken: [Taken] = []
-  package var journal: [Journal] = []
-  /// To be kept where a bridge after this one finds it.
-  package var presence: [PresenceChange] = []
-  /// To be kept ahead of `presence`.
-  package var marks: [(shard: ShardID, mark: HandledMark)] = []
-  /// To be kept behind `answers`.
-  package var creationMarks: [(shard: ShardID, mark: HandledMark)] = []
-  /// To be kept ahead of `answers`.
-  package var finishedMail: [(serial: UInt64, mail: MailIdentity)] = []
+  package var journal: [RefusedSave] = []
+  /// To be kept where the next bridge finds them, after `variables`.
+  package var entries: [StateEntry] = []
   /// The `RequestLabel` of each request whose record is to be withdrawn, if it has one.
   package var succeeded: [String] = []
-  /// To be kept like `presence`; nil erases one.
-  package var answers: [(number: UInt64, answer: KeptAnswer?)] = []
   /// Hosts that must hear nothing more until the replicas have these changes.
   package var awaitingCommit: [HostID] = []
   /// The same for these shards' owners, also on a new link or after a change of owner.
   package var shardsAwaitingCommit: [ShardID] = []
   /// To be answered with `MultiplexerInput.committed` when the replicas have these changes.
   package var commitTicket: UInt64?
-  /// To be kept like `presence`: account records; nil erases one.
-  package var accounts: [(account: UInt32, record: AccountRecord?)] = []
-  /// The same of what is known of logins. Secrets: for bridges only.
-  package var logins: [LoginChange] = []
   /// For map doors.
   package var doors: [DoorAnswer] = []
   /// Each is to be answered with `MultiplexerInput.nextDoor`.
@@ -117,19 +74,12 @@ package struct MultiplexerEffects {
     relays.clear()
     variables.clear()
     taken.clear()
-    storedTaken.clear()
     journal.clear()
-    presence.clear()
-    marks.clear()
-    creationMarks.clear()
-    finishedMail.clear()
+    entries.clear()
     succeeded.clear()
-    answers.clear()
     awaitingCommit.clear()
     shardsAwaitingCommit.clear()
     commitTicket = nil
-    accounts.clear()
-    logins.clear()
     doors.clear()
     doorQuestions.clear()
     closesUpstream = false

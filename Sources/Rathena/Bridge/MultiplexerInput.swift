@@ -47,22 +47,11 @@ package enum MultiplexerInput {
   case ending(Reign)
   /// Rows of a presence table that a bridge before this one has kept.
   case restore([PresenceRow])
-  /// Who had a character last (`MultiplexerEffects.PresenceChange.holder`), as a bridge before this one has kept it.
-  case restoreHolder(character: UInt32, Reign)
-  /// The same of where a castle was conquered last.
-  case restoreCastle(UInt16, ShardID)
-  /// The same of where the storage of a guild was last. It counts as open until that host says otherwise.
-  case restoreGuildStorage(UInt32, ShardID)
-  /// The same of what the char-server has stated about an account; comes before the rows.
-  case restoreAccount(AccountRecord)
-  case restoreVariable(VariableEntry)
-  case restoreMark(ShardID, HandledMark)
-  case restoreCreationMark(ShardID, HandledMark)
+  /// Any other entry that a bridge before this one has kept; comes before the rows.
+  case inherit(StateEntry)
   /// A stored answer that is forged, or that another bridge has written under another password.
   case unverifiedAnswer(number: UInt64, character: UInt32)
-  case restoreAnswer(KeptAnswer)
-  case restoreFinishedMail(MailIdentity, serial: UInt64)
-  /// The same of what was known of logins; comes before the rows.
+  /// What a bridge before this one knew of logins; comes before the rows.
   case restoreLogins([KnownLogin])
 
   /// A char door has sent a player to a map door (`CharDoorQuestion`): he will ask for this map.
@@ -87,8 +76,8 @@ package enum MultiplexerInput {
   case fence
   /// Whether no other host has the role of a bridge.
   case onlyBridge(Bool)
-  /// The replicas have all changes up to this `MultiplexerEffects.commitTicket`.
-  case committed(ticket: UInt64)
+  /// The replicas have all changes up to this `MultiplexerEffects.commitTicket`, or their log has refused one.
+  case committed(ticket: UInt64, isRefused: Bool = false)
 
   case upstreamOpened
   /// Bytes of the char-server, as they came.
@@ -122,10 +111,6 @@ package enum MultiplexerInput {
   /// The owner has handed in all that was left when its reign began; only now its map-server is let in. Said once in a
   /// reign, and again to each bridge.
   case caughtUp(Reign)
-  /// What the bridge before this one had told as taken.
-  case handled(Reign, sequence: UInt64)
-  /// The same while saves were kept. A host of an earlier release was told nothing then, and resends all.
-  case written(Reign, sequence: UInt64, except: Set<SaveTarget>)
   /// The link is gone. Its players are still where they were (see `gone` and `owner`).
   case streamClosed(StreamID)
 

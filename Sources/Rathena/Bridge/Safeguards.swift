@@ -11,9 +11,7 @@ struct Safeguards {
   private(set) var gate: FirewallGate = FirewallGate()
   private(set) var paid: PaidRequests = PaidRequests()
   private(set) var edits: CharacterEdits = CharacterEdits()
-  private var postponedLoads: PostponedLoads = PostponedLoads()
   private var isStopping: Bool = false
-  private var isOnlyBridge: Bool = false
 
   init(settings: MultiplexerSettings) { policy = Policy(settings: settings.policy) }
 
@@ -29,29 +27,24 @@ struct Safeguards {
     case .stopMerging:
       isStopping = true
       edits.forgetBoundItems()
-    case .committed(let ticket):
-      scene.backend.tickets.noteCommit(through: ticket)
-      paid.releaseAttachments(&gate, scene, &step)
-      advanceEdits(&scene, &step)
-      paid.advanceAfterCommit(&gate, &scene, &step)
-    case .onlyBridge(let isOnly):
-      isOnlyBridge = isOnly
-      fallthrough
-    default: paid.learn(input, &scene, &step)
+    case .committed(let ticket, let isRefused):
+      scene.backend.tickets.noteCommit(through: ticket, isRefused: isRefused)
+      PaidAnswers.release(&scene, &step)
+      // A new attempt at once would fail too.
+      if !isRefused { advanceEdits(&scene, &step) }
+      paid.claims.advance(&scene.backend, &step)
+    case .onlyBridge(let isOnly): paid.claims.isExclusive = isOnly || scene.settings.isDatabaseReplicated
+    case .inherit(.answer(_, let kept?)): paid.restore(kept, &scene.backend.upstream, &step)
+    case .inherit(.creationMark(let shard, let mark)): paid.restore(mark, of: shard)
+    case .inherit(.ending(let player, let relation, _)): edits.restore(relation, of: player, &step)
+    case .inherit(.quarantine(let host, let since?)): handle(.firewall(.inherit(host, since: since)), &scene, &step)
+    default: invariant(false, "the input is for no safeguard")
     }
   }
 
-  mutating func beginServing(_ scene: inout Scene, _ step: inout Step) {
-    if !isOnlyBridge { edits.forgetEndedRelations() }
-    paid.beginServing(&scene.backend.tickets, &step)
-  }
-
-  mutating func stopServing(_ scene: Scene, _ step: inout Step) {
-    // Under another bridge, a character can marry or make friends again, which a repetition would undo.
-    if !isOnlyBridge { edits.forgetEndedRelations() }
+  mutating func stopServing(_ backend: Backend) {
     edits.stopServing()
-    paid.stopServing(scene.backend.tickets, &step)
-    postponedLoads = PostponedLoads()
+    paid.stopServing(backend)
     policy.forgetPlayers()
   }
 
@@ -60,16 +53,13 @@ struct Safeguards {
     guard scene.isActive, scene.isLinked else { return }
     scene.backend.upstream.link.announce(scene.presence.sorted.filter { $0.state != .leaving }.map(\.player), &step)
     scene.announceUserCount(&step)
-    paid.resume(&gate, &scene, &step)
+    paid.resume(&scene, &step)
   }
 
   mutating func charServerLost() {
-    paid.charServerLost()
+    paid.claims.charServerLost()
+    edits.charServerLost()
     policy.charServerLost()
-  }
-
-  mutating func serversJoin(_ streams: [StreamID], _ scene: Scene, _ step: inout Step) {
-    paid.serversJoin(streams, &gate, scene, &step)
   }
 
   // MARK: What waits
@@ -94,23 +84,19 @@ struct Safeguards {
   }
 
   mutating func resumeLoads(_ scene: inout Scene, _ step: inout Step) {
-    for (target, load) in postponedLoads.takeDue(scene.backend.upstream.checks) {
-      load.request.asFrame(.toCharServer) { request in
-        guard let reign = scene.backend.servers[load.stream]?.reign, let ids = try? request.subject(),
-          scene.presence.isHere(ids, at: reign)
-        else { return }
-        // The host has been told that the request is handled, so only the next tick can repeat it.
-        if take(request, stream: load.stream, reign: reign, &scene, &step) == .noRoom {
-          postponedLoads.postpone(load, for: target, &step)
-        }
-      }
+    for (player, load) in edits.takeDueLoads(scene.backend.upstream.checks) {
+      guard let reign = scene.backend.servers[load.stream]?.reign, scene.presence.isHere(PlayerIDs(player), at: reign)
+      else { continue }
+      let refusal = load.request.asFrame(.toCharServer) { take($0, stream: load.stream, reign: reign, &scene, &step) }
+      // The host has been told that the request is handled, so only the next tick can repeat it.
+      if refusal == .noRoom { edits.postpone(load, of: player, &step) }
     }
   }
 
   /// The requests go ahead of any backlog: a roster must reach a map-server before an entering member's variables do.
   mutating func askForRosters(_ scene: Scene, _ step: inout Step) {
     guard scene.isLinked else { return }
-    for request in policy.takeRequests() { step.sendUp(upTo: request.count) { $0.append(request) } }
+    for request in policy.takeRequests() { step.sendUp(request) }
   }
 
   /// Ends each input.
@@ -123,8 +109,16 @@ struct Safeguards {
   // MARK: From map-servers
 
   /// Nil for a malformed frame.
-  mutating func judge(_ frame: Frame, from sender: Sender, _ scene: Scene, _ step: inout Step) -> Policy.Verdict? {
-    paid.noteOffered(frame, step.dialect)
+  mutating func judge(_ frame: Frame, from sender: Sender, _ scene: inout Scene, _ step: inout Step) -> Policy.Verdict?
+  {
+    // A save may hold an attachment, and so may a mail by which the host returns one itself.
+    if frame.command == Command.saveCharacter, let character = try? frame.subject().character {
+      scene.backend.upstream.paid.takeUnsaved(of: character)
+    } else if frame.command == Command.sendMail,
+      let to = ReturnedAttachment.receiver(of: frame, layout: step.dialect.mail)
+    {
+      scene.backend.upstream.paid.takeUnsaved(of: to)
+    }
     let stored = gate.firewall.character(savedBy: frame)
     let verdict = try? policy.authorise(frame, from: sender, over: stored, in: scene, &step)
     switch verdict {
@@ -136,18 +130,15 @@ struct Safeguards {
   }
 
   /// True if an extension's message ends here.
-  mutating func takes(_ message: RelayMessage, from stream: Downstream, _ scene: Scene, now: Now) -> Bool {
+  mutating func takes(_ message: RelayMessage, from stream: Downstream, _ scene: inout Scene, now: Now) -> Bool {
     switch RelayTopic(rawValue: message.topic) {
     case .restoredPickup: gate.charge(pickup: message, at: stream.reign, policy, scene.backend.shards, now: now)
-    case .answer: paid.receive(announcement: message, from: stream, scene.presence)
+    case .answer:
+      guard let row = scene.presence.row(character: message.actor), row.reign == stream.reign else { break }
+      scene.backend.upstream.paid.announce(message.body.withUnsafeBytes(Command.of), for: row.player)
     default: return false
     }
     return true
-  }
-
-  /// True if the frame is the receipt for a kept answer, which ends here.
-  mutating func takes(receipt frame: Frame, from sender: Sender, _ scene: inout Scene, _ step: inout Step) -> Bool {
-    paid.takes(receipt: frame, from: sender, &scene.backend, &step)
   }
 
   /// True if an authorised request is answered, or waits for its character's saves.
@@ -188,7 +179,7 @@ struct Safeguards {
   private mutating func submit(
     _ frame: Frame, stream: StreamID?, reign: Reign, _ scene: inout Scene, _ step: inout Step
   ) -> FrameRefusal? {
-    switch paid.receive(frame, stream: stream, reign: reign, policy, &gate, &scene, &step) {
+    switch paid.receive(frame, stream: stream, reign: reign, policy, &scene, &step) {
     case .send: break
     case .handled: return nil
     case .refused: return .notHere
@@ -206,7 +197,7 @@ struct Safeguards {
   }
 
   /// Answers a request of an entry from the cache, or while the char-server is away. False when it is for the char-server.
-  mutating func answerFromCache(
+  func answerFromCache(
     _ frame: Frame, from stream: Downstream, _ scene: inout Scene, _ step: inout Step
   ) throws(WireError) -> Bool {
     let isLinked: Bool = scene.isLinked
@@ -220,7 +211,9 @@ struct Safeguards {
     guard let answers else { return false }
     for answer in answers {
       // A refund must follow its player, who may have left while the request was on its way.
-      let isKept = answer.asFrame(step.dialect.toMapServer) { keeps($0, askedIn: stream.reign, &scene, &step) }
+      let isKept = answer.asFrame(step.dialect.toMapServer) {
+        PaidAnswers.keeps(announced: $0, askedIn: stream.reign, &scene, &step)
+      }
       if isKept != true { step.send(answer, to: stream.id) }
     }
     step.counters.answeredHere &+= 1
@@ -255,7 +248,7 @@ struct Safeguards {
 
   /// True if the frame answers a claim, an `SQLMarker` or a reload.
   mutating func takes(ownAnswer frame: Frame, _ scene: inout Scene, _ step: inout Step) -> Bool {
-    paid.takes(claimed: frame, &gate, &scene, &step) || SaveKeeping.takes(answer: frame, policy, &scene, &step)
+    paid.claims.takes(answer: frame, &scene, &step) || SaveKeeping.takes(answer: frame, policy, &scene, &step)
   }
 
   mutating func takes(editorsAnswer frame: Frame, _ scene: inout Scene, _ step: inout Step) -> Bool {
@@ -264,30 +257,7 @@ struct Safeguards {
 
   /// True if the answer loads something that is older than a rejected save.
   mutating func postpones(_ answer: Frame, _ route: AnswerRoute, _ scene: Scene, _ step: inout Step) -> Bool {
-    postponedLoads.takes(answer, route, scene, &step)
-  }
-
-  /// True if the answer has value and is kept, so that it must not be forwarded.
-  ///
-  /// - Parameter reign: whose log has the request.
-  mutating func keeps(_ answer: Frame, askedIn reign: Reign?, _ scene: inout Scene, _ step: inout Step) -> Bool {
-    paid.keeps(answer, askedIn: reign, &gate, &scene, &step)
-  }
-
-  /// The same for the answer to a request for a companion that the bridge has kept.
-  mutating func keeps(creation answer: Frame, _ scene: Scene, _ step: inout Step) -> Bool {
-    paid.keeps(creation: answer, &gate, scene, &step)
-  }
-
-  /// True if the frame is such an answer. It does not count, and the next link repeats the request.
-  @discardableResult
-  mutating func discards(creation answer: Frame) -> Bool { paid.discards(creation: answer) }
-
-  /// For an attachment that is not kept, and goes to its player's map-server.
-  mutating func noteForwarded(
-    attachment: Frame, to row: PresenceRow, at stream: StreamID?, _ scene: inout Scene, _ step: inout Step
-  ) {
-    paid.noteForwarded(attachment: attachment, to: row, at: stream, policy, &scene, &step)
+    edits.postpones(answer, route, scene, &step)
   }
 
   mutating func note(announcement: Frame, _ scene: Scene, _ step: inout Step) {
@@ -299,7 +269,9 @@ struct Safeguards {
     _ accepted: AuthAcceptedFrame, _ request: ExpectedAnswers.Entry, _ scene: inout Scene, _ step: inout Step
   ) {
     // An entry can overtake the backlog.
-    if !scene.backend.upstream.hasBacklog { paid.forgetAnnouncements(of: accepted.player.account) }
+    if !scene.backend.upstream.hasBacklog {
+      scene.backend.upstream.paid.forgetAnnouncements(of: accepted.player.account)
+    }
     scene.backend.cache.learnSize(of: accepted)
     scene.sessions.entryAccepted(accepted, request, &scene.backend, &step)
   }
@@ -317,9 +289,11 @@ struct Safeguards {
       policy.deliver(entry: $0, as: custom, to: stream, in: scene, &step)
     }
     guard let player = accepted?.player else { return }
-    for lost in paid.playerEnters(player, at: stream, &policy, &gate, &step) {
-      let refusal = lost.mail.asFrame(.toCharServer) { take($0, stream: nil, reign: lost.reign, &scene, &step) }
-      if refusal == .noRoom { paid.noteStillLost(lost, of: player.character) }
+    PaidAnswers.playerEnters(player, at: stream, &policy, &scene.backend, &step)
+    for lost in scene.backend.upstream.paid.takeUnsaved(of: player.character) {
+      guard let reign = lost.reign else { continue }
+      let refusal = lost.frame.asFrame(.toCharServer) { take($0, stream: nil, reign: reign, &scene, &step) }
+      if refusal == .noRoom { scene.backend.upstream.paid.noteUnsaved(lost.frame, of: player, in: reign) }
     }
   }
 }

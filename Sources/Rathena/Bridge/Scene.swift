@@ -65,6 +65,13 @@ struct Backend {
 
   /// Some outbox may have saves of players who have gone on since.
   var oweSaves: Bool { shards.oweSaves || upstream.checks.hasRejections }
+  var hasUncommittedAttachment: Bool { upstream.paid.escrowTicket.map { !tickets.isCommitted($0) } ?? false }
+
+  /// The host must keep a request until every later bridge can find what has become of it.
+  func delayAcknowledgement(of reign: Reign, _ step: inout Step) {
+    step.effects.awaitingCommit.append(shards[reign.shard].owner?.host ?? reign.host)
+    step.effects.shardsAwaitingCommit.append(reign.shard)
+  }
 
   /// Merges a save, sends a frame or adds it to the backlog. False without room.
   mutating func submit(

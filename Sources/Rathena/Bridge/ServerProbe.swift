@@ -27,14 +27,13 @@ struct ServerProbe {
 
   /// Once a second. The char-server has to query only after the login-server has missed a question.
   mutating func ask(_ step: inout Step) {
-    let scopes = [true, sinceLoginServer > 0, false]
-    step.sendUp(upTo: 13) {
-      $0.command(Command.askRegistry)
-      $0.zeros(8)
-      for isWanted in scopes { $0.u8(isWanted ? 1 : 0) }
-    }
+    ServerProbe.readAccountZero(atCharServer: sinceLoginServer > 0, &step)
     sinceCharServer += 1
     sinceLoginServer += 1
+  }
+
+  static func readAccountZero(atCharServer: Bool, _ step: inout Step) {
+    step.sendUp(.frame(Command.askRegistry, 0, 0) + [1, atCharServer ? 1 : 0, 0])
   }
 
   /// True if the frame answers a probe.

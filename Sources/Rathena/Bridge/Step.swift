@@ -18,6 +18,8 @@ struct Step {
   var hasProvenSaves: Bool = false
   /// Shards whose earlier saves of some character no longer count.
   var leftShards: [ShardID] = []
+  /// Kept answers that have gone to another host than before, for the firewall's ledger.
+  var givenAnswers: [(answer: KeptAnswer, host: HostID)] = []
 
   var time: UInt64 { now.monotonic }
 
@@ -31,6 +33,8 @@ struct Step {
     counters.passedUp &+= 1
     effects.upstream.append(message)
   }
+
+  mutating func sendUp(_ frame: [UInt8]) { sendUp(upTo: frame.count) { $0.append(frame) } }
 
   /// The receivers share one copy.
   mutating func send(to receivers: some Collection<StreamID>, upTo maximum: Int, _ body: (inout Writer) -> Void) {
@@ -115,6 +119,14 @@ enum MultiplexerTimer: UInt8 {
 }
 
 extension [UInt8] {
+  /// A frame whose fields all have four bytes.
+  static func frame(_ command: UInt16, _ fields: UInt32...) -> [UInt8] {
+    Wire.written(2 + 4 * fields.count) {
+      $0.command(command)
+      for field in fields { $0.u32(field) }
+    }
+  }
+
   /// Reads a frame that the bridge has made or kept.
   @discardableResult
   func asFrame<Result>(_ table: FrameTable, _ body: (Frame) -> Result) -> Result? {

@@ -16,9 +16,10 @@ struct Rig {
   /// Without the withdrawn ones.
   var recordedRequests: [String] = []
   var taken: [MultiplexerEffects.Taken] = []
-  var presence: [MultiplexerEffects.PresenceChange] = []
+  var presence: [StateEntry] = []
   var doors: [DoorAnswer] = []
-  var logins: [MultiplexerEffects.LoginChange] = []
+  var logins: [StateEntry] = []
+  var endings: [StateEntry] = []
   var closedStreams: [StreamID] = []
   var calledAnew: [HostID] = []
   var distrusted: [StreamID] = []
@@ -77,21 +78,27 @@ struct Rig {
       downstream[send.stream, default: []].append([UInt8](buffer.bytes(of: send.message)))
     }
     recordedRequests = (recordedRequests + effects.journal.compactMap(\.request)).filter { !effects.succeeded.contains($0) }
-    for entry in effects.journal { journal.append((entry.refusal, [UInt8](buffer.bytes(of: entry.message)))) }
+    for entry in effects.journal { journal.append((entry.refusal, entry.frame)) }
     events += effects.events
     savesAlong += effects.comeAlong.count
     taken += effects.taken
-    presence += effects.presence
-    logins += effects.logins
-    for (account, record) in effects.accounts { accounts[account] = record }
+    for entry in effects.entries {
+      switch entry {
+      case .player, .holder, .castle, .guildStorage: presence.append(entry)
+      case .login: logins.append(entry)
+      case .ending: endings.append(entry)
+      case .account(let account, let record): accounts[account] = record
+      case .mark(let shard, let mark): marks[shard] = mark
+      case .answer(let number, let answer): answers[number] = answer
+      default: break
+      }
+    }
     doors += effects.doors
     closedStreams += effects.closedStreams
     calledAnew += effects.calledAnew
     distrusted += effects.distrusted
     for relay in effects.relays { relays[relay.stream, default: []].append(relay.message) }
     variables += effects.variables
-    for (shard, mark) in effects.marks { marks[shard] = mark }
-    for (number, answer) in effects.answers { answers[number] = answer }
     deadlines += effects.deadlines
     timers += effects.deadlines
     if effects.closesUpstream { upstreamCloses += 1 }

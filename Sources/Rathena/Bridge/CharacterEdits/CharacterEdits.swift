@@ -2,14 +2,21 @@ import RathenaFirewall
 import RathenaProtocol
 import Wire
 
-/// The edits that the char-server makes to a character's rows itself. A late or repeated save would undo them, so they wait
-/// until the character's saves are settled. See "Rows that the char-server changes" in `docs/internals/across-shards.md`.
+/// What waits for each character's saves: the edits that the char-server makes to its rows, which a late or repeated save
+/// would undo, and loads. See "Rows that the char-server changes" in `docs/internals/across-shards.md`.
 struct CharacterEdits {
   enum Kind: Comparable {
-    case boundItems, relation, atCharacterSelect
+    case boundItems, relation, atCharacterSelect, load
 
     /// More than ten full guilds, or as many as the char door has clients. An edit normally waits for one entry or commit.
-    var limit: Int { self == .atCharacterSelect ? 4_096 : 1_024 }
+    var limit: Int { self == .load ? 16_384 : self == .atCharacterSelect ? 4_096 : 1_024 }
+  }
+
+  /// A request for a storage or for variables, whose answer was older than a rejected save.
+  struct Load: Equatable {
+    let request: [UInt8]
+    let stream: StreamID
+    fileprivate let target: SaveTarget
   }
 
   private enum Edit: Equatable {
@@ -19,18 +26,22 @@ struct CharacterEdits {
     case repeatEnd(of: EndedRelation)
     /// A client at the char door wants to rename, move or delete a character. Only its account is known.
     case atCharacterSelect(until: UInt64)
+    case load(Load)
   }
 
   private struct Waiting {
     let player: PlayerKey
     let edit: Edit
     var ticket: UInt64?
+    /// The request whose answer shows that the char-server has repeated an ending.
+    var proof: UInt64?
 
     var place: (kind: Kind, number: UInt32) {
       switch edit {
       case .takeBoundItems: (.boundItems, player.character)
       case .repeatEnd: (.relation, 0)
       case .atCharacterSelect: (.atCharacterSelect, player.account)
+      case .load: (.load, player.character)
       }
     }
   }
@@ -50,21 +61,18 @@ struct CharacterEdits {
 
   func isPermitted(for account: UInt32) -> Bool { permissions[account] == true }
 
-  /// Hosts resend saves afterwards, which could double guild-bound items. The writes behind the tickets may be lost.
+  /// Hosts resend saves afterwards, which could double guild-bound items. The next term inherits the endings, and a
+  /// deleted child's notice can undo nothing.
   mutating func stopServing() {
-    forgetBoundItems()
-    for index in waiting.indices { waiting[index].ticket = nil }
+    waiting = waiting.filter { $0.place.kind == .atCharacterSelect }.map { Waiting(player: $0.player, edit: $0.edit) }
+    (inventories, isInTransit) = (InventorySaves(), NewestEntries(atLeast: Presence.limit))
   }
+
+  mutating func charServerLost() { for index in waiting.indices { waiting[index].proof = nil } }
 
   mutating func forgetBoundItems() {
     waiting.removeAll { $0.place.kind == .boundItems }
     inventories = InventorySaves()
-  }
-
-  /// Keeps the deleted children, whose notice can undo nothing.
-  mutating func forgetEndedRelations() {
-    waiting.removeAll { $0.place.kind == .relation }
-    isInTransit.removeAll()
   }
 
   // MARK: Joining the list
@@ -89,8 +97,9 @@ struct CharacterEdits {
     if frame.command == Command.adoptionEnded {
       for parent in [first, second] { deletedChildren.set([UInt8](frame.bytes), for: parent) }
     } else if first != 0, second != 0 {
-      add(.partner(second), of: first, presence, &step)
-      add(.partner(first), of: second, presence, &step)
+      for (one, other) in [(first, second), (second, first)] {
+        add(EndedRelation(kind: .marriage, other: PlayerKey(account: 0, character: other)), of: one, presence, &step)
+      }
     }
   }
 
@@ -102,23 +111,72 @@ struct CharacterEdits {
     guard frame.command == Command.removeFriend, let character = try? frame.u32(at: 2),
       let friend = try? frame.u32(at: 6)
     else { return }
-    add(.friend(friend, account: presence.row(character: friend)?.player.account), of: character, presence, &step)
+    let other: PlayerKey = presence.row(character: friend)?.player ?? PlayerKey(account: 0, character: friend)
+    add(EndedRelation(kind: .friendship, other: other), of: character, presence, &step)
   }
 
+  /// Even a character without a row can have a save that the next bridge would repeat.
   private mutating func add(_ relation: EndedRelation, of character: UInt32, _ presence: Presence, _ step: inout Step) {
-    guard let row = presence.row(character: character), !isInPlay(row),
-      !waiting.contains(where: { $0.player == row.player && $0.edit == .repeatEnd(of: relation) })
-    else { return }
-    add(.repeatEnd(of: relation), of: row.player, &step)
+    let row: PresenceRow? = presence.row(character: character)
+    guard row.map(isInPlay) != true, !endedRelations(of: character).contains(relation) else { return }
+    let player: PlayerKey = row?.player ?? PlayerKey(account: 0, character: character)
+    if add(.repeatEnd(of: relation), of: player, &step) {
+      step.effects.entries.append(.ending(player, relation, isOpen: true))
+    }
   }
 
-  private mutating func add(_ edit: Edit, of player: PlayerKey, _ step: inout Step) {
-    let entry = Waiting(player: player, edit: edit, ticket: nil)
+  mutating func restore(_ relation: EndedRelation, of player: PlayerKey, _ step: inout Step) {
+    add(.repeatEnd(of: relation), of: player, &step)
+  }
+
+  /// True if the answer loads something that is older than a rejected save.
+  mutating func postpones(_ answer: Frame, _ route: AnswerRoute, _ scene: Scene, _ step: inout Step) -> Bool {
+    guard scene.backend.upstream.checks.hasRejections, case .account(let offset) = route,
+      let account = try? answer.u32(at: offset), let row = scene.presence.row(account: account),
+      answer.command == Command.storage || answer.command == Command.registry
+    else { return false }
+    let save: UInt16 = answer.command == Command.storage ? Command.saveStorage : Command.saveRegistry
+    let target = SaveTarget(save, of: row.player.character)
+    guard scene.backend.upstream.checks.isRejected(target) else { return false }
+    if let request = scene.backend.upstream.requests.question(repeating: answer),
+      let stream = scene.backend.shards.servingStream(of: row.reign)
+    {
+      postpone(Load(request: request, stream: stream, target: target), of: row.player, &step)
+    }
+    return true
+  }
+
+  mutating func postpone(_ load: Load, of player: PlayerKey, _ step: inout Step) {
+    // A host asks again on each new stream.
+    waiting.removeAll {
+      guard case .load(let other) = $0.edit, other.target == load.target else { return false }
+      return other.stream != load.stream || other == load
+    }
+    // An entry asks for three storages, and for three kinds of variables.
+    guard waiting.count(where: { $0.place == (.load, player.character) }) < 32 else { return step.hitLimit(.players) }
+    add(.load(load), of: player, &step)
+  }
+
+  mutating func takeDueLoads(_ checks: SaveChecks) -> [(player: PlayerKey, load: Load)] {
+    var due: [(player: PlayerKey, load: Load)] = []
+    waiting.removeAll {
+      guard case .load(let load) = $0.edit, !checks.isRejected(load.target) else { return false }
+      due.append(($0.player, load))
+      return true
+    }
+    return due
+  }
+
+  @discardableResult
+  private mutating func add(_ edit: Edit, of player: PlayerKey, _ step: inout Step) -> Bool {
+    let entry = Waiting(player: player, edit: edit)
     let kind: Kind = entry.place.kind
     guard waiting.count(where: { $0.place.kind == kind }) < kind.limit else {
-      return step.hitLimit(kind == .boundItems ? .guildStorages : .players)
+      step.hitLimit(kind == .boundItems ? .guildStorages : .players)
+      return false
     }
     waiting.insert(entry, at: waiting.firstIndex { $0.place > entry.place } ?? waiting.endIndex)
+    return true
   }
 
   /// Such a character can marry or make friends again, which a repetition would undo.
@@ -153,21 +211,28 @@ struct CharacterEdits {
     switch entry.edit {
     // Behind a backlog, the removed items would wait in this bridge's memory.
     case .takeBoundItems: if backend.upstream.hasBacklog { return false }
-    case .repeatEnd: if let row, isInPlay(row) { return true }
+    case .load: return false
+    case .repeatEnd(let relation):
+      if row.map(isInPlay) == true || entry.proof.map({ $0 <= backend.upstream.requests.settled }) == true {
+        step.effects.entries.append(.ending(player, relation, isOpen: false))
+        return true
+      }
+      guard entry.proof == nil else { return false }
     case .atCharacterSelect:
       row = sessions.presence.row(account: account)
       // Character 0 has no holder, so an unknown account waits for the orphaned saves of all shards.
       player = row?.player ?? policy.accounts[account]?.player ?? entry.player
-      // An inherited row stays `leaving` if the previous bridge has acknowledged the final save.
+      // An inherited row stays `leaving` for a while if the previous bridge has acknowledged the final save.
       if row?.state == .leaving { row = nil }
     }
-    let hadTicket: Bool = entry.ticket != nil
+    let earlier: UInt64? = entry.ticket
     if SaveSettlement.advance(&entry.ticket, for: player, hasLeft: row == nil, sessions, &backend, &step) {
       make(entry, sessions, &backend, &step)
-      return true
+      entry.proof = backend.upstream.requests.asked + 1
+      return entry.place.kind != .relation
     }
     guard case .takeBoundItems = entry.edit else { return false }
-    if !hadTicket, let ticket = entry.ticket { inventories.noteTicket(ticket, of: character) }
+    if let ticket = entry.ticket, ticket != earlier { inventories.noteTicket(ticket, of: character, backend.tickets) }
     if let row, SaveSettlement.isWritten(player, sessions, backend) {
       inventories.settle(row, sessions, &backend, &step)
     }
@@ -185,6 +250,7 @@ struct CharacterEdits {
       }
     case .repeatEnd(let relation): relation.write(for: entry.player.character, &step)
     case .atCharacterSelect: permissions.set(true, for: entry.player.account)
+    case .load: invariant(false, "`takeDueLoads` ends a load")
     }
   }
 
@@ -208,7 +274,10 @@ struct CharacterEdits {
       let character: UInt32 = try frame.u32(at: 6)
       isInTransit.set(false, for: character)
       if let notice = deletedChildren[character] { step.send(notice, to: stream.id) }
-      for relation in endedRelations(of: character) { relation.tell(character, at: stream, &step) }
+      for relation in endedRelations(of: character) {
+        relation.tell(character, at: stream, &step)
+        step.effects.entries.append(.ending(PlayerKey(account: 0, character: character), relation, isOpen: false))
+      }
       waiting.removeAll { $0.place.kind == .relation && $0.player.character == character }
     default: break
     }

@@ -20,17 +20,17 @@ struct InventorySaves {
   /// For a member who is in the game, and may load the inventory again where it was saved.
   mutating func settle(_ row: PresenceRow, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step) {
     let character = row.player.character
-    guard let save = saves[character], save.ticket == nil,
+    guard let save = saves[character], !backend.tickets.isValid(save.ticket),
       let ticket = SaveSettlement.store(
         for: character, in: save.reign, atLeast: save.sequence, sessions, &backend, &step)
     else { return }
-    noteTicket(ticket, of: character)
+    noteTicket(ticket, of: character, backend.tickets)
     // The load follows other answers, so it then comes after the commit.
     step.effects.awaitingCommit.append(row.reign.host)
   }
 
-  mutating func noteTicket(_ ticket: UInt64, of character: UInt32) {
-    guard var save = saves[character], save.ticket == nil else { return }
+  mutating func noteTicket(_ ticket: UInt64, of character: UInt32, _ tickets: CommitTickets) {
+    guard var save = saves[character], !tickets.isValid(save.ticket) else { return }
     save.ticket = ticket
     saves.set(save, for: character)
   }
@@ -40,6 +40,6 @@ struct InventorySaves {
     guard let save = saves[character], save.reign.shard == reign.shard, save.reign.host == reign.host else {
       return false
     }
-    return save.ticket.map { tickets.isCommitted($0) } != true
+    return !tickets.isValid(save.ticket) || save.ticket.map(tickets.isCommitted) != true
   }
 }

@@ -19,7 +19,7 @@ enum SaveSettlement {
       ticket = nil
       return false
     }
-    if let taken = ticket { return backend.tickets.isCommitted(taken) }
+    if let taken = ticket, backend.tickets.isValid(taken) { return backend.tickets.isCommitted(taken) }
     ticket = store(for: player.character, sessions, &backend, &step)
     return false
   }
@@ -47,7 +47,8 @@ enum SaveSettlement {
         kept.count <= SaveTarget.listLimit, !kept.contains(where: { $0.owner == character })
       else { return nil }
       step.effects.taken.append(taken)
-      step.effects.storedTaken.append(taken)
+      let isOfOwner: Bool = backend.shards[reign.shard].owner == reign
+      step.effects.entries.append(.acknowledgement(taken, except: kept.sorted(), isOfOwner: isOfOwner))
     }
     return takeTicket(for: character, sessions, &backend, &step)
   }
@@ -66,7 +67,7 @@ enum SaveSettlement {
     for character: UInt32, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step
   ) -> UInt64 {
     // The ticket needs a write, and this one changes nothing.
-    step.effects.presence.append(.holder(character: character, sessions.custody.keptHolder(of: character)))
+    step.effects.entries.append(.holder(character: character, sessions.custody.keptHolder(of: character)))
     return backend.tickets.take(&step)
   }
 }

@@ -6,9 +6,7 @@ import Wire
 /// The next bridge judges saves by that state. So no map-server may have a character that the state does not know of.
 struct CommitGate {
   private struct Line {
-    var messages: MessageQueue = MessageQueue()
-    /// One for each message.
-    var turns: Gate<Void> = Gate()
+    var messages: Gate = Gate()
     /// What further messages wait for.
     var latest: UInt64 = 0
   }
@@ -18,7 +16,7 @@ struct CommitGate {
   private var shardBarriers: [ShardID: UInt64] = [:]
   private var lastBarrier: UInt64 = 0
   /// Of the multiplexer. Each has a write that waits, so the limits of those apply.
-  private var tickets: Gate<UInt64> = Gate()
+  private var tickets: [(barrier: UInt64, ticket: UInt64)] = []
 
   /// Makes the hosts' next messages wait for the last write in `effects`.
   mutating func hold(_ hosts: [HostID], shards: [ShardID], ticket: UInt64?, _ effects: inout RathenaEffects) {
@@ -27,7 +25,7 @@ struct CommitGate {
     effects.barriers.append((effects.writes.count - 1, lastBarrier, isDurable: true))
     for host in hosts { lines[host, default: Line()].latest = lastBarrier }
     for shard in shards { shardBarriers[shard] = lastBarrier }
-    if let ticket { tickets.hold(ticket, until: lastBarrier) }
+    if let ticket { tickets.append((lastBarrier, ticket)) }
   }
 
   /// For a host that starts over or has gained a shard. It would otherwise erase a request whose answer can still be lost.
@@ -49,12 +47,9 @@ struct CommitGate {
         effects.toHosts.append((host, message))
         continue
       }
-      let bytes = effects.bytes(of: message)
-      if lines[host]?.messages.append(bytes, limit: limit) == false {
+      if lines[host]?.messages.hold(effects.bytes(of: message), until: barrier, limit: limit) == false {
         overflowed.insert(host)
-        _ = lines[host]?.messages.append(bytes, limit: .max)
       }
-      lines[host]?.turns.hold((), until: barrier)
     }
     return overflowed.sorted()
   }
@@ -63,14 +58,15 @@ struct CommitGate {
   mutating func release(through barrier: UInt64, _ effects: inout RathenaEffects) -> UInt64? {
     for host in lines.keys.sorted() { drain(host, through: barrier, &effects) { _ in true } }
     shardBarriers = shardBarriers.filter { $0.value > barrier }
-    return tickets.release(through: barrier).last
+    defer { tickets.removeAll { $0.barrier <= barrier } }
+    return tickets.last { $0.barrier <= barrier }?.ticket
   }
 
   /// The writes may never count, so entries and acknowledgements are dropped. Other answers can carry items, and are sent.
   ///
   /// - Parameter host: nil for all hosts.
   mutating func abandon(_ host: HostID?, _ effects: inout RathenaEffects) {
-    if host == nil { (tickets, shardBarriers) = (Gate(), [:]) }
+    if host == nil { (tickets, shardBarriers) = ([], [:]) }
     for host in host.map({ [$0] }) ?? lines.keys.sorted() {
       drain(host, through: .max, &effects) { message in
         switch try? CharLinkMessage.FromBridge(message) {
@@ -89,9 +85,7 @@ struct CommitGate {
     where isSent: (UnsafeRawBufferPointer) -> Bool
   ) {
     guard var line = lines.removeValue(forKey: host) else { return }
-    for _ in line.turns.release(through: barrier) {
-      guard let message = line.messages.first else { break }
-      line.messages.removeFirst()
+    while let message = line.messages.releaseNext(through: barrier) {
       message.withUnsafeBytes { if isSent($0) { effects.toHosts.append((host, effects.buffer.store($0))) } }
     }
     if line.latest > barrier { lines[host] = line }

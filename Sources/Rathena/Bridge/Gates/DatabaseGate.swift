@@ -15,14 +15,13 @@ package enum DatabaseState: Hashable, Sendable {
 /// load characters that are older than their saves.
 struct DatabaseGate {
   /// What one check releases must fit into the effects of one turn.
-  private static let releaseLimit: Int = 1 << 20
+  private static let releaseLimit: UInt64 = 1 << 20
   private static let heldLimit: Int = 64 << 20
 
   private(set) var state: DatabaseState = .unknown
-  /// The mark of a piece is its number.
-  private var held: Gate<[UInt8]> = Gate()
-  private var lastPiece: UInt64 = 0
-  private var heldBytes: Int = 0
+  /// The mark of a piece is the number of its first byte.
+  private var held: Gate = Gate()
+  private var lastByte: UInt64 = 0
   /// The last piece that somebody waits for.
   private var awaited: UInt64 = 0
   /// The last piece that the running check covers. Nil while no check runs.
@@ -31,18 +30,20 @@ struct DatabaseGate {
   /// Bytes may pass without a check.
   var isOpen: Bool { state == .unknown && held.isEmpty }
   var isHolding: Bool { !held.isEmpty }
-  var heldPieces: [[UInt8]] { held.entries.map(\.item) }
+  var heldPieces: [[UInt8]] {
+    var copy: Gate = held
+    return copy.release(through: .max)
+  }
   /// Otherwise the held bytes can wait for the check of each second.
   var wantsCheck: Bool { held.holdsAny(through: awaited) || isHolding && state == .unknown }
-  var isFull: Bool { heldBytes > DatabaseGate.heldLimit }
+  var isFull: Bool { held.bytes > DatabaseGate.heldLimit }
 
   /// Returns the pieces that may pass now: while checks are impossible, new bytes push the held ones out.
   mutating func hold(_ bytes: UnsafeRawBufferPointer) -> [[UInt8]] {
-    lastPiece += 1
-    held.hold([UInt8](bytes), until: lastPiece)
-    heldBytes += bytes.count
-    if !DatabaseGate.areIdleReceipts(bytes) { awaited = lastPiece }
-    return state == .unknown ? release(through: lastReleasable) : []
+    held.hold(bytes, until: lastByte + 1)
+    if !DatabaseGate.areIdleReceipts(bytes) { awaited = lastByte + 1 }
+    lastByte += UInt64(bytes.count)
+    return state == .unknown ? held.release(through: lastReleasable) : []
   }
 
   /// Whether these are only receipts that a map-server does not act on: for inventories, achievements, pets, homunculi and markers.
@@ -73,24 +74,11 @@ struct DatabaseGate {
   mutating func endCheck(with result: DatabaseState) -> [[UInt8]] {
     state = result
     guard let piece = covered.take(), result != .unwritable else { return [] }
-    return release(through: result == .unknown ? lastReleasable : piece)
+    return held.release(through: result == .unknown ? lastReleasable : piece)
   }
 
-  private var lastReleasable: UInt64 {
-    var (last, size): (UInt64, Int) = (0, 0)
-    for (number, piece) in held.entries {
-      guard size < DatabaseGate.releaseLimit else { break }
-      (last, size) = (number, size + piece.count)
-    }
-    return last
-  }
-
-  private mutating func release(through last: UInt64) -> [[UInt8]] {
-    let released = held.release(through: last)
-    for piece in released { heldBytes -= piece.count }
-    return released
-  }
+  private var lastReleasable: UInt64 { min(lastByte, lastByte - UInt64(held.bytes) + DatabaseGate.releaseLimit) }
 
   /// Returns all held bytes, when their connection ends.
-  mutating func takeUnchecked() -> [UInt8] { release(through: .max).reduce(into: [], +=) }
+  mutating func takeUnchecked() -> [UInt8] { held.release(through: .max).reduce(into: [], +=) }
 }

@@ -1,3 +1,4 @@
+import RathenaFirewall
 import RathenaProtocol
 import Wire
 
@@ -197,8 +198,8 @@ struct GuildStorages {
     in load: Frame, of guild: UInt32, _ backend: inout Backend, _ step: inout Step
   ) {
     guard let items = returned[guild]?.items else { return }
-    let content = items.stored(
-      in: [UInt8](load.bytes.dropFirst(GuildStorageFrames.loadHeader)), measured: step.dialect.measured)
+    let loaded = PackedStruct([UInt8](load.bytes.dropFirst(GuildStorageFrames.loadHeader)))
+    let content: [UInt8] = ItemList.storage(loaded, with: items.items, SaveLayout(step.dialect.measured)).whole
     let isKept = GuildStorageFrames.save(guild, content).asFrame(.toCharServer) {
       backend.upstream.submit($0, stream: nil, reign: items.reign, shards: backend.shards, &step)
     }
@@ -242,7 +243,7 @@ struct GuildStorages {
       returned[guild]?.isPassedOn = false
     }
     if let former = before?.shard, former != shard { step.leftShards.append(former) }
-    if before?.shard != shard { step.effects.presence.append(.guildStorage(guild, shard)) }
+    if before?.shard != shard { step.effects.entries.append(.guildStorage(guild, shard)) }
   }
 
   private mutating func makeRoom(for guild: UInt32, _ step: inout Step) -> Bool {
@@ -252,7 +253,7 @@ struct GuildStorages {
       return false
     }
     holders[oldest] = nil
-    step.effects.presence.append(.guildStorage(oldest, nil))
+    step.effects.entries.append(.guildStorage(oldest, nil))
     return true
   }
 }

@@ -40,7 +40,7 @@ struct SaveChecks {
 
   /// Sends any frame, and follows it if it is a save. Returns the copy that it keeps, for the caller to share.
   mutating func send(
-    _ frame: Frame, stream: StreamID?, reigns: [Reign], _ requests: inout UpstreamRequests, _ link: UpstreamLink,
+    _ frame: Frame, stream: StreamID?, reigns: [Reign], _ requests: inout ExpectedAnswers, _ link: UpstreamLink,
     _ step: inout Step
   ) -> PackedFrame? {
     guard settings.checksSaves, !settings.breaks(.rejectionIgnored), let target = SaveTarget(frame) else {
@@ -80,8 +80,7 @@ struct SaveChecks {
   }
 
   /// Once a second.
-  mutating func retry(presence: Presence, _ requests: inout UpstreamRequests, _ link: UpstreamLink, _ step: inout Step)
-  {
+  mutating func retry(presence: Presence, _ requests: inout ExpectedAnswers, _ link: UpstreamLink, _ step: inout Step) {
     var (size, watch) = (0, watch)
     defer { self.watch = watch }
     for target in unwritten.due(at: step.time).prefix(SaveChecks.retriedTargets) where size < settings.flushSlice {

@@ -35,12 +35,7 @@ struct SavePreludes {
     if case .fixed(let size) = step.dialect.toCharServer.length(of: Command.changeServer),
       size >= ChangeServerFrame.answerSize
     {
-      step.sendUp(upTo: size) {
-        $0.command(Command.changeServer)
-        $0.zeros(12)
-        $0.u32(player.character)
-        $0.zeros(size - $0.count)
-      }
+      step.sendUp(.frame(Command.changeServer, 0, 0, 0, player.character) + [UInt8](repeating: 0, count: size - 18))
     }
     if isPlaying { link.setOnline(player, &step) }
   }

@@ -70,7 +70,7 @@ struct UnjudgedSaves {
     let mark = HandledMark(owner.epoch, sequence: shards[shard].handled)
     guard marks[shard].map({ $0 < mark }) ?? true else { return }
     marks[shard] = mark
-    step.effects.marks.append((shard, mark))
+    step.effects.entries.append(.mark(shard, mark))
   }
 
   /// Whether nothing shows that this refused save is superseded.

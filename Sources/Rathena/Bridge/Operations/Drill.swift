@@ -52,17 +52,16 @@ package struct Drill: Sendable {
   package var isWhole: Bool { waiting.isEmpty && next != nil }
 
   /// Returns whether the drill is complete.
-  mutating func follow(_ changes: [MultiplexerEffects.PresenceChange], in multiplexer: Multiplexer, now: Now) -> Bool {
+  mutating func follow(_ changes: [StateEntry], in multiplexer: Multiplexer, now: Now) -> Bool {
     for change in changes { follow(change, now: now) }
     let stream = multiplexer.server(of: reign.shard)
     next = stream != nil && stream != server ? multiplexer.owner(of: reign.shard)?.host : nil
     return isWhole
   }
 
-  private mutating func follow(_ change: MultiplexerEffects.PresenceChange, now: Now) {
+  private mutating func follow(_ change: StateEntry, now: Now) {
     switch change {
-    case .set(let row):
-      let account = row.player.account
+    case .player(let account, let row?):
       guard waiting.contains(account) else { return }
       if row.state != .playing {
         isOut.insert(account)
@@ -70,8 +69,8 @@ package struct Drill: Sendable {
         waiting.remove(account)
         times.append(now.monotonic &- start.monotonic)
       }
-    case .removed(let account): if waiting.remove(account) != nil { lost += 1 }
-    case .holder, .castle, .guildStorage: break
+    case .player(let account, nil): if waiting.remove(account) != nil { lost += 1 }
+    default: break
     }
   }
 

@@ -20,14 +20,14 @@ package struct CutContent: Sendable {
   }
 
   /// Those that have stood still from their marker to the end.
-  package let shards: [Shard]
+  package fileprivate(set) var shards: [Shard]
   package let variables: [SavedGame.Variable]
   /// An entry of `variables` can hold many.
   package let variableCount: Int
-  package let answers: [KeptAnswer]
+  package fileprivate(set) var answers: [KeptAnswer]
   /// How many accounts and guilds have kept saves, which the database lacks.
   package let keptOwners: Int
-  fileprivate let shardsWithKeptItems: Set<ShardID>
+  fileprivate var shardsWithKeptItems: Set<ShardID>
 
   /// The records to back up. While a list of items is not written, the database may still have what a player has dropped.
   package func consistentRecords(_ records: [MapRecordChange], of shard: ShardID) -> [MapRecordChange] {
@@ -94,7 +94,7 @@ struct GameCut {
     if let failure = failure(multiplexer, at: now) { return .report(.ended(.failure(failure))) }
     switch phase {
     // The second sync then covers the marks of all attachments so far, on which `home undo` relies.
-    case .flushing where isSynced && !multiplexer.guards.paid.answers.hasHeld:
+    case .flushing where isSynced && multiplexer.scene.backend.upstream.paid.escrowTicket == nil:
       phase = .pausingSQL(until: wake(after: GameCut.sqlLead, mesh, &effects))
       deadline = wake(after: CutLimits.bridge, mesh, &effects)
       return .report(.began)
@@ -110,7 +110,7 @@ struct GameCut {
       let shelf: VariableShelf = multiplexer.scene.relay.variables.shelf
       let content = CutContent(
         shards: standing(multiplexer), variables: shelf.entries.compactMap(\.saved), variableCount: shelf.count,
-        answers: multiplexer.guards.paid.answers.all,
+        answers: multiplexer.scene.backend.upstream.paid.kept,
         keptOwners: Set(multiplexer.keptSaves.map(\.owner)).count, shardsWithKeptItems: multiplexer.shardsWithKeptItems)
       phase = .ready(content)
       let reigns = content.shards.map(\.reign)
@@ -132,16 +132,12 @@ struct GameCut {
   /// What the caller has, if it has fixed its view of the database since `ready`.
   func outcome(_ multiplexer: Multiplexer, _ mesh: any MeshView) -> Result<CutContent, CutFailure> {
     if let failure = failure(multiplexer, at: mesh.now.monotonic) { return .failure(failure) }
-    guard case .ready(let content) = phase else { return .failure(.tooSlow) }
+    guard case .ready(var content) = phase else { return .failure(.tooSlow) }
     // A shard that has not stood still may have saved an answer's value into the caller's view.
-    let owed: [KeptAnswer] = content.answers.filter {
-      multiplexer.guards.paid.answers.contains($0.number, of: $0.player.character)
-    }
-    return .success(
-      CutContent(
-        shards: standing(multiplexer), variables: content.variables, variableCount: content.variableCount,
-        answers: owed, keptOwners: content.keptOwners,
-        shardsWithKeptItems: content.shardsWithKeptItems.union(multiplexer.shardsWithKeptItems)))
+    content.answers.removeAll { multiplexer.scene.backend.upstream.paid[$0.number] == nil }
+    content.shards = standing(multiplexer)
+    content.shardsWithKeptItems.formUnion(multiplexer.shardsWithKeptItems)
+    return .success(content)
   }
 
   func releaseHosts(_ mesh: any MeshView, _ effects: inout RathenaEffects) {

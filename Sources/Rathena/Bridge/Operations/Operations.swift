@@ -15,35 +15,6 @@ struct Operations {
 
   // MARK: Moves
 
-  static func carryOut(
-    _ order: PlannedMoves.Order, _ multiplexer: Multiplexer, _ doors: BridgeDoors, _ mesh: any MeshView,
-    _ effects: inout RathenaEffects
-  ) -> MultiplexerInput? {
-    switch order {
-    case .leave(let reign):
-      doors.tell(.leave(reign, atOnce: false), &effects)
-      return nil
-    case .empty(let reign):
-      effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
-      // An older host admits players during the move, and they could not be saved after it.
-      let mayAdmit = mesh.host(reign.host).revision < .keptSaves && !multiplexer.isMapServerGone(reign.shard)
-      return mayAdmit ? .ending(reign) : nil
-    case .stop(let reign):
-      effects.send(.stop(reign.shard, reign.epoch), to: reign.host)
-      return evacuate(reign, multiplexer, doors, &effects)
-    }
-  }
-
-  /// Admits no more players. Without the extension, the remaining players leave at once.
-  static func evacuate(
-    _ reign: Reign, _ multiplexer: Multiplexer, _ doors: BridgeDoors, _ effects: inout RathenaEffects
-  )
-    -> MultiplexerInput
-  {
-    if !multiplexer.hasExtension(reign.shard) { doors.tell(.leave(reign, atOnce: true), &effects) }
-    return .ending(reign)
-  }
-
   /// - Parameter planned: the target of the shard's move before its map-server ended, which may have completed the move.
   mutating func askForTakeover(
     of reign: Reign, planned: HostID?, _ multiplexer: Multiplexer, at time: UInt64, _ effects: inout RathenaEffects
@@ -67,7 +38,7 @@ struct Operations {
   mutating func followDrill(
     _ output: MultiplexerEffects, _ multiplexer: Multiplexer, now: Now, _ events: inout [BridgeEvent]
   ) {
-    if drill?.follow(output.presence, in: multiplexer, now: now) == true { endDrill(&events) }
+    if drill?.follow(output.entries, in: multiplexer, now: now) == true { endDrill(&events) }
   }
 
   /// - Parameter start: nil for any drill.

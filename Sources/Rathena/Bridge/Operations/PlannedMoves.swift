@@ -6,15 +6,6 @@ import Wire
 /// Players leave once the next map-server is loaded, and the owner is told when the last player has left. A map-server with
 /// the extension is stopped instead, with its players in it.
 struct PlannedMoves {
-  enum Order: Equatable {
-    /// Doors take the players away as they stop fighting.
-    case leave(Reign)
-    /// The map-server stops, and admits nobody.
-    case stop(Reign)
-    /// The shard may move.
-    case empty(Reign)
-  }
-
   private struct Move {
     let reign: Reign
     let next: HostID
@@ -39,47 +30,54 @@ struct PlannedMoves {
     moves[reign.shard] = next == reign.host ? nil : Move(reign: reign, next: next)
   }
 
-  mutating func advance(_ multiplexer: Multiplexer, at time: UInt64) -> [Order] {
-    var orders: [Order] = []
-    for (shard, move) in moves.sorted(by: { $0.key < $1.key }) {
+  /// The caller runs the returned inputs.
+  mutating func advance(
+    _ multiplexer: Multiplexer, _ doors: BridgeDoors, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) -> [MultiplexerInput] {
+    var inputs: [MultiplexerInput] = []
+    for (shard, var move) in moves.sorted(by: { $0.key < $1.key }) {
+      let (reign, time) = (move.reign, mesh.now.monotonic)
+      moves[shard] = nil
       // To an inactive bridge every map-server looks empty.
-      if !multiplexer.isActive || multiplexer.owner(of: shard) != move.reign {
-        moves[shard] = nil
-      } else if multiplexer.hasExtension(shard), move.leavingSince == nil {
-        advanceStop(move, multiplexer, &orders)
-      } else {
-        advanceLeaving(move, multiplexer, at: time, &orders)
+      guard multiplexer.isActive, multiplexer.owner(of: shard) == reign else { continue }
+      let isNextLoaded: Bool = multiplexer.standbys(of: shard).contains(move.next)
+      if !multiplexer.hasExtension(shard), move.leavingSince == nil, isNextLoaded {
+        move.leavingSince = time
+        // Doors take the players away as they stop fighting.
+        doors.tell(.leave(reign, atOnce: false), &effects)
       }
+      var (isEmpty, mayStop): (Bool, Bool) = (false, false)
+      if let since = move.leavingSince {
+        isEmpty = !multiplexer.presence.isAnybody(at: reign)
+        mayStop = time &- since >= PlannedMoves.leavingTime || !multiplexer.hasClients(at: reign)
+      } else if multiplexer.hasExtension(shard) {
+        (isEmpty, mayStop) = (move.isEnding && multiplexer.isMapServerGone(shard), isNextLoaded)
+      }
+      if isEmpty {
+        effects.send(.empty(shard, reign.epoch), to: reign.host)
+        // An older host admits players during the move, and they could not be saved after it.
+        if mesh.host(reign.host).revision < .keptSaves, !multiplexer.isMapServerGone(shard) {
+          inputs.append(.ending(reign))
+        }
+        continue
+      }
+      if mayStop, !move.isEnding {
+        move.isEnding = true
+        effects.send(.stop(shard, reign.epoch), to: reign.host)
+        inputs.append(PlannedMoves.evacuate(reign, multiplexer, doors, &effects))
+      }
+      moves[shard] = move
     }
-    return orders
+    return inputs
   }
 
-  private mutating func advanceStop(_ move: Move, _ multiplexer: Multiplexer, _ orders: inout [Order]) {
-    let shard = move.reign.shard
-    if move.isEnding, multiplexer.isMapServerGone(shard) {
-      moves[shard] = nil
-      orders.append(.empty(move.reign))
-    } else if !move.isEnding, multiplexer.standbys(of: shard).contains(move.next) {
-      moves[shard]?.isEnding = true
-      orders.append(.stop(move.reign))
-    }
-  }
-
-  private mutating func advanceLeaving(
-    _ move: Move, _ multiplexer: Multiplexer, at time: UInt64, _ orders: inout [Order]
-  ) {
-    let shard = move.reign.shard
-    if move.leavingSince == nil, multiplexer.standbys(of: shard).contains(move.next) {
-      moves[shard]?.leavingSince = time
-      orders.append(.leave(move.reign))
-    }
-    guard let since = moves[shard]?.leavingSince else { return }
-    if !multiplexer.presence.isAnybody(at: move.reign) {
-      moves[shard] = nil
-      orders.append(.empty(move.reign))
-    } else if !move.isEnding, time &- since >= PlannedMoves.leavingTime || !multiplexer.hasClients(at: move.reign) {
-      moves[shard]?.isEnding = true
-      orders.append(.stop(move.reign))
-    }
+  /// Admits no more players. Without the extension, the remaining players leave at once.
+  static func evacuate(
+    _ reign: Reign, _ multiplexer: Multiplexer, _ doors: BridgeDoors, _ effects: inout RathenaEffects
+  )
+    -> MultiplexerInput
+  {
+    if !multiplexer.hasExtension(reign.shard) { doors.tell(.leave(reign, atOnce: true), &effects) }
+    return .ending(reign)
   }
 }

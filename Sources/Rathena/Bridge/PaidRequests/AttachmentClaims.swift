@@ -67,7 +67,7 @@ struct AttachmentClaims {
 
   /// True if a map-server's authorised frame has joined its character's line, and must not be sent now.
   mutating func takes(
-    request frame: Frame, stream: StreamID, reign: Reign, _ answers: inout KeptAnswers, _ backend: inout Backend,
+    request frame: Frame, stream: StreamID, reign: Reign, _ backend: inout Backend,
     _ step: inout Step
   ) -> Bool {
     guard Self.changes.contains(frame.command), let ids = try? frame.subject(), let character = ids.character else {
@@ -82,44 +82,44 @@ struct AttachmentClaims {
       step.hitLimit(.keptAnswers)
       return lines[character] != nil
     }
-    let claimant = mayClaim ? answers.takeAnnouncement(of: Command.attachment, for: ids) : nil
+    let claimant = mayClaim ? backend.upstream.paid.takeAnnouncement(of: Command.attachment, for: ids)?.player : nil
     guard claimant != nil || lines[character] != nil else { return false }
     lines[character, default: Line()].requests.append(
       Request(frame: Array(frame.bytes), stream: stream, reign: reign, claimant: claimant))
-    advance(character, &answers, &backend, &step)
+    advance(character, &backend, &step)
     return true
   }
 
   /// After a commit, a new link or term, and the char-server's frames.
-  mutating func advance(_ answers: inout KeptAnswers, _ backend: inout Backend, _ step: inout Step) {
-    for character in lines.keys.sorted() { advance(character, &answers, &backend, &step) }
+  mutating func advance(_ backend: inout Backend, _ step: inout Step) {
+    for character in lines.keys.sorted() { advance(character, &backend, &step) }
   }
 
   private mutating func advance(
-    _ character: UInt32, _ answers: inout KeptAnswers, _ backend: inout Backend, _ step: inout Step
+    _ character: UInt32, _ backend: inout Backend, _ step: inout Step
   ) {
     guard backend.shards.isActive, backend.upstream.isReady, var line = lines[character] else { return }
     defer { lines[character] = line.claim == nil && line.requests.isEmpty ? nil : line }
     switch (line.phase, line.claim) {
     case (.committing(let ticket), let kept?) where backend.tickets.isCommitted(ticket):
-      if answers.contains(kept), let claim = AttachmentClaim(kept) {
+      if backend.upstream.paid[kept.number]?.kept == kept, let claim = AttachmentClaim(kept) {
         line.phase = remove(claim, of: character, again: line.mayBeRemoved, &backend.upstream, &step)
         return
       }
       line.claim = nil
     case (.removing(let keepalive), let kept?) where keepalive <= backend.upstream.requests.settled:
       // The char-server has refused, as it may for an unread mail.
-      answers.withdraw(kept, &step)
+      withdraw(kept, &backend, &step)
     case (.idle, _): break
     default: return
     }
     line.phase = .idle
     if line.claim == nil {
-      line.claim = answers.waiting(for: character).first { AttachmentClaim($0) != nil }
+      line.claim = backend.upstream.paid.kept(for: character).first { AttachmentClaim($0) != nil }
       line.mayBeRemoved = true
     }
     if let kept = line.claim {
-      answers.storeAgain(kept.number, of: character, &step)
+      backend.upstream.paid.storeAgain(kept.number, &step)
       line.phase = .committing(ticket: backend.tickets.take(&step))
       return
     }
@@ -147,11 +147,7 @@ struct AttachmentClaims {
 
   private mutating func readInbox(of character: UInt32, _ upstream: inout Upstream, _ step: inout Step) -> Phase {
     guard let keepalive = upstream.requests.ping(&step) else { return .idle }
-    step.sendUp(upTo: 8) {
-      $0.command(Command.askInbox)
-      $0.u32(character)
-      $0.zeros(2)
-    }
+    step.sendUp(.frame(Command.askInbox, character) + [0, 0])
     let read = Read(character: character, keepalive: keepalive)
     reads.append(read)
     return .reading(read)
@@ -160,7 +156,7 @@ struct AttachmentClaims {
   private mutating func remove(
     _ claim: AttachmentClaim, of character: UInt32, again: Bool, _ upstream: inout Upstream, _ step: inout Step
   ) -> Phase {
-    step.sendUp(upTo: claim.request.count) { $0.append(claim.request) }
+    step.sendUp(claim.request)
     guard again else { return .removing(keepalive: upstream.requests.ping(&step) ?? upstream.requests.asked + 1) }
     step.sendUp(upTo: SQLMarker.size, Self.marker.write)
     defer {
@@ -173,28 +169,28 @@ struct AttachmentClaims {
 
   // MARK: From the char-server
 
-  /// `isOwn`: the frame must not be forwarded. `answer` has replaced its claim, and is for the player.
-  mutating func receive(_ frame: Frame, _ answers: inout KeptAnswers, _ backend: inout Backend, _ step: inout Step)
-    -> (isOwn: Bool, answer: KeptAnswer?)
-  {
-    guard !lines.isEmpty || !reads.isEmpty, let character = try? frame.u32(at: 4) else { return (false, nil) }
+  /// True if the frame must not be forwarded.
+  mutating func takes(answer frame: Frame, _ scene: inout Scene, _ step: inout Step) -> Bool {
+    guard !lines.isEmpty || !reads.isEmpty, let character = try? frame.u32(at: 4) else { return false }
     switch frame.command {
     case Command.inbox:
-      guard let read = reads.first, read.character == character, read.keepalive <= backend.upstream.requests.settled
+      guard let read = reads.first, read.character == character,
+        read.keepalive <= scene.backend.upstream.requests.settled
       else { break }
       reads.removeFirst()
       if var line = lines[character], line.phase == .reading(read) {
-        receive(inbox: frame, for: &line, &answers, &backend, &step)
+        receive(inbox: frame, for: &line, &scene.backend, &step)
         lines[character] = line
       }
-      return (true, nil)
+      return true
     case Command.attachment:
       guard let line = lines[character], let kept = line.claim, let claim = AttachmentClaim(kept),
         frame.bytes.dropFirst(4).starts(with: claim.request[2..<10])
       else { break }
       lines[character]?.phase = .idle
       let isRest = line.mayBeRemoved && isExclusive && claim.hasSameItems(as: frame)
-      return (true, answers.complete(kept, with: isRest ? claim.answer : Array(frame.bytes), &step))
+      complete(kept, with: isRest ? claim.answer : Array(frame.bytes), &scene, &step)
+      return true
     case Command.registry where SQLMarker(frame.bytes) == Self.marker:
       guard let kept = lines.values.first(where: { $0.phase == .awaitingMarker })?.claim,
         let claim = AttachmentClaim(kept)
@@ -202,32 +198,48 @@ struct AttachmentClaims {
       lines[kept.player.character]?.phase = .idle
       if (try? SQLMarker.outcome(in: frame)) == .clean {
         step.reach(.attachmentGivenFromClaim)
-        return (false, answers.complete(kept, with: claim.answer, &step))
+        complete(kept, with: claim.answer, &scene, &step)
+      } else if withdraw(kept, &scene.backend, &step) {
+        record(claim, &step)
       }
-      if answers.withdraw(kept, &step) { record(claim, &step) }
     default: break
     }
-    return (false, nil)
+    return false
+  }
+
+  private func complete(_ claim: KeptAnswer, with frame: [UInt8], _ scene: inout Scene, _ step: inout Step) {
+    guard scene.backend.upstream.paid[claim.number]?.kept == claim else { return }
+    let answer: KeptAnswer = scene.backend.upstream.paid.complete(claim, with: frame, &step)
+    // After `home enable`, a host may have repeated the request's mark. The claim is committed already.
+    PaidAnswers.endEscrow(of: answer, scene, &step)
+    PaidAnswers.give(answer, &scene, &step)
+  }
+
+  /// False if the claim has been answered or erased.
+  @discardableResult
+  private func withdraw(_ claim: KeptAnswer, _ backend: inout Backend, _ step: inout Step) -> Bool {
+    backend.upstream.paid[claim.number]?.kept == claim
+      && backend.upstream.paid.erase(claim.number, of: claim.player.character, &step)
   }
 
   private func receive(
-    inbox: Frame, for line: inout Line, _ answers: inout KeptAnswers, _ backend: inout Backend, _ step: inout Step
+    inbox: Frame, for line: inout Line, _ backend: inout Backend, _ step: inout Step
   ) {
     line.phase = .idle
     if let kept = line.claim, let claim = AttachmentClaim(kept) {
       let found = AttachmentClaim(request: claim.request, inbox: inbox, layout: step.dialect.mail)
       if isExclusive, found.map(claim.isGone) == true {
         line.phase = .awaitingMarker
-      } else if answers.withdraw(kept, &step), found != claim {
+      } else if withdraw(kept, &backend, &step), found != claim {
         record(claim, &step)
       }
     } else if let request = line.requests.popFirst(), let player = request.claimant {
       if let claim = AttachmentClaim(request: request.frame, inbox: inbox, layout: step.dialect.mail), !claim.isEmpty,
-        let kept = answers.add(claim.bytes, for: player, &step)
+        let kept = backend.upstream.paid.keep(claim.bytes, for: player, &step)
       {
         (line.claim, line.mayBeRemoved) = (kept, false)
       } else {
-        answers.expect(Command.attachment, for: player)
+        backend.upstream.paid.announce(Command.attachment, for: player)
         pass(request, &backend, &step)
       }
     }

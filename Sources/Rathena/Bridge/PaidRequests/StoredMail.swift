@@ -69,7 +69,7 @@ struct StoredMail {
   private mutating func finish(_ mail: MailIdentity, _ step: inout Step) {
     let serial: UInt64 = (lastSerials[mail.stamp.isUnique] ?? 0) &+ 1
     lastSerials[mail.stamp.isUnique] = serial
-    step.effects.finishedMail.append((serial, mail))
+    step.effects.entries.append(.finishedMail(mail, serial: serial))
     if let label = mail.stamp.label { step.effects.succeeded.append(label) }
   }
 

@@ -110,7 +110,7 @@ struct Accounts {
   mutating func set(_ record: AccountRecord, _ step: inout Step) {
     guard records[record.player.account] != record else { return }
     restore(record)
-    step.effects.accounts.append((record.player.account, record))
+    step.effects.entries.append(.account(record.player.account, record))
   }
 
   mutating func update(_ ids: PlayerIDs, _ step: inout Step, _ body: (inout AccountRecord) -> Void) {
@@ -144,7 +144,7 @@ struct Accounts {
       let (account, isExpired) = (record.player.account, step.time &- since >= Accounts.retention)
       if place >= Accounts.absentLimit || isExpired && !record.isGM && !record.hasShop {
         remove(account)
-        step.effects.accounts.append((account, nil))
+        step.effects.entries.append(.account(account, nil))
         continue
       }
       if isExpired { update(PlayerIDs(record.player), &step) { ($0.shard, $0.possessions) = (nil, []) } }

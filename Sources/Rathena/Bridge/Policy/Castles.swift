@@ -24,7 +24,7 @@ struct Castles {
       step.hitLimit(.castles)
     } else {
       conquered[castle] = shard
-      step.effects.presence.append(.castle(castle, shard))
+      step.effects.entries.append(.castle(castle, shard))
     }
     return true
   }

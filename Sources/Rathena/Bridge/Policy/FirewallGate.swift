@@ -7,11 +7,11 @@ struct FirewallGate {
   /// Where the effects of one input begin.
   struct Mark {
     fileprivate let downstream: Int
-    fileprivate let presence: Int
+    fileprivate let entries: Int
     fileprivate let comeAlong: Int
 
     init(_ effects: MultiplexerEffects) {
-      (downstream, presence, comeAlong) = (effects.downstream.count, effects.presence.count, effects.comeAlong.count)
+      (downstream, entries, comeAlong) = (effects.downstream.count, effects.entries.count, effects.comeAlong.count)
     }
   }
 
@@ -57,7 +57,7 @@ struct FirewallGate {
   }
 
   /// Only one host at a time has the credit for a kept answer, so a host gains nothing by withholding its receipt.
-  mutating func book(_ answer: KeptAnswer, to host: HostID, _ step: inout Step) {
+  private mutating func book(_ answer: KeptAnswer, to host: HostID, _ step: inout Step) {
     answer.frame.asFrame(step.dialect.toMapServer) { frame in
       if let former = answer.host {
         try? firewall.handOn(frame, from: former, to: host, now: step.now)
@@ -112,6 +112,7 @@ struct FirewallGate {
     default: break
     }
     defer { unbooked.removeAll() }
+    for (answer, host) in step.givenAnswers { book(answer, to: host, &step) }
     for index in mark.downstream..<step.effects.downstream.count where !unbooked.contains(index) {
       let message = step.effects.downstream[index]
       let bytes = UnsafeRawBufferPointer(step.effects.buffer.bytes(of: message.message))
@@ -125,12 +126,8 @@ struct FirewallGate {
       let save = step.effects.comeAlong[index].save
       firewall.expectReplay(PackedStruct(written(save.frameSize) { save.write(into: &$0) }))
     }
-    for index in mark.presence..<step.effects.presence.count {
-      switch step.effects.presence[index] {
-      case .set(let row): follow(row.player.account, sessions.presence, &step)
-      case .removed(let account): follow(account, sessions.presence, &step)
-      default: break
-      }
+    for case .player(let account, _) in step.effects.entries[mark.entries...] {
+      follow(account, sessions.presence, &step)
     }
     if firewall.isAwaitingDisk { step.effects.taken.removeAll { firewall.delays($0.sequence, of: $0.reign) } }
   }
@@ -202,7 +199,7 @@ struct FirewallGate {
     for bytes in output.frames {
       // The editor takes all other answers itself, so only a mail's is expected.
       guard bytes.withUnsafeBytes(Command.of) == Command.sendMail else {
-        step.sendUp(upTo: bytes.count) { $0.append(bytes) }
+        step.sendUp(bytes)
         continue
       }
       bytes.asFrame(.toCharServer) { backend.upstream.send($0, stream: nil, reign: nil, &step) }

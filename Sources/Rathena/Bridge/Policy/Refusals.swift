@@ -61,12 +61,11 @@ extension Step {
   mutating func journal(_ frame: Frame, of reign: Reign, from stream: StreamID?, _ refusal: FrameRefusal) {
     guard SaveKind.isKept(frame.command) || stream == nil else { return }
     counters.savesRefused &+= 1
-    guard let message = effects.buffer.append(frame.bytes) else { return hitLimit(.buffer) }
     let ids = try? frame.subject()
     effects.journal.append(
-      MultiplexerEffects.Journal(
-        stream: stream, reign: reign, refusal: refusal, account: ids?.account, character: ids?.character,
-        request: RequestLabel.of(recorded: frame, layout: dialect.mail), message: message))
+      RefusedSave(
+        reign: reign, refusal: refusal, account: ids?.account, character: ids?.character,
+        request: RequestLabel.of(recorded: frame, layout: dialect.mail), frame: [UInt8](frame.bytes)))
   }
 
   mutating func record(unanswered request: Frame, of reign: Reign) {

@@ -132,13 +132,7 @@ struct Rosters {
   mutating func takeRequests() -> [[UInt8]] {
     guard !unasked.isEmpty else { return [] }
     defer { unasked = [] }
-    return unasked.map { group in
-      written(10) {
-        $0.command(group.kind == .party ? Command.askParty : Command.askGuild)
-        $0.u32(group.id)
-        if group.kind == .party { $0.u32(0) }
-      }
-    }
+    return unasked.map { $0.kind == .party ? .frame(Command.askParty, $0.id, 0) : .frame(Command.askGuild, $0.id) }
   }
 
   mutating func learn(_ roster: Roster, of group: Group, frame: [UInt8]?, sentTo readers: [StreamID]) {

@@ -58,34 +58,6 @@ package struct KnownLogin: Hashable, Sendable {
   }
 }
 
-/// By account; of those who are in the game or at a door.
-struct KnownLogins {
-  private var logins: [UInt32: KnownLogin] = [:]
-  /// Whose doors are out of reach, and may hold them still.
-  private var kept: Set<UInt32> = []
-
-  subscript(account: UInt32) -> KnownLogin? { logins[account] }
-
-  var sorted: [KnownLogin] { logins.values.sorted { $0.player.key.account < $1.player.key.account } }
-  var players: [PlayerKey] { sorted.map(\.player.key) }
-
-  /// False when there is no room: he plays, but cannot be re-entered.
-  mutating func set(_ login: KnownLogin) -> Bool {
-    let account = login.player.key.account
-    guard logins[account] != nil || logins.count < Presence.limit else { return false }
-    logins[account] = login
-    return true
-  }
-
-  /// Nil for who is kept, or not known.
-  mutating func remove(account: UInt32) -> KnownLogin? {
-    kept.contains(account) ? nil : logins.removeValue(forKey: account)
-  }
-
-  mutating func keep(account: UInt32) { if logins[account] != nil { kept.insert(account) } }
-  mutating func endKeeping(account: UInt32) { kept.remove(account) }
-}
-
 extension KnownLogin {
   /// An `@autotrade` shop has no client.
   var isShop: Bool { player.loginID1 == 0 && loginID2 == 0 }

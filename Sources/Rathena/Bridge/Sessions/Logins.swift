@@ -4,7 +4,10 @@ import Wire
 /// What lets the players who are in the game or at a door enter a map-server again, and where they will.
 struct Logins {
   private let doorAway: UInt64
-  private var known: KnownLogins = KnownLogins()
+  /// By account.
+  private var known: [UInt32: KnownLogin] = [:]
+  /// Accounts whose doors are out of reach, and may still hold the player.
+  private var kept: Set<UInt32> = []
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
   /// By account, from a crossing until the arrival. The door does not know it if the map-server fails in between.
@@ -18,8 +21,8 @@ struct Logins {
 
   subscript(account: UInt32) -> KnownLogin? { known[account] }
 
-  var sorted: [KnownLogin] { known.sorted }
-  var players: [PlayerKey] { known.players }
+  var sorted: [KnownLogin] { known.values.sorted { $0.player.key.account < $1.player.key.account } }
+  var players: [PlayerKey] { sorted.map(\.player.key) }
 
   /// Nil unless this login may re-enter.
   func returning(_ player: DoorPlayer) -> KnownLogin? {
@@ -30,7 +33,8 @@ struct Logins {
 
   /// For the login of an earlier bridge. False when the table is full.
   mutating func restore(_ login: KnownLogin, _ step: inout Step) -> Bool {
-    guard known.set(login) else { return false }
+    guard known[login.player.key.account] != nil || known.count < Presence.limit else { return false }
+    known[login.player.key.account] = login
     keep(login.player.key.account, &step)
     return true
   }
@@ -47,9 +51,12 @@ struct Logins {
   }
 
   private mutating func remember(_ login: KnownLogin, _ step: inout Step) {
-    guard known[login.player.key.account] != login else { return }
-    guard known.set(login) else { return step.hitLimit(.players) }
-    step.effects.logins.append(.set(login))
+    let account: UInt32 = login.player.key.account
+    // Such a player plays, but cannot re-enter.
+    guard known[account] != nil || known.count < Presence.limit else { return step.hitLimit(.players) }
+    if known.updateValue(login, forKey: account) != login {
+      step.effects.entries.append(.login(account: account, login))
+    }
   }
 
   mutating func choose(_ map: LinkMapName, for player: PlayerKey) {
@@ -74,20 +81,19 @@ struct Logins {
     dismissed.insert(account)
   }
 
-  /// The account's door is out of reach, and may still hold the player.
   mutating func keep(_ account: UInt32, _ step: inout Step) {
-    known.keep(account: account)
+    if known[account] != nil { kept.insert(account) }
     step.schedule(.doorAway, after: doorAway, subject: UInt64(account))
   }
 
-  mutating func endKeeping(_ account: UInt32) { known.endKeeping(account: account) }
+  mutating func endKeeping(_ account: UInt32) { kept.remove(account) }
 
   /// Nil for a login that is kept, or not known.
   mutating func remove(_ account: UInt32, _ step: inout Step) -> KnownLogin? {
-    guard let login = known.remove(account: account) else { return nil }
+    guard !kept.contains(account), let login = known.removeValue(forKey: account) else { return nil }
     (vouched[account], destinations[account]) = (nil, nil)
     dismissed.remove(account)
-    step.effects.logins.append(.removed(account: account))
+    step.effects.entries.append(.login(account: account, nil))
     return login
   }
 }

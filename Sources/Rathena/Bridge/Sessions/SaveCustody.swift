@@ -30,7 +30,7 @@ struct SaveCustody {
     if isNew, let former = holders[character] { step.leftShards.append(former.shard) }
     holders.set(reign, for: character)
     guard isNew, kept.contains(character) else { return false }
-    step.effects.presence.append(.holder(character: character, reign))
+    step.effects.entries.append(.holder(character: character, reign))
     return true
   }
 
@@ -38,7 +38,7 @@ struct SaveCustody {
     guard let reign = holders[character] else { return }
     guard kept.count < SaveCustody.keptLimit || kept.contains(character) else { return step.hitLimit(.players) }
     kept.insert(character)
-    step.effects.presence.append(.holder(character: character, reign))
+    step.effects.entries.append(.holder(character: character, reign))
   }
 
   /// Erases the kept holders from which no save can come any more.
@@ -49,7 +49,7 @@ struct SaveCustody {
       return !row.isBetweenServers && !backend.upstream.hasUnprovenSaves(of: row.player)
     }
     kept.subtract(settled)
-    step.effects.presence += settled.sorted().map { .holder(character: $0, nil) }
+    step.effects.entries += settled.sorted().map { .holder(character: $0, nil) }
   }
 
   /// Whether a shard's log may have saves of the player that this bridge has not received.

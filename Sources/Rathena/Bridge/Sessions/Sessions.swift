@@ -65,6 +65,7 @@ struct Sessions {
       let reign: Reign = shards.reignToday(row.reign)
       if presence.apply(.inherited(row.state), to: row.player, at: reign) == nil { step.hitLimit(.players) }
       shards.update(row.reign.shard) { $0.isUnlisted = true }
+      if row.state == .crossing { awaitReturn(of: row.player.account, &step) }
     }
   }
 
@@ -82,7 +83,10 @@ struct Sessions {
 
   mutating func stopWaitingForDoors(_ backend: inout Backend, _ step: inout Step) {
     areDoorsUnknown = false
-    for row in presence.sorted { endIfUnserved(row, &backend, &step) }
+    for row in presence.sorted {
+      // The previous bridge may have had the answer to the final save.
+      if row.state == .leaving { endUnheld(row, &backend, &step) } else { endIfUnserved(row, &backend, &step) }
+    }
   }
 
   /// A host holds all other frames back until it has sent its saves again.
@@ -102,7 +106,7 @@ struct Sessions {
     guard let row = presence.apply(transition, to: player, at: reign) else { return step.hitLimit(.players) }
     if let old, old.reign.shard != row.reign.shard || old.player != row.player { departures.note(old, at: step.time) }
     if let old, old.reign != row.reign || old.player != row.player { step.leftShards.append(old.reign.shard) }
-    step.effects.presence.append(.set(row))
+    step.effects.entries.append(.player(account: account, row))
     if row.state == .playing || row.state == .crossing { loggingOut.remove(account) }
     doors.touched.append(account)
     // The client left while it was asking to cross.
@@ -125,7 +129,7 @@ struct Sessions {
     backend.cache.doubt(row.player)
     departures.note(row, at: step.time)
     step.leftShards.append(row.reign.shard)
-    step.effects.presence.append(.removed(account: account))
+    step.effects.entries.append(.player(account: account, nil))
     loggingOut.remove(account)
     // The next bridge would take an old save for the newest.
     if backend.oweSaves { custody.keep(row.player.character, &step) }

@@ -1,3 +1,4 @@
+import RathenaFirewall
 import RathenaProtocol
 import Wire
 
@@ -128,7 +129,8 @@ struct CharacterCache {
 
   /// A 2afd for a player who changes map-servers.
   func entry(of login: KnownLogin, at place: DoorPlace, layout: CharacterLayout) -> [UInt8]? {
-    guard let status = kept.status(of: login.player.key)?.moved(to: place, layout: layout) else { return nil }
+    guard var status = kept.status(of: login.player.key)?.whole else { return nil }
+    status.overwrite(at: layout.lastPoint) { $0.doorPlace(place) }
     let size = EntryLayout.headerSize + login.device.count + status.count
     return written(size) {
       $0.command(Command.authAccepted)
@@ -200,7 +202,7 @@ struct CharacterCache {
   }
 
   /// 388a. The flags for changed, open and locked belonged to the previous map-server.
-  private static func frame(_ storage: KeptCharacters.Struct, table: UInt8, account: UInt32, mode: UInt8) -> [UInt8] {
+  private static func frame(_ storage: PackedStruct, table: UInt8, account: UInt32, mode: UInt8) -> [UInt8] {
     var content = storage.whole
     for flag in [0, 1, 4] { content.overwrite(at: flag) { $0.u8(0) } }
     content.overwrite(at: 20) { $0.u8(mode & 3) }

@@ -40,10 +40,7 @@ struct GuildWrites {
       if let notice = notices[guild] {
         send(notice, of: guild, &step)
       } else if unwritten.count < LinkLimits.guilds, unwritten.insert(guild).inserted {
-        step.sendUp(upTo: 6) {
-          $0.command(Command.askGuild)
-          $0.u32(guild)
-        }
+        step.sendUp(.frame(Command.askGuild, guild))
       }
     }
   }
@@ -72,11 +69,7 @@ struct GuildWrites {
 
   private mutating func send(_ notice: [UInt8], of guild: UInt32, _ step: inout Step) {
     expectEcho(of: guild, isOwn: true)
-    step.sendUp(upTo: GuildWrites.noticeOffset + notice.count) {
-      $0.command(GuildWrites.setNotice)
-      $0.u32(guild)
-      $0.append(notice)
-    }
+    step.sendUp(.frame(GuildWrites.setNotice, guild) + notice)
   }
 
   private mutating func learnNotice(of guild: UInt32, in frame: Frame, at offset: Int) {

@@ -1,34 +1,15 @@
+import RathenaFirewall
 import RathenaProtocol
 import Wire
 
 /// What has passed last of the characters in the game: enough to let them onto another map-server.
 struct KeptCharacters {
-  /// A struct of rAthena without the zeros at its end, which it mostly consists of.
-  struct Struct {
-    let bytes: [UInt8]
-    let size: Int
-
-    init(_ source: UnsafeRawBufferPointer) {
-      size = source.count
-      bytes = [UInt8](source.withoutZerosAtEnd())
-    }
-
-    var whole: [UInt8] { bytes + [UInt8](repeating: 0, count: size - bytes.count) }
-
-    /// The whole `mmo_charstatus`, with another last point.
-    func moved(to place: DoorPlace, layout: CharacterLayout) -> [UInt8] {
-      var whole = whole
-      whole.overwrite(at: layout.lastPoint) { $0.doorPlace(place) }
-      return whole
-    }
-  }
-
   private struct Character {
-    var status: Struct?
+    var status: PackedStruct?
     /// `s_storage` by table and number.
-    var storages: [UInt16: Struct] = [:]
+    var storages: [UInt16: PackedStruct] = [:]
     /// By `CharacterList.kind`: what follows command and length.
-    var lists: [UInt16: Struct] = [:]
+    var lists: [UInt16: PackedStruct] = [:]
     /// Nil: more than is kept, or not as expected.
     var variables: ScriptVariables? = ScriptVariables()
     /// Replaces `variables` once it is complete, because a load does not name the variables that SQL has deleted.
@@ -73,15 +54,15 @@ struct KeptCharacters {
     update(player) { ($0.storages[UInt16(SaveUrgency.inventoryTable) << 8], $0.standing) = (nil, .doubtful) }
   }
 
-  func status(of player: PlayerKey) -> Struct? { characters[player]?.status }
+  func status(of player: PlayerKey) -> PackedStruct? { characters[player]?.status }
 
-  func storage(of player: PlayerKey, table: UInt8, number: UInt8) -> Struct? {
+  func storage(of player: PlayerKey, table: UInt8, number: UInt8) -> PackedStruct? {
     characters[player]?.storages[UInt16(table) << 8 | UInt16(number)]
   }
 
   func variables(of player: PlayerKey) -> ScriptVariables? { characters[player]?.variables }
 
-  func content(of list: CharacterList) -> Struct? {
+  func content(of list: CharacterList) -> PackedStruct? {
     players[list.character].flatMap { characters[$0]?.lists[list.kind] }
   }
 
@@ -90,13 +71,13 @@ struct KeptCharacters {
     guard let list = CharacterList(frame), let player = players[list.character],
       let bytes = try? frame.bytes(at: 4, count: frame.count - 4)
     else { return }
-    update(player) { $0.lists[list.kind] = Struct(bytes) }
+    update(player) { $0.lists[list.kind] = PackedStruct(bytes) }
   }
 
   /// 2afd and 2b01. Nil: the layout is unknown, so the character cannot be placed on another map.
   mutating func note(_ player: PlayerKey, _ status: CharStatus?) {
     let bytes = try? status?.bytes
-    update(player) { $0.status = bytes.map(Struct.init) }
+    update(player) { $0.status = bytes.map { PackedStruct($0) } }
   }
 
   /// 388a and 308b: everything from `start` on is the struct.
@@ -104,7 +85,7 @@ struct KeptCharacters {
     guard let bytes = try? frame.bytes(at: start, count: frame.count - start),
       bytes.count > KeptCharacters.storageNumber
     else { return }
-    update(player) { $0.storages[UInt16(table) << 8 | UInt16(bytes[KeptCharacters.storageNumber])] = Struct(bytes) }
+    update(player) { $0.storages[UInt16(table) << 8 | UInt16(bytes[KeptCharacters.storageNumber])] = PackedStruct(bytes) }
   }
 
   /// 3804 and 3004.

@@ -41,8 +41,9 @@ struct Upstream {
 
   /// Opened and closed only through this type, because the backlog starts over with each connection.
   var link: UpstreamLink
-  var requests: UpstreamRequests
+  var requests: ExpectedAnswers
   var checks: SaveChecks
+  var paid: PaidRecords
   var storedMail: StoredMail
   var isGameClosed: Bool = false
   let settings: MultiplexerSettings
@@ -56,14 +57,15 @@ struct Upstream {
   init(settings: MultiplexerSettings) {
     self.settings = settings
     link = UpstreamLink(settings: settings)
-    requests = UpstreamRequests(settings: settings)
+    requests = ExpectedAnswers(address: settings.address)
     checks = SaveChecks(settings: settings)
+    paid = PaidRecords(settings: settings)
     storedMail = StoredMail(isReplicated: settings.isDatabaseReplicated)
   }
 
   var isReady: Bool { link.isReady }
   /// The bridge has abandoned the link, but its socket stays open for the answers that carry value.
-  var isDraining: Bool { link.connection == nil && !requests.unrepeatable.isEmpty }
+  var isDraining: Bool { link.connection == nil && paid.hasUnrepeatable }
   var hasBacklog: Bool { !waiting.isEmpty }
   var needsFlush: Bool { progress.needsFlush }
   var backlog: (count: Int, bytes: Int, since: UInt64?, byReign: [Reign: Int]) {
@@ -109,6 +111,7 @@ struct Upstream {
     let loss = Loss(requests: requests.takeAll(), questions: requests.takeQuestions(), neighbours: link.neighbours)
     link.close()
     checks.connectionLost()
+    paid.charServerLost()
     progress = Progress()
     waiting.putBack(sent)
     sent.removeAll()
@@ -136,7 +139,7 @@ struct Upstream {
     storedMail.recount()
     requests.forgetQuestions()
     if isDraining { step.effects.closesUpstream = true }
-    requests.unrepeatable.giveUp(&step)
+    paid.stopServing(&step)
     checks.stopServing()
     fence(&step)
   }
@@ -169,7 +172,7 @@ struct Upstream {
       // Behind the player's waiting saves, which could set the player online again.
       _ = bytes.asFrame(.toCharServer) { enqueue($0, stream: nil, reign: reign, &step) }
     } else if isReady {
-      step.sendUp(upTo: bytes.count) { $0.append(bytes) }
+      step.sendUp(bytes)
     }
   }
 
@@ -332,7 +335,7 @@ struct Upstream {
     _ frame: Frame, of reign: Reign, wasSent: Bool, madeAt wall: UInt64, _ step: inout Step
   ) -> Bool {
     guard frame.command == Command.sendMail else {
-      return wasSent && PaidRequests.isUnrepeatable(frame.command, settings)
+      return wasSent && Recovery(frame.command, settings) == .record
     }
     let verdict = storedMail.judge(frame, from: reign.shard, wasSent: wasSent, madeAt: wall, layout: step.dialect.mail)
     switch verdict {
@@ -372,13 +375,14 @@ struct Upstream {
   private mutating func pass(_ frame: Frame, stream: StreamID?, reigns: [Reign], shards: ShardTable, _ step: inout Step)
   {
     let next = requests.asked + 1
+    paid.noteSent(frame, stream: stream, reign: reigns[0], proof: next)
     let packed = checks.send(frame, stream: stream, reigns: reigns, &requests, link, &step)
     progress.newGuilds.note(sent: frame, proof: requests.asked + 1)
     if let stream { requests.noteQuestion(frame, of: stream, endedBy: next) }
     if settings.isDatabaseReplicated { progress.guildWrites.follow(frame, &step) }
     storedMail.noteSent(frame, from: reigns[0].shard, layout: step.dialect.mail)
     // The host keeps these until their proof, so that the next bridge can repeat or record them.
-    let hasValue = frame.command == Command.sendMail || PaidRequests.isUnrepeatable(frame.command, settings)
+    let hasValue = frame.command == Command.sendMail || Recovery(frame.command, settings) == .record
     guard Command.isOfCastles(frame.command) || SaveKind.isKept(frame.command) || hasValue else { return }
     let handled = sentThrough(reigns[0], shards) ?? 0
     if sent.isEmpty { step.schedule(.proof, after: settings.proofWait, token: link.life) }
@@ -455,7 +459,7 @@ struct Upstream {
   /// Releases the saves that the latest answers have proven. True when that has made room to send the backlog.
   mutating func releaseProven(shards: ShardTable, _ step: inout Step) -> Bool {
     requests.endSettledQuestions()
-    requests.unrepeatable.end(provenBy: requests.settled)
+    paid.end(provenBy: requests.settled)
     if progress.newGuilds.end(provenBy: requests.settled), hasBacklog { progress.needsFlush = true }
     if progress.pace.noteAnswers(through: requests.settled, at: step.time) { progress.needsFlush = true }
     let hadRoom = hasRoomToSend

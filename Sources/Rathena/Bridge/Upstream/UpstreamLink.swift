@@ -95,12 +95,7 @@ struct UpstreamLink {
   /// After the database's restart, the first statement of the char-server and of the login-server can fail, and neither
   /// repeats it. That statement must not be a save, so both servers first read the variables of account 0.
   func renewDatabaseConnections(_ step: inout Step) {
-    guard doubtsDatabaseConnections else { return }
-    step.sendUp(upTo: 13) {
-      $0.command(Command.askRegistry)
-      $0.zeros(8)
-      for isWanted: UInt8 in [1, 1, 0] { $0.u8(isWanted) }
-    }
+    if doubtsDatabaseConnections { ServerProbe.readAccountZero(atCharServer: true, &step) }
   }
 
   /// The char-server has two slots; a repeated list replaces the earlier one.

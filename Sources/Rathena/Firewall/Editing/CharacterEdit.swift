@@ -39,13 +39,19 @@ package struct CharacterEdit: Sendable {
     self.present = present
     result = present
     try CharacterEdit.checkSizes(version, present)
+    result.storages.merge(version.storages) { $1 }
     if version.status != nil {
       guard var status = CharacterStatus(version.status, layout), let current = CharacterStatus(present.status, layout)
       else { throw .unknownLayout }
+      if status.guild != 0, status.guild != current.guild,
+        let list = ItemList(storage: version.storages[.inventory], layout), list.withoutGuildBoundItems != list.packed
+      {
+        result.storages[.inventory] = list.withoutGuildBoundItems
+        notes.append("guild-bound items are left out, because they went to the guild's storage when the character left")
+      }
       status.takeIdentity(of: current)
       result.status = status.packed
     }
-    result.storages.merge(version.storages) { $1 }
     for variable in Balances.Variable.allCases {
       result.balances[variable] = version.balances[variable] ?? present.balances[variable]
     }

@@ -16,6 +16,8 @@ package struct CharacterStatus {
   }
   package var baseLevel: Int64 { Int64(packed.integer(layout.baseLevel, as: UInt32.self)) }
   package var name: [UInt8] { Array(packed.field(layout.name, count: 24).prefix { $0 != 0 }) }
+  var guild: UInt32 { packed.integer(layout.guild) }
+  private var slot: UInt8 { packed.integer(max(0, layout.sex - 1)) }
   var jobLevel: Int64 { Int64(packed.integer(layout.jobLevel, as: UInt32.self)) }
   var job: Int64 { Int64(packed.integer(layout.job, as: Int16.self)) }
   var baseExperience: Int64 { experience(at: layout.baseExperience) }
@@ -54,6 +56,10 @@ package struct CharacterStatus {
   /// Takes what refers to other records (ids, family, party, guild, name, sex) and the unique id counter, which must never
   /// go back.
   mutating func takeIdentity(of other: CharacterStatus) {
+    // A rename or a move that the player has made since stays used up.
+    if let range = layout.allowances, name != other.name || slot != other.slot {
+      packed.copy(range.lowerBound, count: range.count, from: other.packed)
+    }
     packed.copy(0, count: 24, from: other.packed)
     packed.copy(layout.name, count: 24, from: other.packed)
     // The slot precedes the sex.

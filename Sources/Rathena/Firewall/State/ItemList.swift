@@ -23,7 +23,12 @@ package struct ItemList {
     var amount: Int64
   }
 
-  let packed: PackedStruct
+  /// `MAX_AMOUNT`.
+  private static let stackLimit: Int64 = 30_000
+  /// Of `s_storage.max_amount`.
+  private static let capacityOffset: Int = 16
+
+  private(set) var packed: PackedStruct
   private let start: Int
   private let layout: SaveLayout
 
@@ -116,6 +121,38 @@ package struct ItemList {
       }
     }
     return (kept, gains)
+  }
+
+  /// An `s_storage` with these items. As in rAthena, rented items and those without room are lost.
+  ///
+  /// Only the item database knows what stacks, so two single items keep a slot each while there is one.
+  package static func storage(_ storage: PackedStruct, with items: [[UInt8]], _ layout: SaveLayout) -> PackedStruct {
+    var list = ItemList(storage, start: layout.firstItem, layout)
+    let slots = list.slots(within: storage.size).prefix(Int(storage.integer(capacityOffset, as: UInt16.self)))
+    for item in items.map({ PackedStruct($0) }) where item.size == layout.itemSize {
+      // `expire_time` precedes `favorite`.
+      guard item.integer(layout.favorite - 4, as: UInt32.self) == 0, let new = ItemList(item, layout).stack(at: 0)
+      else { continue }
+      let alike: Int? = slots.first {
+        list.stack(at: $0).map { $0.item == new.item && max($0.amount, new.amount) > 1 } ?? false
+      }
+      if let alike, let old = list.stack(at: alike) {
+        list.packed.set(alike + layout.amount, to: Int16(min(stackLimit, old.amount + new.amount)))
+      } else if let free = slots.first(where: { list.packed.integer($0 + layout.itemID, as: UInt32.self) == 0 }) {
+        list.packed.set(free, to: item.whole)
+      }
+    }
+    return list.packed
+  }
+
+  /// `bound` follows `favorite`, and is 2 for a guild.
+  var withoutGuildBoundItems: PackedStruct {
+    var rest = packed
+    for slot in slots(within: packed.bytes.count) where packed.integer(slot + layout.favorite + 1, as: UInt8.self) == 2
+    {
+      rest.set(slot, to: [UInt8](repeating: 0, count: layout.itemSize))
+    }
+    return rest
   }
 
   /// `item 1201 +7, unique id 644245094400005`

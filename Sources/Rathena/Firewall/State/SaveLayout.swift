@@ -21,11 +21,13 @@ package struct SaveLayout: Hashable, Sendable {
   let sex: Int
   let lastPoint: Int
   let savePoint: Int
+  /// The renames and slot moves that are left, and the dates between them. Nil unless they are measured.
+  let allowances: Range<Int>?
   private let measuredItemCounter: Int?
 
   // s_storage and item
   let firstItem: Int
-  let itemSize: Int
+  package let itemSize: Int
   let itemID: Int
   let amount: Int
   let equip: Int
@@ -70,6 +72,8 @@ package struct SaveLayout: Hashable, Sendable {
     sex = value("mmo_charstatus.sex", 229)
     lastPoint = value("mmo_charstatus.last_point", 238)
     savePoint = value("mmo_charstatus.save_point", 264)
+    let (rename, font) = (value("mmo_charstatus.rename", 0), value("mmo_charstatus.font", 0))
+    allowances = rename > 0 && font > rename ? rename..<font : nil
     measuredItemCounter = measured["mmo_charstatus.uniqueitem_counter"].map { max(0, $0) }
     firstItem = value("s_storage.u", 24)
     itemSize = max(1, value("item", 77))

@@ -1,4 +1,3 @@
-import DequeModule
 import RathenaProtocol
 import Wire
 
@@ -8,11 +7,8 @@ import Wire
 /// restore an item that a player already owns. So a shard's messages wait, in order, for the log to acknowledge each batch.
 /// During a cut for a backup, those behind the shard's marker also wait for the cut's end.
 struct BridgeOutlet {
-  private struct Gate {
-    var messages: MessageQueue = MessageQueue()
-    /// For each message.
-    var barriers: Deque<(barrier: UInt64, size: Int)> = []
-    var bytes: Int = 0
+  private struct Line {
+    var messages: Gate = Gate()
     /// `passing`: how many of the messages are not behind the marker.
     var hold: (cut: UInt64, passing: Int)?
   }
@@ -20,12 +16,12 @@ struct BridgeOutlet {
   /// What the bridge understands. A link starts at the first revision.
   var revision: LinkRevision = .first
   private var isRemote: Bool = false
-  private var gates: [ShardID: Gate] = [:]
+  private var gates: [ShardID: Line] = [:]
   private var history: SaveHistory = SaveHistory()
 
   var isWaiting: Bool { !gates.isEmpty }
 
-  func isFull(_ shard: ShardID, limit: Int) -> Bool { !gates.isEmpty && gates[shard]?.bytes ?? 0 >= limit }
+  func isFull(_ shard: ShardID, limit: Int) -> Bool { !gates.isEmpty && gates[shard]?.messages.bytes ?? 0 >= limit }
 
   /// A link to a bridge begins or ends. Waiting messages are dropped, as if they had been lost with the link.
   mutating func reset(isRemote: Bool = false) {
@@ -38,11 +34,8 @@ struct BridgeOutlet {
     _ message: CharLinkMessage.FromHost, of shard: ShardID, after barrier: UInt64?, into effects: inout RathenaEffects
   ) {
     guard let barrier = barrier ?? (isHeld(shard) ? 0 : nil) else { return pass(message, &effects) }
-    let bytes = message.encoded()
     // `isFull` and the outbox's limits bound the queue.
-    _ = bytes.withUnsafeBytes { gates[shard, default: Gate()].messages.append($0, limit: .max) }
-    gates[shard]?.barriers.append((barrier, bytes.count))
-    gates[shard]?.bytes += bytes.count
+    _ = message.encoded().withUnsafeBytes { gates[shard, default: Line()].messages.hold($0, until: barrier) }
   }
 
   mutating func release(_ shard: ShardID, through barrier: UInt64, into effects: inout RathenaEffects) {
@@ -53,8 +46,8 @@ struct BridgeOutlet {
 
   /// Holds back what the shard sends from now on.
   mutating func hold(_ shard: ShardID, for cut: UInt64) {
-    let passing = gates[shard]?.barriers.count ?? 0
-    gates[shard, default: Gate()].hold = (cut, passing)
+    let passing = gates[shard]?.messages.count ?? 0
+    gates[shard, default: Line()].hold = (cut, passing)
   }
 
   /// Returns the shards that were held. The caller releases their messages.
@@ -80,19 +73,14 @@ struct BridgeOutlet {
     where isSent: (CharLinkMessage.FromHost) -> Bool
   ) {
     guard var gate = gates.removeValue(forKey: shard) else { return }
-    while let next = gate.barriers.first, next.barrier <= barrier, gate.hold?.passing != 0,
-      let bytes = gate.messages.first
-    {
+    while gate.hold?.passing != 0, let bytes = gate.messages.releaseNext(through: barrier) {
       gate.hold?.passing -= 1
-      gate.barriers.removeFirst()
-      gate.messages.removeFirst()
-      gate.bytes -= next.size
       bytes.withUnsafeBytes {
         guard let message = try? CharLinkMessage.FromHost($0) else { preconditionFailure("own messages decode") }
         if isSent(message) { pass(message, &effects) }
       }
     }
-    if !gate.barriers.isEmpty || gate.hold != nil { gates[shard] = gate }
+    if !gate.messages.isEmpty || gate.hold != nil { gates[shard] = gate }
   }
 
   private mutating func pass(_ message: CharLinkMessage.FromHost, _ effects: inout RathenaEffects) {

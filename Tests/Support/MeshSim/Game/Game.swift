@@ -23,14 +23,17 @@ package struct GameSettings: Sendable {
   var limits: QueueLimits?
   /// A `Transcript` speaks for the players.
   var isTranscribed: Bool = false
+  /// Adds mail, late answers and stalled hosts to a world that has none.
+  var addsMail: Bool = false
 
   package init() {}
 
   var players: Int { scenario?.players ?? (isTranscribed ? Transcript.players : kind.players) }
 
-  /// Map-servers have the extension, and players move value around instead of gaining it.
+  /// Players move value around instead of gaining it.
   var isEconomy: Bool { kind == .economy || kind == .moves || hasMail }
-  var hasMail: Bool { kind == .mail || kind == .stalls }
+  var hasMail: Bool { kind == .mail || kind == .stalls || addsMail }
+  var hasExtension: Bool { isEconomy && kind != .breaks }
 
   func checksDatabase(on machine: Int) -> Bool { hasMail && machine == 0 }
 

@@ -78,7 +78,8 @@ package enum GameSoak {
 
   /// - Parameter faults: what happens, in a world with three voters and two bridges; `nil`: whatever the seed says.
   package static func run(
-    seed: UInt64, kind: Kind = .game, planted: DoorBugs = [], sabotage: Sabotage = Sabotage(), faults: [GameFault]? = nil
+    seed: UInt64, kind: Kind = .game, addsMail: Bool = false,
+    planted: DoorBugs = [], sabotage: Sabotage = Sabotage(), faults: [GameFault]? = nil
   ) -> GameSoakResult {
     var chance = Chance(seed: mix64(seed ^ 0x6761_6d65))
     var settings = WorldSettings(seed: mix64(seed), hosts: 3 + chance.below(3))
@@ -92,6 +93,7 @@ package enum GameSoak {
     game.bridges = whole.voters == 1 ? 1 : 2
     game.kind = kind
     game.planted = planted
+    game.addsMail = addsMail
     if kind == .mail { MailPlan.choose(&game, voters: whole.voters, &chance) }
     if kind == .stalls { game.hasVolunteers = false }
     whole.game = game
@@ -113,7 +115,7 @@ package enum GameSoak {
     let takeoversAtStart: Int = takeovers
     var faults: [String] = []
     if world.violation == nil {
-      let isMail = wanted == nil && game.settings.hasMail
+      let isMail = wanted == nil && game.settings.hasMail && !game.settings.addsMail
       let count = wanted != nil || isMail ? 0 : 1 + chance.below(isBrief ? 3 : 6)
       let all = wanted ?? (0..<count).map { _ in fault(settings, whole, &chance) }
       var plan = all.map { (at: world.time + chance.below(faulty), fault: $0) }
@@ -134,14 +136,17 @@ package enum GameSoak {
         }
       }
       if wanted == nil, [.breaks, .economy, .moves].contains(game.settings.kind) {
-        plan += bridgeChange(from: world.time + chance.below(faulty), mayKill: isBrief, &chance)
+        plan += bridgeChange(from: world.time + chance.below(faulty), mayKill: game.settings.kind == .economy, &chance)
         if chance.below(2) == 0, let last = plan.last {
           let start = max(world.time, last.at - chance.below(Nanoseconds.seconds(8)))
           plan.append((start, .rejectSaves(player: chance.below(3), for: chance.below(Nanoseconds.seconds(20)))))
         }
-        if isBrief, chance.below(8) == 0 {
+        if game.settings.kind == .economy, chance.below(8) == 0 {
           plan.append((world.time + chance.below(faulty), .blackout(after: chance.below(Nanoseconds.seconds(2)))))
         }
+      }
+      if game.settings.addsMail {
+        plan += MailPlan.delays(hosts: settings.hosts, &chance).map { (world.time + $0.after, $0.fault) }
       }
       for (at, fault) in plan.sorted(by: { $0.at < $1.at }) {
         faults.append("\(seconds(at)) s  \(fault)")
@@ -152,7 +157,7 @@ package enum GameSoak {
     if isBrief { world.finishBriefly(game) } else { world.finish(game) }
     var result = GameSoakResult(
       of: world, game, seed: seed, faults: faults,
-      replay: "mesh-sim soak --world \(game.settings.kind) --seeds 1 --first-seed \(seed)")
+      replay: "mesh-sim soak --world \(game.settings.kind)\(game.settings.addsMail ? " --mail" : "") --seeds 1 --first-seed \(seed)")
     result.takeovers = takeovers - takeoversAtStart
     return result
   }
@@ -174,7 +179,7 @@ package enum GameSoak {
   private static func fault(_ settings: WorldSettings, _ whole: WholeSettings, _ chance: inout Chance) -> GameFault {
     let host = chance.below(settings.hosts)
     let shard = whole.game?.kind == .crowd ? 0 : chance.below(whole.shards)
-    let span = Nanoseconds.milliseconds(100) + chance.below(Nanoseconds.seconds(chance.below(3) == 0 ? 2 : whole.game?.kind == .economy ? 8 : 30))
+    let span = Nanoseconds.milliseconds(100) + chance.below(Nanoseconds.seconds(chance.below(3) == 0 ? 2 : whole.game?.kind == .economy || whole.game?.addsMail == true ? 8 : 30))
     guard whole.game?.kind == .game || whole.game?.kind == .economy else {
       let gentle: [GameFault] = [
         .stopMapServer(shard: shard), .drain(host, for: span), .pin(shard: shard, on: host, for: span),
@@ -303,7 +308,7 @@ extension Simulation {
   }
 
   private func words(_ maps: [LinkMapName], _ settings: GameSettings, _ chance: inout Chance) -> String {
-    if settings.hasMail { return MailPlan.words(maps, players: settings.players, &chance) }
+    if settings.hasMail { return MailPlan.words(maps, settings, &chance) }
     if settings.isEconomy { return Economy.words(maps, &chance) }
     return switch chance.below(10) {
     case 0, 1: Economy.warp(maps, &chance)

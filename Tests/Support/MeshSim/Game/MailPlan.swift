@@ -21,11 +21,12 @@ enum MailPlan {
       resentAtOnce: 1 << (10 + chance.below(8)))
   }
 
-  static func words(_ maps: [LinkMapName], players: Int, _ chance: inout Chance) -> String {
+  static func words(_ maps: [LinkMapName], _ settings: GameSettings, _ chance: inout Chance) -> String {
     switch chance.below(12) {
     case 0, 1: Economy.warp(maps, &chance)
-    case 2: Economy.words(maps, &chance)
-    case 3, 4: "@mail Player\(chance.below(players))"
+    // Without the extension, a move empties the ground.
+    case 2 where settings.hasExtension: Economy.words(maps, &chance)
+    case 3, 4: "@mail Player\(chance.below(settings.players))"
     case 5: "@mail \(MailPlan.nobody)"
     default: "@collect"
     }
@@ -59,6 +60,15 @@ enum MailPlan {
       if !settings.hasVolunteers { add(.expel(player: player), at: start + span(upTo: 512, &chance)) }
     }
     return plan
+  }
+
+  /// Late answers and stalled hosts, for a world that has faults of its own.
+  static func delays(hosts: Int, _ chance: inout Chance) -> [TimedFault] {
+    let answers: [GameFault] = (0...1 + chance.below(4)).map { _ in .late(lateAnswer(&chance)) }
+    let stalls: [GameFault] = (0...chance.below(2)).map { _ in
+      .stallHost(chance.below(hosts), for: Nanoseconds.milliseconds(300 + chance.below(3_700)))
+    }
+    return (answers + stalls).map { TimedFault(after: chance.below(faulty), fault: $0) }
   }
 
   private static func lateAnswer(_ chance: inout Chance) -> LateAnswer {
