@@ -127,6 +127,10 @@ extension Console {
   static func run(_ options: GlobalOptions, canWatch: Bool = false, _ body: (Console) throws(Fault) -> ExitCode) throws
   {
     let console = Console(options)
+    if !options.quiet {
+      WaitClock.start(isInPlace: console.errorTerminal.isTerminal && console.environment["TERM"] != "dumb")
+    }
+    defer { WaitClock.pause() }
     let code: ExitCode
     do throws(Fault) {
       guard canWatch || !options.watch else {

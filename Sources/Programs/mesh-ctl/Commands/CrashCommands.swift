@@ -87,6 +87,7 @@ struct ConsoleCommand: ParsableCommand {
             verdict: "\(Plural.of(reply.lines.count, "line"))\n", ends: !follow)
         }
         guard follow else { return .ok }
+        WaitClock.showOnlyNamedSteps()
         request.after = reply.lines.last?.sequence ?? request.after ?? 0
         request.limit = ConsoleRequest.limits.upperBound
         usleep(500_000)

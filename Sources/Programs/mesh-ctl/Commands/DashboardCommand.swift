@@ -57,6 +57,7 @@ struct DashboardCommand: ParsableCommand {
       console.print(
         "dashboard: \(dashboard.url)\(secret ?? "")\n" + (dashboard.token.map { "token file: \($0.file)\n" } ?? "")
           + (dashboard.publicURL.map { "public page: \($0)\n" } ?? ""))
+      WaitClock.showOnlyNamedSteps()
       var received: Int32 = 0
       sigwait(&signals, &received)
       dashboard.stop()

@@ -127,6 +127,7 @@ struct LabRunCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       var reply = LabReply(nodes: nodes ?? LabRunCommand.usualNodes)
+      if !once { WaitClock.showOnlyNamedSteps() }
       do {
         try LabTraces.removeOnSignal(console.say)
         let keep = try keep.map { try LabKeep($0, options: networkOptions) }

@@ -151,6 +151,7 @@ struct EventsCommand: ParsableCommand {
           reply, text: screen.text(reply), plain: EventsScreen.plain(reply, header: header),
           verdict: "\(Plural.of(reply.events.count, "event"))\n", ends: !follow)
         guard follow else { return .ok }
+        WaitClock.showOnlyNamedSteps()
         patience = nil
         header = false
       }

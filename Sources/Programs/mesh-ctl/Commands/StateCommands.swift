@@ -163,7 +163,7 @@ struct StatePutCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let key = try form.bytes(key, "the key")
-      let bytes = if let value { try form.bytes(value, "the value") } else { try standardInput() }
+      let bytes = if let value { try form.bytes(value, "the value") } else { try standardInput(console) }
       try console.write(StateWrite(shard: shard, key: key, value: bytes, write), "written")
       return .ok
     }
@@ -172,24 +172,17 @@ struct StatePutCommand: ParsableCommand {
   /// One byte more than may be is enough to know that it is too much.
   private static let valueLimit = 128 << 10
 
-  private func standardInput() throws(Fault) -> [UInt8] {
+  private func standardInput(_ console: Console) throws(Fault) -> [UInt8] {
     guard isatty(STDIN_FILENO) == 0 else {
       throw Fault(
         .badOption,
         ["option": "VALUE", "reason": "is missing, and standard input is a terminal", "command": "state put"])
     }
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 16 << 10)
-    while bytes.count <= StatePutCommand.valueLimit {
-      let count = read(STDIN_FILENO, &chunk, chunk.count)
-      if count < 0, errno == EINTR { continue }
-      guard count >= 0 else {
-        throw Fault(.cannotRead, ["file": "standard input", "reason": String(cString: strerror(errno))])
-      }
-      guard count > 0 else { return bytes }
-      bytes += chunk[..<count]
+    let bytes = try console.readInput(limit: StatePutCommand.valueLimit)
+    guard bytes.count <= StatePutCommand.valueLimit else {
+      throw Fault(.stateTooLarge, ["shard": shard.printable(limit: 31)])
     }
-    throw Fault(.stateTooLarge, ["shard": shard.printable(limit: 31)])
+    return bytes
   }
 }
 

@@ -29,6 +29,7 @@ enum InviterProcess {
   }
 
   static func run(_ command: InviteCommand, _ console: Console) throws(Fault) {
+    WaitClock.showOnlyNamedSteps()
     do throws(UVError) {
       // The node runs as the same user, and must not be able to read the key from this process.
       try Hardening.forbidCoreDumps()

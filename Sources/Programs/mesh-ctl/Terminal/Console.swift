@@ -68,7 +68,7 @@ final class Console {
 
   /// Text for people: where it is longer than the terminal, through the pager that they use.
   func page(_ text: String) {
-    WaitClock.stop()
+    WaitClock.pause()
     let lines = text.utf8.count { $0 == 0x0a }
     guard terminal.isTerminal, lines >= terminal.height, isatty(STDIN_FILENO) == 1, !options.watch, !options.noPager,
       environment["TERM"] != "dumb", let command = Pager.command(environment), Pager.show(text, with: command)
@@ -80,18 +80,11 @@ final class Console {
     guard !options.quiet else { return }
     Console.write(game.addressing(text) + "\n", to: STDERR_FILENO)
     // Such a line announces a step, whose time is shown until the next output.
-    if text.hasSuffix(" ...") { startClock(prefix: "") }
+    if text.hasSuffix(" ...") { WaitClock.beginStep(nil) }
   }
 
   /// For a step that may be quick. If it is not, its name and time are shown until the next output.
-  func showIfSlow(_ step: String) {
-    if WaitClock.current == nil { startClock(prefix: step + ": ") }
-  }
-
-  private func startClock(prefix: String) {
-    guard !options.quiet, !options.json else { return }
-    WaitClock.start(.init(isInPlace: errorTerminal.isTerminal && environment["TERM"] != "dumb", prefix: prefix))
-  }
+  func showIfSlow(_ step: String) { WaitClock.beginStep(step) }
 
   var advice: LocalAdvice {
     let isClosed: Bool = game.isPackaged && access(nodeDirectory, X_OK) != 0 && errno == EACCES
@@ -112,10 +105,10 @@ final class Console {
     do throws(Fault) {
       let client = try ControlClient(socket: path, timeout: timeout ?? options.timeout.duration)
       client.onSlow = { [self] in
-        guard WaitClock.current == nil else { return }
+        guard WaitClock.step == nil else { return }
         say("waiting for the node on \(path) ...")
-        // No output marks the end of this wait.
-        WaitClock.stop()
+        // No output marks the end of this wait, so it must not remain the current step.
+        WaitClock.resume()
       }
       return client
     } catch {
@@ -173,6 +166,7 @@ final class Console {
   /// Shows something once, or again and again with `--watch`.
   func repeating(_ body: () throws(Fault) -> ExitCode) throws(Fault) -> ExitCode {
     guard options.watch else { return try body() }
+    WaitClock.showOnlyNamedSteps()
     let clears = terminal.isTerminal && !options.json && !options.plain && environment["TERM"] != "dumb"
     while true {
       if clears { print("\u{1b}[H\u{1b}[J") }
@@ -190,7 +184,8 @@ final class Console {
   }
 
   static func write(_ text: String, to descriptor: Int32) {
-    WaitClock.stop()
+    WaitClock.pause()
+    defer { WaitClock.note(text, to: descriptor) }
     var bytes = Array(text.utf8)[...]
     while !bytes.isEmpty {
       let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }

@@ -12,7 +12,7 @@ final class ProgressLine {
   private var lastTenth = 0
   private let isTerminal = isatty(STDERR_FILENO) == 1
   private var isShown = false
-  private let enclosingStep: WaitClock.Step? = WaitClock.current
+  private let enclosingStep: WaitDisplay.Step? = WaitClock.step
 
   init(_ what: String, of total: Int, _ console: Console) {
     self.what = what
@@ -45,7 +45,7 @@ final class ProgressLine {
   }
 
   func end() {
-    if isShown { Console.write("\r\u{1b}[K", to: STDERR_FILENO) }
-    if let enclosingStep, WaitClock.current == nil { WaitClock.start(enclosingStep) }
+    if isShown { Console.write(WaitDisplay.erasure, to: STDERR_FILENO) }
+    if WaitClock.step == nil { WaitClock.resume(enclosingStep) }
   }
 }

@@ -12,7 +12,27 @@ extension Console {
   func ask(_ question: String, orGive flag: String, command: String) throws(Fault) -> String {
     guard mayAsk else { throw Fault(.confirmationMissing, ["flag": "give \(flag)", "command": command]) }
     Console.write(question, to: STDERR_FILENO)
+    defer { WaitClock.resume() }
     return readLine() ?? ""
+  }
+
+  /// All of standard input. It stops reading once it has more than `limit` bytes.
+  func readInput(limit: Int) throws(Fault) -> [UInt8] {
+    // A person, or a program such as ssh, may be using the terminal.
+    WaitClock.pause()
+    defer { WaitClock.resume() }
+    var bytes: [UInt8] = []
+    var chunk = [UInt8](repeating: 0, count: 16 << 10)
+    while bytes.count <= limit {
+      let count = read(STDIN_FILENO, &chunk, chunk.count)
+      if count < 0, errno == EINTR { continue }
+      guard count >= 0 else {
+        throw Fault(.cannotRead, ["file": "standard input", "reason": String(cString: strerror(errno))])
+      }
+      guard count > 0 else { break }
+      bytes += chunk[..<count]
+    }
+    return bytes
   }
 }
 

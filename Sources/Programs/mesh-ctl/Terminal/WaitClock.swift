@@ -1,50 +1,41 @@
+import Control
 import Glibc
 import Synchronization
 
-/// Shows on standard error how long the step that was announced last has taken.
+/// Writes a `WaitDisplay` to standard error, from a thread of its own. Until `start`, it does nothing.
 enum WaitClock {
-  struct Step {
-    let isInPlace: Bool
-    /// Names a step that no line has announced.
-    var prefix: String = ""
-    let began: ContinuousClock.Instant = .now
-    /// The seconds of the next report.
-    var due: Int = 3
-    var needsErasing: Bool = false
-  }
+  private static let display: Mutex<WaitDisplay?> = Mutex(nil)
+  private static let origin: ContinuousClock.Instant = .now
+  private static var now: Duration { ContinuousClock.now - origin }
 
-  private static let step: Mutex<Step?> = Mutex(nil)
-  /// Starts at its first use. A `SideThread` takes no signals, so `LocalNode.uninterrupted` still holds them back.
-  private static let thread: Void = {
+  static var step: WaitDisplay.Step? { display.withLock { $0?.step } }
+
+  static func start(isInPlace: Bool) {
+    display.withLock { $0 = WaitDisplay(isInPlace: isInPlace) }
+    // A `SideThread` takes no signals, so `LocalNode.uninterrupted` still holds them back.
     _ = SideThread<Void, Never> {
       while true {
+        display.withLock { if !isInBackground, let text = $0?.report(at: now) { show(text) } }
         usleep(250_000)
-        step.withLock { $0 = $0.map(reported) }
       }
     }
-  }()
-
-  static var current: Step? { step.withLock { $0 } }
-
-  static func start(_ next: Step) {
-    step.withLock { $0 = next }
-    _ = thread
   }
 
-  static func stop() {
-    step.withLock { if $0.take()?.needsErasing == true { show("\r\u{1b}[K") } }
+  static func pause() { display.withLock { show($0?.pause() ?? "") } }
+  static func resume(_ step: WaitDisplay.Step? = nil) { display.withLock { $0?.resume(step, at: now) } }
+  static func beginStep(_ name: String?) { display.withLock { $0?.beginStep(name, at: now) } }
+
+  static func note(_ text: String, to descriptor: Int32) {
+    display.withLock { $0?.note(text, isOnStandardError: descriptor == STDERR_FILENO, at: now) }
   }
 
-  private static func reported(_ step: Step) -> Step {
-    var step = step
-    let seconds = Int((ContinuousClock.now - step.began).components.seconds)
-    guard seconds >= step.due else { return step }
-    // The cursor returns, so that a child's or a signal handler's output overwrites the time.
-    show("  \(step.prefix)\(seconds) s so far" + (step.isInPlace ? "\u{1b}[K\r" : "\n"))
-    let interval = step.isInPlace ? 1 : seconds < 60 ? 10 : 60
-    (step.due, step.needsErasing) = ((seconds / interval + 1) * interval, step.isInPlace)
-    return step
-  }
+  /// For a command that runs until it is stopped.
+  static func showOnlyNamedSteps() { display.withLock { $0?.showsUnnamedWaits = false } }
 
-  private static func show(_ text: String) { _ = write(STDERR_FILENO, text, text.utf8.count) }
+  /// The terminal then belongs to another job.
+  private static var isInBackground: Bool { ![-1, getpgrp()].contains(tcgetpgrp(STDERR_FILENO)) }
+
+  private static func show(_ text: String) {
+    if !text.isEmpty { _ = write(STDERR_FILENO, text, text.utf8.count) }
+  }
 }
