@@ -103,6 +103,19 @@ struct PastesTests {
     #expect(!FileManager.default.fileExists(atPath: folder.path + "/b/keys/network"))
   }
 
+  @Test func linesAreFoundInTheWholeOutputOfTheirCommand() async throws {
+    try await createNetwork()
+    func quoted(_ outcome: Program.Outcome) -> String {
+      let line = outcome.lastLine
+      return "Ann wrote:\n> \(outcome.errors)> `\(line.prefix(70))\n> \(line.dropFirst(70))`\nThanks"
+    }
+    let request = quoted(try await run("init", "--name", "prt-2", "--dir", "two"))
+    let admitted = try await run("admit", request, "--passphrase-file", passphrase)
+    try #require(admitted.code == 0, "\(admitted.errors)")
+    let accepted = try await run("accept", quoted(admitted), "--dir", "two")
+    #expect(accepted.code == 0 && accepted.output.hasPrefix("prt-2 belongs to izlude"), "\(accepted.errors)")
+  }
+
   @Test func damagedPastes() async throws {
     try await createNetwork()
     let line = try await request("prt-2", in: "two")
@@ -113,7 +126,7 @@ struct PastesTests {
       #expect(outcome.output.isEmpty)
     }
     let welcome = try await run("admit", line, "--passphrase-file", passphrase).lastLine
-    for bad in [String(welcome.dropLast(200)), line, welcome + welcome] {
+    for bad in [String(welcome.dropLast(200)), line, welcome + welcome.dropLast(200)] {
       let outcome = try await run("accept", bad, "--dir", "two")
       #expect(outcome.code == 65 && outcome.errors.contains("M041"), "\(outcome.errors)")
     }

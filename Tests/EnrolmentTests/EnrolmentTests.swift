@@ -134,18 +134,51 @@ struct EnrolmentTests {
   }
 
   @Test func aTokenSurvivesMailAndChat() throws {
-    let token = try Scene().token
-    let (start, end) = (token.text.prefix(60), token.text.dropFirst(60))
-    for text in [
-      token.text, " \(start)\r\n  \(end)\n", "`\(token.text)`", "“\(token.text)”", "\u{feff}\(start)\u{a0}\(end)",
-    ] {
-      #expect(try InvitationToken(text: text) == token)
+    var token = try Scene().token
+    // These bytes give runs of hyphens and underscores.
+    token.secret = [0xfb, 0xef, 0xbe, 0xfb, 0xef, 0xbe] + [UInt8](repeating: 0xff, count: 26)
+    let (text, start, end) = (token.text, token.text.prefix(60), token.text.dropFirst(60))
+    let marks: [(String, String)] = [
+      ("", ""), ("\"", "\""), ("'", "'."), ("`", "`"), ("```text\n", "\n```"), ("“", "”"), ("„", "“"), ("«", "»"),
+      ("「", "」"), ("<", ">"), ("**", "**"), ("_", "_"), ("__", "__"), ("~~", "~~"), ("||", "||"), ("[code]", "[/code]"),
+      ("<code>", "</code>"), ("\u{1b}[1m", "\u{1b}[0m"), ("\u{2066}", "\u{2069}"), ("token:", ": use it soon"),
+      ("[12:03] Ann: ใช้อันนี้ ", " thanks\n-- \nAnn"), ("sudo mesh-ctl join ", " --name host2"),
+      (#"{"address":"192.0.2.1:7002","token":""#, #"","schema":"mesh.invite/1"}"#),
+      ("This token admits one host of class 0.\nOn the new host:  mesh-ctl join TOKEN\n", "\nann@host1:~$ "),
+      ("The line that begins with `mesh-invite-1:` is ", ""), ("", "\n> " + text), ("", text),
+    ]
+    let breaks: [String] = [
+      "\r\n  ", "\n> > ", "\\\n", "=\r\n", "\u{a0}", "\u{ad}", "\u{200b}", "\u{2060}", "\u{feff}",
+    ]
+    let rewritten: [String] = [
+      text.replacing("_", with: "\\_"), text.replacing("-", with: "\u{2011}"), text.replacing("--", with: "—"),
+      text.map(String.init).joined(separator: "\n"),
+    ]
+    for paste in marks.map({ $0 + text + $1 }) + breaks.map({ "\(start)\($0)\(end)" }) + rewritten {
+      #expect((try? InvitationToken(text: paste)) == token, "\(paste)")
+    }
+  }
+
+  @Test func anUnusablePasteNamesItsCause() throws {
+    var token = try Scene().token
+    let first = token.text
+    token.secret.reverse()
+    token.expiry += 1
+    let causes: [(String, String)] = [
+      ("\(first)\n\(token.text)", "more than one"), ("\(first.dropLast(9)) \(token.text)", "more than one"),
+      ("Use “\(first.dropLast(9))” today", "characters are missing"), ("mesh-ctl join TOKEN", "no word that starts"),
+      ("`\(first.replacing("-1:", with: "-2:"))`", "another version"),
+      (first + String(repeating: " ", count: PastedText.limit), "too long"),
+    ]
+    for (paste, cause) in causes {
+      let sentence = #expect(throws: Fault.self) { try InvitationToken(text: paste) }?.sentence
+      #expect(sentence?.contains(cause) == true, "\(paste): \(sentence ?? "")")
     }
   }
 
   @Test func everyDamageToATokenIsNoticed() throws {
     let text = try Scene().token.text
-    var damaged = [text + "A", text + text, "mesh-welcome-1:AAAA", String(repeating: "x", count: 5_000)]
+    var damaged = [text + "A", "mesh-welcome-1:AAAA", String(repeating: "x", count: 5_000)]
     for index in text.indices {
       let (before, after) = (text[..<index], text[index...].dropFirst())
       damaged += [String(before), "\(before)\(after)", "\(before)\(text[index] == "A" ? "B" : "A")\(after)"]

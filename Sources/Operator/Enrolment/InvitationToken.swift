@@ -10,8 +10,6 @@ package struct InvitationToken: Hashable, Sendable {
   private static let word: String = "mesh-invite-"
   private static let prefix: String = word + "1:"
   private static let checksumSize: Int = 4
-  /// Tokens have under 250 characters; the rest is room for white space.
-  private static let textLimit: Int = 1_024
   /// The year 2500. Later times overflow a `Timestamp`.
   private static let latestExpiry: UInt64 = 16_725_225_600
 
@@ -56,18 +54,34 @@ package struct InvitationToken: Hashable, Sendable {
     return InvitationToken.prefix + Base64URL.text(of: body + InvitationToken.checksum(body))
   }
 
-  /// Ignores white space, and the quotes and backticks with which mail and chat programs surround a token.
+  /// Finds the token in a `PastedText`.
   package init(text: String) throws(Fault) {
-    func damaged(_ reason: String) -> Fault { Fault(.tokenDamaged, ["reason": reason]) }
-    guard text.utf8.count <= InvitationToken.textLimit else { throw damaged("it is too long") }
-    let bare = String(text.filter { !$0.isWhitespace && !"\"'`“”‘’\u{feff}\u{200b}".contains($0) })
-    guard bare.hasPrefix(InvitationToken.word) else {
-      throw damaged("it does not start with \(InvitationToken.prefix)")
+    let line: String
+    do {
+      line = try PastedText(text).line(beginningWith: InvitationToken.prefix) {
+        (try? InvitationToken(line: $0)) != nil
+      }
+    } catch {
+      throw Fault(.tokenDamaged, ["reason": error.cause])
     }
-    guard bare.hasPrefix(InvitationToken.prefix) else { throw damaged("it is from another version of mesh-ctl") }
-    let bytes = Base64URL.bytes(of: bare.utf8.dropFirst(InvitationToken.prefix.utf8.count)) ?? []
+    try self.init(line: line)
+  }
+
+  private init(line: String) throws(Fault) {
+    func damaged(_ reason: String) -> Fault { Fault(.tokenDamaged, ["reason": reason]) }
+    guard line.contains(InvitationToken.prefix) else {
+      let isOtherVersion = line.split(separator: InvitationToken.word, omittingEmptySubsequences: false).dropFirst()
+        .contains { $0.first?.isNumber == true && $0.drop(while: \.isNumber).first == ":" }
+      throw damaged(
+        isOtherVersion
+          ? "it is from another version of mesh-ctl" : "the text has no word that starts with \(InvitationToken.prefix)"
+      )
+    }
+    let bytes = Base64URL.bytes(of: line.utf8.dropFirst(InvitationToken.prefix.utf8.count)) ?? []
     let body = Array(bytes.dropLast(InvitationToken.checksumSize))
-    guard bytes.suffix(InvitationToken.checksumSize).elementsEqual(InvitationToken.checksum(body)) else {
+    guard line.hasPrefix(InvitationToken.prefix),
+      bytes.suffix(InvitationToken.checksumSize).elementsEqual(InvitationToken.checksum(body))
+    else {
       throw damaged("characters are missing, added or changed")
     }
     guard let token = try? InvitationToken(body: body) else { throw damaged("its content is invalid") }

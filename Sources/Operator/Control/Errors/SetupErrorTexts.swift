@@ -8,8 +8,9 @@ extension ErrorCode {
   package static let tokenDamaged: ErrorCode = ErrorCode(
     "M220", "damaged token", "the token cannot be read: {reason}", help: "mesh-ctl join --help", exit: .badInput,
     """
-    A token starts with `mesh-invite-1:` and has a checksum. Line breaks and spaces in it are ignored. Copy the whole \
-    token again.
+    A token starts with `mesh-invite-1:` and has a checksum. Quotes, line breaks and other text around it are \
+    ignored. Copy the whole token again. In a chat program, send it as code, because formatting can remove \
+    its underscores.
     """)
 
   package static let tokenExpired: ErrorCode = ErrorCode(

@@ -4,9 +4,10 @@
 const SILENCE_LIMIT_MS = 5000;
 const RETRY_MS = 1000;
 
-/** @param {string} token */
-export function rememberToken(token) {
-  sessionStorage.setItem("token", token.trim());
+/** @param {string} text The token, possibly in quotes or in the dashboard's address. */
+export function rememberToken(text) {
+  const pasted = text.replace(/^[^]*#token=/, "").replace(/\p{Cf}/gu, "");
+  sessionStorage.setItem("token", pasted.match(/[\w.~+/=-]{16,}/)?.[0] ?? encodeURIComponent(pasted));
 }
 
 /**

@@ -82,7 +82,10 @@ struct AdmitCommand: ParsableCommand {
       let network = try keyring.files.network()
       // Everything that can be wrong with the lines is told before a passphrase is typed.
       var requests: [AdmissionRequest] = []
-      for line in lines {
+      for text in lines {
+        let line = try PastedLine.request.find(in: text) { line throws(AdmissionError) in
+          _ = try AdmissionRequest(line: line)
+        }
         requests.append(
           try Keyring.told(.requestDamaged) { () throws(AdmissionError) in try AdmissionRequest(line: line) })
       }
@@ -158,16 +161,20 @@ struct AcceptCommand: ParsableCommand {
   }
 
   /// Checks a welcome line and stores what it contains.
-  static func accept(_ line: String, expecting network: NetworkID? = nil, _ keyring: Keyring, _ console: Console)
+  static func accept(_ text: String, expecting network: NetworkID? = nil, _ keyring: Keyring, _ console: Console)
     throws(Fault) -> Welcome
   {
     let files = keyring.files
     let identity = try files.identity()
     let current = files.hasNetwork ? try files.network() : nil
+    func read(_ line: String) throws(AdmissionError) -> Welcome {
+      try Welcome(
+        line: line, identity: identity, current: current?.id ?? network, at: console.now.seconds, arena: keyring.arena)
+    }
+    let line = try PastedLine.welcome.find(in: text) { line throws(AdmissionError) in _ = try read(line) }
     let welcome: Welcome
     do throws(AdmissionError) {
-      welcome = try Welcome(
-        line: line, identity: identity, current: current?.id ?? network, at: console.now.seconds, arena: keyring.arena)
+      welcome = try read(line)
     } catch {
       throw fault(error, identity, current)
     }

@@ -3,6 +3,7 @@ import Configuration
 import Control
 import Enrolment
 import KeyStore
+import Wire
 
 struct SetupCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
@@ -164,7 +165,7 @@ struct JoinCommand: ParsableCommand {
   @OptionGroup var global: GlobalOptions
   @OptionGroup var order: OrderOptions
 
-  @Argument(help: "The token, or - to read it from standard input.")
+  @Argument(help: "The token, or - to read it from standard input. Text around it is ignored.")
   var token: String
 
   @Option(name: .long, help: ArgumentHelp("This host's built copy of the rAthena tree.", valueName: "folder"))
@@ -189,11 +190,15 @@ struct JoinCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let text = token == "-" ? sequence(state: ()) { _ in readLine() }.prefix(16).joined() : token
-      let invitation = try InvitationToken(text: text)
+      let invitation = try InvitationToken(text: token == "-" ? pastedText(console) : token)
       let plan = try HostJoin(self, invitation, LocalNode(command: "join", console), console)
       return try plan.run(order, command: "join", console)
     }
+  }
+
+  private func pastedText(_ console: Console) throws(Fault) -> String {
+    if console.mayAsk { console.say("Paste the token. Then press Enter and Ctrl-D.") }
+    return String(decoding: SavedText.normalized(try console.readInput(limit: PastedText.limit)), as: UTF8.self)
   }
 }
 
