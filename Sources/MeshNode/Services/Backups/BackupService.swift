@@ -58,7 +58,10 @@ final class BackupService: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     switch request {
     case let request as BackupScheduleRequest:
-      guard isHome || request.schedule == nil else { throw Fault(.backupFailed, ["reason": "this host is not home"]) }
+      guard isHome || request.schedule == nil else {
+        let view = BridgeView(host: hostName(identity.host), role: .none, bridge: shell.roles.bridge.map(hostName))
+        throw Fault(.backupFailed, ["reason": "this host is not home"], notes: view.homeAdvice(nil))
+      }
       book.set(request.schedule, at: now)
       file.store(book)
     case let request as BackupResultRequest: note(request.result)

@@ -32,7 +32,7 @@ struct BackupRun {
     (self.options, self.console, setup) = (options, console, try console.setup())
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
     guard files.isSource, setup.settings.hasOperatorTree else {
-      throw Fault(.backupFailed, ["reason": "this host is not home, or is not the serving bridge"])
+      throw Fault(.backupFailed, ["reason": "this host is not home"], notes: console.homeAdvice)
     }
     (root, keyring) = try (PrivateFile.whole(setup.settings.operatorTree), Keyring(console))
     network = try keyring.files.network()

@@ -30,9 +30,7 @@ struct Deploy {
     Interruption.report("nothing was deployed, and the game is unchanged", console)
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
     guard files.isSource, settings.hasOperatorTree else {
-      throw Fault(
-        .deployBlocked, ["reason": "this host is not home, or is not the serving bridge"],
-        notes: ["`mesh-ctl bridge status` names the serving bridge."])
+      throw Fault(.deployBlocked, ["reason": "this host is not home"], notes: console.homeAdvice)
     }
     (root, inter) = (try PrivateFile.whole(settings.operatorTree), settings.supervisor.interConfiguration)
     keyring = try Keyring(console)

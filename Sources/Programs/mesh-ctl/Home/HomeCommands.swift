@@ -194,6 +194,8 @@ struct HomeRecoverCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       // The reader of the interrupted command's output may be gone.
       signal(SIGPIPE, SIG_IGN)
+      // It waits for as long as its caller works, and may share its terminal.
+      if caller == .command { WaitClock.showOnlyNamedSteps() }
       let home = try HomeRecovery(
         command: "home recover", clientOptions: database.clientOptions, isNodeStarting: caller == .node, console)
       try home.awaitLock(isSilent: caller == .command)
@@ -212,6 +214,14 @@ struct HomeRecoverCommand: ParsableCommand {
 }
 
 extension Console {
+  /// For a command that needs home, on a host that is not home.
+  var homeAdvice: [String] {
+    guard let client = try? connect(), let status: StatusReply = try? client.ask(.status),
+      let bridge: BridgeReply = try? client.ask(.bridge(.status))
+    else { return ["This host's node does not answer. `mesh-ctl status` on another host names home."] }
+    return bridge.view.homeAdvice(status.home)
+  }
+
   func homeStatus() throws(Fault) -> HomeReply { try connect().ask(.service(HomeStatusRequest())) }
 
   fileprivate func show(home reply: HomeReply) {

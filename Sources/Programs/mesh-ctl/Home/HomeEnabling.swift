@@ -33,7 +33,7 @@ struct HomeEnabling: SetupPlan {
     let (own, isFirst) = (try node.keyring.files.certificate(), !node.settings.home.isEnabled)
     let isSource = (try console.connect().ask(.service(GameFilesRequest())) as GameFilesReply).isSource
     guard isSource || isFirst && node.settings.bridge.isEnabled else {
-      throw HomePeers.blocked("this host is not home")
+      throw HomePeers.blocked("this host is not home", notes: console.homeAdvice)
     }
     guard !home.servers.sharesLogin else {
       throw HomePeers.blocked("this game uses another game's login-server, which cannot move with it")

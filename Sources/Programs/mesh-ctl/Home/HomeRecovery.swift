@@ -27,7 +27,9 @@ struct HomeRecovery {
   init(command: String, clientOptions: String?, isNodeStarting: Bool = false, _ console: Console) throws(Fault) {
     (self.command, self.console, self.isNodeStarting) = (command, console, isNodeStarting)
     let settings = try LocalNode(command: command, startsNode: !isNodeStarting, console).settings
-    guard settings.hasOperatorTree else { throw HomePeers.blocked("this host is not home") }
+    guard settings.hasOperatorTree else {
+      throw HomePeers.blocked("this host is not home", notes: console.homeAdvice)
+    }
     folder = HomeFolder(dataFolder: try PrivateFile.whole(settings.node.dataDirectory))
     (change, root) = (HomeChange(folder), try PrivateFile.whole(settings.operatorTree))
     let file = try Account.root.run { () throws(Fault) in try clientOptions.map(PrivateFile.whole) }

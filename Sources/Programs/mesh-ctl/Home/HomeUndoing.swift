@@ -65,7 +65,7 @@ struct HomeUndoing: SetupPlan {
     guard try console.homeStatus().home?.primary?.id != node.keyring.files.certificate().hostID.description else {
       return
     }
-    throw HomePeers.blocked("this host is not home at present", notes: ["Use `mesh-ctl home move` first."])
+    throw HomePeers.blocked("this host is not home at present", notes: console.homeAdvice)
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
