@@ -235,6 +235,14 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(rig.relay(message(65, .variable, to: key, body: [4])).isEmpty, "an initial value replaces nothing")
   }
 
+  @Test func theExtensionsOwnValuesHaveNoConflicts() {
+    var rig = Rig.relayStage()
+    let key = Array("changes started\t-".utf8)
+    #expect(rig.relay(message(64, .variable, to: key, body: [1])) == [1, 2, 3])
+    #expect(rig.relay(message(64, .variable, to: key, body: [2]), from: 3) == [1, 2, 3])
+    #expect(rig.multiplexer.relay.conflicts.isEmpty)
+  }
+
   @Test func theNextBridgeHasTheVariables() throws {
     var (first, second) = (Rig.relayStage(), Rig.relayStage())
     first.relay(message(64, .variable, to: key, body: [7]))

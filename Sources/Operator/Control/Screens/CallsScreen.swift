@@ -40,7 +40,12 @@ package struct CallsScreen {
       text += lines.map { "  \($0)\n" }.joined()
     }
     if reply.misses.contains(where: { $0.shardLine == nil }) {
-      text += "Calls without a map on both sides always succeed only with `auto 1`.\n"
+      text += """
+        Grouping maps cannot help where the NPC or its target has no map.
+        Change that script, or run the whole game as one shard:
+          mesh-ctl setup --shards 'auto 1'
+
+        """
     }
     return text
   }
