@@ -1,15 +1,14 @@
 import Configuration
 import Control
-import Glibc
+import HostSetup
 
-/// `doctor hardware` without a node: this machine against `host_requirements`. (A running node tells it itself, because
-/// it also sees the limits of its container.)
+/// `doctor hardware` without a node: this machine against `host_requirements`.
 struct HardwareCheck {
   let setup: Setup
 
   func finding() -> Finding {
-    let cores = sysconf(Int32(_SC_NPROCESSORS_ONLN))
-    let memory = UInt64(max(0, sysconf(Int32(_SC_PHYS_PAGES)))) &* UInt64(max(0, sysconf(Int32(_SC_PAGESIZE))))
+    let machine: ThisMachine = .measured
+    let (cores, memory) = (machine.cores, machine.memoryBytes)
     let wanted = setup.settings.hostRequirements
     var missing: [String] = []
     if cores < wanted.cpuCores {
