@@ -140,15 +140,15 @@ final class MapServerService: Service {
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit,
-      template: supervisor.templateState, isHome: supervisor.usesDeployedTree)
-    supervisor.hasRoomForTemplate = StandbyRoom.allowsTemplate(
+      template: supervisor.templates.state, isHome: supervisor.usesDeployedTree)
+    supervisor.templates.hasRoom = StandbyRoom.allowsTemplate(
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
     var requirements: Settings.HostRequirements = shell.settings.hostRequirements
     requirements.adopt(world.settings)
-    supervisor.mayGetShards =
+    supervisor.templates.mayGetShards =
       identity.certificate.trustClass <= world.settings.ownersTrustClass
       && requirements.shortfalls(of: shell.host, uplink: nil).isEmpty
-    supervisor.hasSeveralShards = world.shards.count > 1
+    supervisor.templates.hasSeveralShards = world.shards.count > 1
     var seats = shell.mapServerSeats(standbys: standbys)
     if let shard = ability.failure?.shard, seats[shard] == nil {
       seats[shard] = .standby

@@ -53,11 +53,7 @@ package final class Supervisor {
   package weak var client: (any SupervisorClient)?
   weak var sql: SQLService? { didSet { template?.sql = sql } }
   weak var witness: MapServerWitness? { didSet { template?.witness = witness } }
-  /// This host may be given a shard at any time, so it keeps its template even without map-servers.
-  var mayGetShards: Bool = false
-  var hasRoomForTemplate: Bool = false
-  /// Of the active world.
-  var hasSeveralShards: Bool = false
+  let templates: TemplateScheduler
   private let loop: Loop
   private let place: MapServerPlace
   private let tree: MapServerTree
@@ -74,8 +70,6 @@ package final class Supervisor {
   private let watching: Lane
   /// `nil` if the settings want none.
   private let template: MapServerTemplate?
-  /// Their last fork has crashed while it loaded, so they start once without the template.
-  private var unforkable: Set<ShardID> = []
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
   private var wantedTree: WorldTree?
@@ -129,6 +123,7 @@ package final class Supervisor {
     preparing = loop.lane(atOnce: 1, waiting: 2 * MapServerKeeper.limit + 2)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
     template = settings.supervisor.usesTemplate ? MapServerTemplate(loop, place: place.template, writing: writing) : nil
+    templates = TemplateScheduler(template, preparing: preparing)
     template?.tell = { [weak self] in self?.client?.supervisorDid($0) }
     template?.printed = { [weak self] in self?.templatePrinted() }
     // They would each load the game, on a host that may have just run out of memory.
@@ -169,7 +164,7 @@ package final class Supervisor {
     var current = wishes
     for index in current.indices { current[index].edition = reloads.edition(edition, of: current[index].shard) }
     handle(.wishes(current))
-    keepTemplate()
+    templates.keepCurrent(with: templateSource, hasMapServers: !keeper.reports(now: loop.now).isEmpty)
     adjustPriorities()
     let known = Set(wishes.map(\.shard)).union(running.keys)
     names = names.filter { known.contains($0.key) || keeper.server(of: $0.key) != nil }
@@ -296,6 +291,7 @@ package final class Supervisor {
   package func stopAll(whenDone done: @escaping () -> Void) {
     whenStopped = done
     tree.build.cancel()
+    templates.stop()
     handle(.stopAll)
   }
 
@@ -340,7 +336,7 @@ package final class Supervisor {
       if let ended, ended.isLoading, ended.process.isForked, case .signal = exit,
         stop == .notLinked || exit.isCrash(after: stop)
       {
-        unforkable.insert(server.shard)
+        templates.noteCrashedFork(of: server.shard)
       }
       logins[server] = nil
       sql?.dismiss(server)
@@ -373,16 +369,9 @@ package final class Supervisor {
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
     let start = makeStart(server, wish)
-    // Beside map-servers that share nothing with a new template, one shard's maps may fit where all maps do not.
-    let mayStart: Bool = hasRoomForTemplate || running.values.allSatisfy(\.isLoading)
-    let look: TemplateStart? = unforkable.remove(server.shard) == nil ? beginTemplateLook(mayStart: mayStart) : nil
-    let work: @Sendable () -> (template: TemplateStart.Outcome?, server: MapServerStart.Outcome) = {
-      let template = look?.prepare()
-      return (template, start.prepare(forks: template?.allowsForks == true))
-    }
-    let hasBegun = preparing.run(work) { [weak self] outcome in
-      if let look, let found = outcome?.template { self?.template?.endLook(of: look.start, found) }
-      self?.prepared(server, start.login, outcome?.server, edition: wish.edition)
+    let hasLoadedServers: Bool = !running.values.allSatisfy(\.isLoading)
+    let hasBegun = templates.prepare(start, from: templateSource, hasLoadedServers: hasLoadedServers) { [weak self] in
+      self?.prepared(server, start.login, $0, edition: wish.edition)
     }
     // The lane has room for every shard, and each has one start at a time.
     if !hasBegun { handle(.notStarted(server, .refused)) }
@@ -501,26 +490,10 @@ package final class Supervisor {
     if let server = running[shard], server.exit == nil { server.process.signal(SIGKILL) }
   }
 
-  // MARK: The template
+  // MARK: Forks
 
-  private func beginTemplateLook(mayStart: Bool) -> TemplateStart? {
-    guard let template, !worldMaps.isEmpty else { return nil }
-    let server: MapServer = template.beginLook(at: edition)
-    let wish = MapServerWish(
-      shard: server.shard, name: "the world", maps: worldMaps.map(\.name.text), isOwner: false, isHeld: false)
-    return TemplateStart(
-      start: makeStart(server, wish), hasShards: hasSeveralShards, plan: reloadPlan, mayStart: mayStart,
-      record: template.record)
-  }
-
-  /// So that the template follows each deploy, and is there before a shard needs it.
-  private func keepTemplate() {
-    guard let template, !keeper.isStopping else { return }
-    guard mayGetShards || !keeper.reports(now: loop.now).isEmpty else { return template.discard() }
-    guard template.needsLook(at: edition), let look = beginTemplateLook(mayStart: hasRoomForTemplate) else { return }
-    preparing.run({ look.prepare() }) { [weak self] outcome in
-      if let outcome, self?.keeper.isStopping == false { template.endLook(of: look.start, outcome) }
-    }
+  private var templateSource: TemplateScheduler.Source {
+    TemplateScheduler.Source(edition: edition, maps: worldMaps, plan: reloadPlan, makeStart: makeStart)
   }
 
   private var awaitingForks: [MapServer] { running.values.filter { $0.isLoading && $0.process.awaitsFork }.map(\.server) }
@@ -538,8 +511,6 @@ package final class Supervisor {
     running[server.shard]?.share = ProcessShare(process: process)
     adjustPriorities()
   }
-
-  var templateState: StandbyRoom.TemplateState { template?.state ?? .impossible }
 
   // MARK: The tree
 
