@@ -185,7 +185,7 @@ let package = Package(
       "HomeHost",
       ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup"]),
     bulk("GameSQL", ["Wire"]),
-    bulk("HostReports", ["Control"]),
+    bulk("HostReports", ["Control", "Wire"]),
     bulk("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     room(
       "NodeRuntime",
@@ -320,7 +320,7 @@ let package = Package(
       "GameFilesTests",
       ["GameFiles", "RathenaTree", "WorldData", "Configuration", "Control", "MeshLab", "Hashing", "Wire"]),
     tests("BackupsTests", ["Backups", "RathenaTree", "Database", "Control", "MeshLab"]),
-    tests("HostReportsTests", ["HostReports", "Control"]),
+    tests("HostReportsTests", ["HostReports", "Control", "Wire"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "RathenaTree", "Wire"]),
     tests("GameSQLTests", ["GameSQL", "Database", "MeshLab", "ProcessLaunch", "Wire"]),
     tests(

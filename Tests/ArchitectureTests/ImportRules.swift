@@ -39,7 +39,7 @@ private let allowedImports: [String: Set<String>] = [
     "GameSQL",
   ],
   "HostSetup": ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc"],
-  "HostReports": ["Control"],
+  "HostReports": ["Control", "Wire"],
   "Backups": [
     "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost",
     "Glibc",

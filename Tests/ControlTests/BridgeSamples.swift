@@ -145,9 +145,13 @@ enum BridgeSamples {
 
   // MARK: drill
 
-  static let drill = DrillReport(
-    at: ago(3_600), shard: "prt", host: prt1, next: pay1, players: 12, returned: 12, lost: 0, medianSeconds: 0.041,
-    longestSeconds: 0.063, oldestSaveSeconds: 4.2)
+  static let drill: DrillReport = {
+    var drill = DrillReport(
+      at: ago(3_600), shard: "prt", host: prt1, next: pay1, players: 12, returned: 12, lost: 0, medianSeconds: 0.041,
+      longestSeconds: 0.063, oldestSaveSeconds: 4.2)
+    drill.silence = DrillReport.Silence(seconds: [1.2] + Array(repeating: 0.4, count: 9), unanswered: 0)
+    return drill
+  }()
   static let drills = DrillsReply(
     at: Samples.now, minute: 270,
     drills: [

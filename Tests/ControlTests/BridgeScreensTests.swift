@@ -50,6 +50,31 @@ struct BridgeScreensTests {
     }
   }
 
+  @Test func aDrillReportsTheTimeWithoutAnAnswer() {
+    var drill = BridgeSamples.drill
+    #expect(drill.sentence == "all 12 players played on after 1.2 s at most" && drill.health == .ok)
+    drill.silence?.unanswered = 2
+    #expect(drill.sentence == "10 of 12 players played on after 1.2 s at most; 2 still had no answer after a minute")
+    #expect(drill.health == .degraded)
+    drill.silence = nil
+    #expect(drill.sentence == "all 12 players played on after 63 ms at most" && drill.health == .ok)
+  }
+
+  @Test func aHostThatIsNotHomeNamesHome() {
+    let (home, own) = (HostName(id: "1", name: "host3"), HostName(id: "2", name: "host1"))
+    let hosts: [HomeStatus.Host] = [
+      .init(host: home, role: .primary, canServe: true), .init(host: own, role: .replica, canServe: true),
+    ]
+    let view = BridgeView(host: own, role: .standby, bridge: home)
+    #expect(view.homeAdvice(nil) == ["Home is host3. Run the command there."])
+    #expect(
+      view.homeAdvice(HomeStatus(hosts: hosts, term: 1, sqlPort: 3_306, problems: [])) == [
+        "Home is host3. Run the command there.", "To make this host home, run `mesh-ctl home move host1` on host3.",
+      ])
+    let withoutHome = BridgeView(host: own, role: .standby, bridge: nil).homeAdvice(nil)
+    #expect(withoutHome == ["No other host is home now. `mesh-ctl status` shows what is missing."])
+  }
+
   /// The verdict follows from the char-server, then from the map-servers.
   @Test func verdicts() {
     func verdict(_ reply: BridgeReply) -> String { "\(reply.verdict.health): \(reply.verdict.sentence)" }

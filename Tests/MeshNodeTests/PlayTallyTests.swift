@@ -13,13 +13,14 @@ import Wire
   /// The door has four players on the town and two waiting for it.
   private func tally(
     server: PlayReport.Server? = .serving, standby: PlayReport.Server? = .standby, isActing: Bool = true,
-    lacksBridge: Bool = false
+    lacksBridge: Bool = false, census: [HostID]? = nil
   ) throws -> PlayTally {
     var reports = [door: PlayReport(shards: [town: PlayReport.Shard(served: 4, waiting: 2)])]
     reports[door]?.lacksBridge = lacksBridge
     reports[owner] = server.map { PlayReport(shards: [town: PlayReport.Shard(server: $0)]) }
     reports[heir] = standby.map { PlayReport(shards: [town: PlayReport.Shard(server: $0)]) }
-    let shard = PlayTally.Shard(id: town, name: "town", owner: owner, members: [owner, heir], isActing: isActing)
+    let shard = PlayTally.Shard(
+      id: town, name: "town", owner: owner, members: [owner, heir], isActing: isActing, standbys: census)
     let doors = [door: HostName(id: "3", name: "pay-1"), owner: HostName(id: "1", name: "home")]
     return try #require(PlayTally(reports: reports, shards: [shard], doors: doors))
   }
@@ -50,6 +51,12 @@ import Wire
     let unreported = try tally(server: nil, standby: nil)
     #expect(unreported.warnings.isEmpty)
     #expect(unreported.counts.shardsUnreported == 1 && unreported.counts.doorsUnreported == 1)
+  }
+
+  @Test func theBridgeSpeaksForAReplicaThatDoesNotReportHere() throws {
+    #expect(try tally(standby: nil, census: [heir]).counts.shardsWithStandby == 1)
+    #expect(try tally(standby: nil, census: []).counts.shardsWithoutStandby == 1)
+    #expect(try tally(standby: .absent, census: [heir]).counts.shardsWithoutStandby == 1, "an outdated standby")
   }
 
   @Test func aMeshWithoutAGameHasNoTally() {

@@ -23,6 +23,14 @@ struct FailoverTests {
     #expect(monitor.failovers.all.map(\.outageSeconds) == [1.5])
   }
 
+  @Test func aHostThatIsNotTheBridgeShowsTheSameShards() {
+    var elsewhere = scene.observation(at: monday)
+    elsewhere.bridge?.view.role = .none
+    elsewhere.bridge?.servers = []
+    #expect(ShardRow.rows(of: elsewhere) == monitor.shards)
+    #expect(monitor.shards.map(\.players) == [12] && monitor.shards.map(\.standbys) == [[host(3)]])
+  }
+
   @Test mutating func isFoundBetweenTwoPolls() {
     (scene.owner, scene.epoch, scene.failedOver, scene.serving) = (3, 2, true, (3, 2))
     #expect(monitor.see(scene, at: 1).map(\.event) == [.failover])

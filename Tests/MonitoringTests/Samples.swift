@@ -43,6 +43,7 @@ struct Scene {
       name: "prontera", maps: ["prontera"], state: .acting, epoch: epoch, owner: host(owner), copies: [host(owner)],
       learners: [], wanted: 1, pinned: nil, why: nil)
     shard.failedOver = failedOver
+    (shard.players, shard.standbys) = (12, [host(3)])
     let server = BridgeReply.MapServer(
       shard: "prontera", host: host(serving?.host ?? owner), state: serving == nil ? .missing : .serving,
       epoch: serving?.epoch ?? epoch, players: 12, maps: 1)

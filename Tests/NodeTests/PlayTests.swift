@@ -20,6 +20,19 @@ extension NodeTests {
       others = saved
     }
 
+    private func expectSameCensus(_ lab: Lab, of town: String) {
+      var shards: [MapsReply.Shard?] = []
+      let agree = LabClock.wait(upTo: 30, every: 0.2) {
+        shards = lab.members.map { member in
+          (lab.ask(member, .shards(.maps), within: 5) as MapsReply?)?.shards.first { $0.maps.contains(town) }
+        }
+        return shards.allSatisfy {
+          $0?.players == PlayTests.players && $0?.standbys?.isEmpty == false && $0?.standbys == shards[0]?.standbys
+        }
+      }
+      #expect(agree, "\(shards)")
+    }
+
     @Test("map-servers killed sixteen times and hosts four times under fifty players: all with a living door stay")
     func twentyFailovers() async throws {
       try await onOwnThread {
@@ -48,6 +61,9 @@ extension NodeTests {
           }
           #expect(
             seen != nil && drill?.output.contains("all 50 players played on") == true, "\(String(describing: drill))")
+          let history: DrillsReply? = lab.ask(lab.members[0], .service(DrillHistoryRequest()), within: 5)
+          #expect(history?.drills.last?.silence?.measured == PlayTests.players, "\(String(describing: history))")
+          expectSameCensus(lab, of: town)
           let report = try play.stopPlayers()
           #expect(report.disconnected == 0 && report.playing == PlayTests.players, "\(report)")
           expectAllSaved(play, report, others: &saved)

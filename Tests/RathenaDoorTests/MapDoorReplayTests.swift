@@ -78,7 +78,8 @@ struct MapDoorReplayTests {
     rig.handle(.serverClosed)
     #expect(rig.reports.last == Rig.question(.lost, "prontera", 150, 180, from: Self.a))
     #expect(rig.end == nil && rig.serverCloses == 2 && rig.opened == [Self.a, Self.b, Self.a])
-    #expect(rig.events.count == 5 && rig.door.counters.reentries == 2 && rig.door.counters.unknownPackets == 0)
+    #expect(rig.events.count { $0 == .answered } == 2, "once for each re-entry, and not for the login")
+    #expect(rig.events.count == 7 && rig.door.counters.reentries == 2 && rig.door.counters.unknownPackets == 0)
 
     let stays = [try Self.stay(3, 0), try Self.stay(4, 0), try Self.stay(3, 2)]
     // Each map-server hears the first packet that the first one heard, and all else but that.

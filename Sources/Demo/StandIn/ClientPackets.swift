@@ -47,6 +47,7 @@ enum ClientPacket {
   static let changeServer: UInt16 = 0x0ac7
   static let restarts: UInt16 = 0x00b3
   static let quits: UInt16 = 0x018b
+  static let initialStatus: UInt16 = 0x00bd
   static let largeValue: UInt16 = 0x00b1
   static let inventoryBegins: UInt16 = 0x0b08
   static let inventoryItems: UInt16 = 0x0b09

@@ -39,7 +39,8 @@ final class Services: ShellServices {
     reporter.queryRates = { sql.queryRates }
     mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
     deploy.becameReady = { [unowned reporter] in reporter.reportToSteward() }
-    let placement = PlacementService(shell, orders: orders, controlWaits: waits)
+    let census = CensusService(shell)
+    let placement = PlacementService(shell, orders: orders, controlWaits: waits, census: census)
     let drains = OrderService(shell, orders: orders, placement: placement, reporter: reporter, mapServers: mapServers)
     let shards = ShardService(shell, placement: placement, orders: drains)
     let rating = RatingService(shell, attendance: parts.attendance, records: parts.records)
@@ -60,7 +61,7 @@ final class Services: ShellServices {
       tree, site, mapServers,
       extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
-      limits,
+      limits, DrillStopwatch(shell), census,
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell, rollback: rollback), sql,
       ShopUploader(shell), ShopPublisher(shell), saves, TablePublisher(shell),
       TableFollower(shell, mapServers: mapServers),
@@ -70,7 +71,8 @@ final class Services: ShellServices {
       BackupService(shell), BottleneckService(shell), home, HomeEnrolment(shell, home: home),
     ]
     routes = ControlDesk.Routes(
-      status: StatusService(shell, placement: placement, worlds: worlds, extensions: extensions, sources: all),
+      status: StatusService(
+        shell, placement: placement, census: census, worlds: worlds, extensions: extensions, sources: all),
       members: MembersService(shell, placement: placement, machines: machine, rating: rating), doctor: doctor,
       shards: shards, worlds: WorldService(shell, voters: voters, deploy: deploy), voters: voters,
       takeovers: TakeoverService(shell, placement: placement, waits: waits), bridge: bridge, firewall: firewall)

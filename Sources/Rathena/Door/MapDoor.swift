@@ -375,7 +375,9 @@ package struct MapDoor {
     switch packet.command {
     case ClientPacket.accepted where phase == .entering: enterWorld(now: now, into: &effects)
     case ClientPacket.mapChange: isLoading = true
-    case ClientPacket.initialStatus: isRepeatingLogin = false
+    case ClientPacket.initialStatus where isRepeatingLogin:
+      isRepeatingLogin = false
+      effects.events.append(.answered)
     case ClientPacket.openWindow where isRepeatingLogin: return (try? packet.u8(at: 2)) != ClientPacket.attendanceWindow
     case ClientPacket.quitAnswer: if (try? packet.u16(at: 2)) == 0 { isLeaving = true }
     case ClientPacket.charSelectAnswer: isLeaving = true

@@ -78,6 +78,8 @@ package enum MapDoorEvent: Hashable, Sendable {
   case limbo(LimboCause, silence: UInt64)
   /// He is served again, after so many nanoseconds.
   case reentered(LimboCause, after: UInt64)
+  /// After a re-entry, the client has loaded the map and the new map-server has answered it.
+  case answered
   /// A packet that the client's version does not have: from here on bytes pass as they come, and he cannot be re-entered.
   case opaque(FrameFault)
   /// He fights: his map-server would keep him, so he leaves it later.

@@ -40,6 +40,9 @@ struct OperatorTests {
         let reply: DrillReply = try mesh.home.control(json: ["drill", "run", "--shard", shard])
         Report.note("\(shard): \(reply.drill.sentence)")
         guard reply.drill.players > 0 else { throw LabError("the drill of \(shard) has met no player") }
+        guard reply.drill.silence?.measured == reply.drill.players else {
+          throw LabError("the doors have not reported all players: \(reply.drill)")
+        }
       }
       try game.meshed.awaitAnswers()
       let after = try players.map(OperatorTests.describe)

@@ -1,7 +1,8 @@
 import Control
 import HostReports
+import Wire
 
-/// A map-server's output, a host's upload and the bridge's measures.
+/// A map-server's output, a host's upload, a door's report on a drill, and the bridge's measures and census.
 enum HostReportsFuzz {
   private static let now: Timestamp = Timestamp(seconds: 1_800_000_000)
   private static let output: [UInt8] = Array(
@@ -10,6 +11,10 @@ enum HostReportsFuzz {
 
   static var seeds: [[UInt8]] {
     [output, upload(of: output).bytes, JSONLine.encode(MeasureList([CrashMeasure(id: 1, shard: "s", since: now)]))]
+      + [
+        ShardCensus([ShardID(rawValue: 1): .init(players: 3, standbys: [HostID(rawValue: 2)])]).bytes,
+        [1, 0, 0, 0, 9, 0, 0, 0],
+      ]
   }
 
   private static func upload(of output: [UInt8]) -> Upload {
@@ -24,6 +29,8 @@ enum HostReportsFuzz {
   static func run(_ input: UnsafeRawBufferPointer) {
     let (bytes, host) = (Array(input), HostName(id: "1", name: "h"))
     keep(JSONLine.decode(MeasureList.self, from: bytes)?.file(of: "s").isEmpty == true ? 1 : 0)
+    if let census = ShardCensus(bytes: bytes) { precondition(ShardCensus(bytes: census.bytes) == census) }
+    if let report = DrillAnswers.Report(bytes) { precondition(DrillAnswers.Report(report.bytes) == report) }
     var (gate, console, crashes) = (UploadGate(), ConsoleBook(at: now), CrashBook())
     let upload = gate.admit(bytes, from: host, trusted: false, at: now) ?? upload(of: bytes)
     for _ in 0..<2 {

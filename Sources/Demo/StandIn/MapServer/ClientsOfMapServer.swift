@@ -259,7 +259,7 @@ extension StockMapServer {
   mutating func showWorldWhenReady(_ account: UInt32, into effects: inout PartEffects) {
     guard let player = players[account], player.waitsForMap, player.missingStorage.isEmpty else { return }
     players[account]?.waitsForMap = false
-    showOwned(account, into: &effects)
+    showOwned(account, isLogin: !player.hasStatusChanges, into: &effects)
     guard !player.hasStatusChanges else { return }
     players[account]?.hasStatusChanges = true
     let ids = player.character.player
@@ -270,11 +270,11 @@ extension StockMapServer {
     }
   }
 
-  /// Zeny and inventory.
-  private func showOwned(_ account: UInt32, into effects: inout PartEffects) {
+  /// Zeny and inventory, and at a login the status.
+  private func showOwned(_ account: UInt32, isLogin: Bool = false, into effects: inout PartEffects) {
     guard let player = players[account], let connection = player.connection else { return }
     let items = player.character.items
-    effects.send(connection, 8 + 6 + 39 + 4) {
+    effects.send(connection, 8 + 6 + 39 + 4 + 44) {
       $0.u16(ClientPacket.largeValue)
       $0.u16(ClientPacket.zeny)
       $0.u32(player.character.zeny)
@@ -293,6 +293,10 @@ extension StockMapServer {
       }
       $0.u16(ClientPacket.inventoryEnds)
       $0.u16(0)
+      if isLogin {
+        $0.u16(ClientPacket.initialStatus)
+        $0.zeros(42)
+      }
     }
   }
 

@@ -227,7 +227,7 @@ struct RathenaAnnouncer {
       Announcement(
         name: .playerRedirected, level: .info, subject: own,
         text: "account \(account) has resumed at this door\(keptStream ? "" : ", and needs a new map-server")")
-    case .opaque, .movePostponed: nil
+    case .answered, .opaque, .movePostponed: nil
     }
   }
 

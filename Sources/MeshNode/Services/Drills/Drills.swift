@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import Glibc
+import HostReports
 import Logging
 import NodeCore
 import NodeRuntime
@@ -34,12 +35,20 @@ package struct DrillClock: Sendable {
 
 /// Drills at the control socket and by the clock.
 final class DrillService: Service {
+  private struct Run {
+    let start: UInt64
+    var answers: DrillAnswers
+    /// The bridge's part, which ends before the players are answered.
+    var takeover: Drill?
+  }
+
   unowned let shell: Shell
   private let orders: OrderFile
   private let waits: ControlWaits
   /// At a bridge only.
   private let book: DrillBook?
   private var drillClock = DrillClock()
+  private var run: Run?
 
   init(_ shell: Shell, orders: OrderFile, waits: ControlWaits) throws(Fault) {
     self.shell = shell
@@ -50,7 +59,12 @@ final class DrillService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    if case .rathena(.bridge(.drilled(let drill))) = event { noteDrill(drill) }
+    switch event {
+    case .rathena(.bridge(.drilled(let drill))): run?.takeover = drill
+    case .rathena(.bridge(.request(DrillStopwatch.topic, let host, let bytes))):
+      if let report = DrillAnswers.Report(bytes) { run?.answers.note(report, from: host, door: door) }
+    default: break
+    }
   }
 
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
@@ -72,7 +86,7 @@ final class DrillService: Service {
     let shard = try name.map { name throws(Fault) in try place(name).shard }
     try beginDrill(shard)
     let began = at
-    return waits.wait(connection, Drill.limit &+ 2_000_000_000) { [weak self] isLast in
+    return waits.wait(connection, Drill.limit &+ 4_000_000_000) { [weak self] isLast in
       if let drill = self?.book?.entries.last, drill.at >= began { return DrillReply(drill).line() }
       return isLast ? Fault(.drillRefused, ["reason": "this host has ceased to be the bridge meanwhile"]).line() : nil
     }
@@ -80,7 +94,14 @@ final class DrillService: Service {
 
   private func beginDrill(_ shard: ShardID?) throws(Fault) {
     do throws(Drill.Refusal) {
-      gather(.rathena(.drill(try shell.roles.drillTarget(shard))))
+      let reign = try shell.roles.drillTarget(shard)
+      guard run?.takeover == nil else { throw .underWay }
+      let players = shell.roles.multiplexer?.players(of: reign.shard).filter { $0.row?.state == .playing } ?? []
+      run = Run(start: loop.now.monotonic, answers: DrillAnswers(accounts: players.map(\.player.account)))
+      for host in shell.linkedHosts + [identity.host] {
+        gather(.rathena(.reply(topic: DrillStopwatch.topic, to: host, [])))
+      }
+      gather(.rathena(.drill(reign)))
     } catch {
       throw Fault(.drillRefused, ["reason": error.words])
     }
@@ -94,6 +115,7 @@ final class DrillService: Service {
 
   /// Once a second: the day's drill when its minute has come.
   func tick(_ count: UInt64) {
+    endRunIfComplete()
     guard drillClock.isDue(orders.book.drillMinute, at: DrillClock.localMinute), shell.isActiveBridge else {
       return
     }
@@ -107,7 +129,19 @@ final class DrillService: Service {
     }
   }
 
-  private func noteDrill(_ drill: Drill) {
+  private func door(of account: UInt32) -> HostID? {
+    shell.isActiveBridge ? shell.roles.multiplexer?.player(account: account)?.door : nil
+  }
+
+  private func endRunIfComplete() {
+    guard let run, let drill = run.takeover else { return }
+    let silence = run.answers.silence(door: door)
+    guard silence.unanswered == 0 || loop.now.monotonic &- run.start >= Drill.limit else { return }
+    self.run = nil
+    noteDrill(drill, silence)
+  }
+
+  private func noteDrill(_ drill: Drill, _ silence: DrillReport.Silence) {
     let times = drill.times.sorted().map { Double($0) / 1e9 }
     var report = DrillReport(
       at: at, shard: name(of: drill.reign.shard), host: hostName(drill.reign.host), next: drill.next.map(hostName),
@@ -115,6 +149,7 @@ final class DrillService: Service {
       medianSeconds: times.isEmpty ? nil : times[times.count / 2], longestSeconds: times.last,
       oldestSaveSeconds: Double(drill.oldestSave) / 1e9)
     report.savesEveryChange = drill.savesEveryChange
+    report.silence = silence
     book?.append(report)
     tell(
       Announcement(

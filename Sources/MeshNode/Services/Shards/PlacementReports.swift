@@ -1,5 +1,6 @@
 package import Control
 import EventLoop
+import HostReports
 import MapShard
 import NodeCore
 import NodeRuntime
@@ -38,12 +39,14 @@ final class PlacementService: Service {
   unowned let shell: Shell
   private let orders: OrderFile
   private let controlWaits: ControlWaits
+  private let census: CensusService
   private var placementHistory = PlacementHistory()
 
-  init(_ shell: Shell, orders: OrderFile, controlWaits: ControlWaits) {
+  init(_ shell: Shell, orders: OrderFile, controlWaits: ControlWaits, census: CensusService) {
     self.shell = shell
     self.orders = orders
     self.controlWaits = controlWaits
+    self.census = census
   }
 
   func follow(_ event: NodeEvent) {
@@ -91,6 +94,8 @@ final class PlacementService: Service {
     let reason = entry.epoch > .none && entry.reason.beginsReign ? entry.reason : move?.reason
     report.epochReason = reason?.words
     report.failedOver = reason?.isFailure
+    let counted = census.entry(of: shard)
+    (report.players, report.standbys) = (counted?.players, counted?.standbys.map(hostName))
     return report
   }
 

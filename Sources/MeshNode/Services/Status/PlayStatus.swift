@@ -1,5 +1,6 @@
 import Control
 import EventLoop
+import HostReports
 import MapShard
 import NodeCore
 import NodeRuntime
@@ -11,10 +12,12 @@ import WorldData
 final class PlayStatus: Service {
   unowned let shell: Shell
   private let placement: PlacementService
+  private let census: CensusService
 
-  init(_ shell: Shell, placement: PlacementService) {
+  init(_ shell: Shell, placement: PlacementService, census: CensusService) {
     self.shell = shell
     self.placement = placement
+    self.census = census
   }
 
   /// The recent reports of live hosts, and this host's as of now.
@@ -32,7 +35,7 @@ final class PlayStatus: Service {
       let (entry, state, _) = placement.sight(of: shard.id)
       return PlayTally.Shard(
         id: shard.id, name: shard.name.text, owner: entry.owner, members: entry.members.filter(live.contains),
-        isActing: state == .acting || state == .moving)
+        isActing: state == .acting || state == .moving, standbys: census.entry(of: shard.id)?.standbys)
     }
     let doors = live.filter { identity.roster.certificate(of: $0)?.roles.contains(.door) == true }
     return PlayTally(

@@ -11,13 +11,16 @@ package struct PlayTally {
     package let members: [HostID]
     /// As far as this host can see. The owner's report may still say that it is frozen.
     package let isActing: Bool
+    /// As the bridge reports them. They count for the replicas that do not report to this host.
+    package let standbys: [HostID]?
 
-    package init(id: ShardID, name: String, owner: HostID?, members: [HostID], isActing: Bool) {
+    package init(id: ShardID, name: String, owner: HostID?, members: [HostID], isActing: Bool, standbys: [HostID]?) {
       self.id = id
       self.name = name
       self.owner = owner
       self.members = members
       self.isActing = isActing
+      self.standbys = standbys
     }
   }
 
@@ -85,10 +88,12 @@ package struct PlayTally {
   }
 
   private mutating func addStandby(of shard: Shard, _ reports: [HostID: PlayReport]) {
-    let heirs = shard.members.filter { $0 != shard.owner }.map { reports[$0] }
-    if heirs.contains(where: { $0?.shards[shard.id]?.server == .standby }) {
+    let isLoaded: [Bool?] = shard.members.filter { $0 != shard.owner }.map { heir in
+      reports[heir].map { $0.shards[shard.id]?.server == .standby } ?? shard.standbys?.contains(heir)
+    }
+    if isLoaded.contains(true) {
       counts.shardsWithStandby += 1
-    } else if heirs.contains(nil) {
+    } else if isLoaded.contains(nil) {
       counts.shardsUnreported += 1
     } else {
       counts.shardsWithoutStandby += 1

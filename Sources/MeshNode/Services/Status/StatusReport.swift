@@ -22,8 +22,8 @@ final class StatusService: Service {
   private let game: GameFolder
 
   init(
-    _ shell: Shell, placement: PlacementService, worlds: WorldWarnings, extensions: ExtensionReports,
-    sources: [any Service]
+    _ shell: Shell, placement: PlacementService, census: CensusService, worlds: WorldWarnings,
+    extensions: ExtensionReports, sources: [any Service]
   ) {
     self.shell = shell
     self.placement = placement
@@ -31,7 +31,7 @@ final class StatusService: Service {
     self.extensions = extensions
     self.sources = sources
     game = GameFolder(shell.options.nodeDirectory)
-    players = PlayStatus(shell, placement: placement)
+    players = PlayStatus(shell, placement: placement, census: census)
   }
 
   func statusReply() -> StatusReply {

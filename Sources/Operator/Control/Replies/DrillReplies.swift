@@ -1,5 +1,21 @@
 /// How a drill went: a map-server was killed on purpose while people played.
 package struct DrillReport: Codable, Hashable, Sendable {
+  /// The time from the start of the drill until a player's client had loaded the map and was answered again.
+  package struct Silence: Codable, Hashable, Sendable {
+    /// Players whose door has reported that time.
+    package var measured: Int
+    /// Players who still had no answer at the end.
+    package var unanswered: Int
+    package var medianSeconds: Double?
+    package var longestSeconds: Double?
+
+    package init(seconds: [Double], unanswered: Int) {
+      let sorted = seconds.sorted()
+      (measured, self.unanswered) = (sorted.count, unanswered)
+      (medianSeconds, longestSeconds) = (sorted.isEmpty ? nil : sorted[sorted.count / 2], sorted.last)
+    }
+  }
+
   package var at: Timestamp
   package var shard: String
   /// Whose map-server was killed.
@@ -19,6 +35,8 @@ package struct DrillReport: Codable, Hashable, Sendable {
   package var oldestSaveSeconds: Double
   /// True with the extension. An old save then only means that its player was idle.
   package var savesEveryChange: Bool?
+  /// Nil for a drill of an earlier release.
+  package var silence: Silence?
 
   package init(
     at: Timestamp, shard: String, host: HostName, next: HostName?, players: Int, returned: Int, lost: Int,
@@ -40,17 +58,22 @@ package struct DrillReport: Codable, Hashable, Sendable {
   package var sentence: String {
     guard next != nil else { return "the shard has no map-server after a minute" }
     guard players > 0 else { return "nobody was there; another map-server plays" }
-    let longest = longestSeconds.map { " after \(Figures.short($0)) at most" } ?? ""
-    guard returned < players else {
+    let seconds = [longestSeconds, silence?.longestSeconds].compactMap(\.self).max()
+    let longest = seconds.map { " after \(Figures.short($0)) at most" } ?? ""
+    guard playing < players else {
       return "\(players == 1 ? "the only player" : "all \(players) players") played on\(longest)"
     }
     let waiting = players - returned - lost
-    return "\(returned) of \(Plural.of(players, "player")) played on\(longest)"
+    return "\(playing) of \(Plural.of(players, "player")) played on\(playing > 0 ? longest : "")"
       + (lost > 0 ? "; \(lost) left the game" : "")
       + (waiting > 0 ? "; \(waiting) still had no map-server after a minute" : "")
+      + (playing < returned ? "; \(returned - playing) still had no answer after a minute" : "")
   }
 
-  package var health: Health { next == nil ? .unhealthy : returned == players ? .ok : .degraded }
+  /// Those who have a map-server again, without those whom it has not answered.
+  var playing: Int { min(returned, max(0, players - lost - (silence?.unanswered ?? 0))) }
+
+  package var health: Health { next == nil ? .unhealthy : playing == players ? .ok : .degraded }
 }
 
 /// `mesh-ctl drill run`.

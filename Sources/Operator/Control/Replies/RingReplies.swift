@@ -38,6 +38,9 @@ package struct MapsReply: Reply, Hashable {
     /// Why the current epoch began, in words, and whether that was a failure; `nil` if this host has not heard.
     package var epochReason: String?
     package var failedOver: Bool?
+    /// As the serving bridge reports them; `nil` while it does not.
+    package var players: Int?
+    package var standbys: [HostName]?
 
     package init(
       name: String, maps: [String], state: ShardState, epoch: UInt64, owner: HostName?, copies: [HostName],

@@ -15,14 +15,23 @@ package struct DrillScreen {
     var text = verdict(drill)
     text += terminal.field("killed", ["the map-server on \(drill.host.shown)"])
     if let next = drill.next { text += terminal.field("plays now", [next.shown]) }
-    if let median = drill.medianSeconds, let longest = drill.longestSeconds {
-      text += terminal.field("gap", ["median \(Figures.short(median))", "longest \(Figures.short(longest))"])
+    let takeover = DrillScreen.times(drill.medianSeconds, drill.longestSeconds)
+    if !takeover.isEmpty { text += terminal.field("takeover", takeover) }
+    if let silence = drill.silence, drill.playing > 0 {
+      let missing = drill.playing - silence.measured
+      let note = missing > 0 ? ["not measured for \(Plural.of(missing, "player"))"] : []
+      text += terminal.field("no answer", DrillScreen.times(silence.medianSeconds, silence.longestSeconds) + note)
     }
     if drill.players > 0 {
       let periodic = "everyone was saved in the last \(Figures.short(drill.oldestSaveSeconds))"
       text += terminal.field("saves", [drill.savesEveryChange == true ? "made at every change" : periodic])
     }
     return text
+  }
+
+  private static func times(_ median: Double?, _ longest: Double?) -> [String] {
+    guard let median, let longest else { return [] }
+    return ["median \(Figures.short(median))", "longest \(Figures.short(longest))"]
   }
 
   // MARK: history, schedule
@@ -40,7 +49,8 @@ package struct DrillScreen {
     return verdict(reply) + (table.rows.isEmpty ? "" : "\n" + table.text(for: terminal))
   }
 
-  /// Tab-separated: time, shard, killed on, plays now, players, returned, left, median, longest, oldest save (seconds).
+  /// Tab-separated: time, shard, killed on, plays now, players, returned, left, median, longest, oldest save,
+  /// no answer.
   package static func plain(_ reply: DrillsReply, header: Bool = false) -> String {
     DrillScreen(for: Terminal(isTerminal: false)).table(reply).plain(header: header)
   }
@@ -51,7 +61,7 @@ package struct DrillScreen {
       .init(title: "PLAYS NOW", dropRank: 2), .init(title: "PLAYERS", isNumber: true),
       .init(title: "PLAYED ON", isNumber: true), .init(title: "LEFT", isNumber: true, dropRank: 1),
       .init(title: "MEDIAN", isNumber: true, dropRank: 4), .init(title: "LONGEST", isNumber: true),
-      .init(title: "OLDEST SAVE", isNumber: true, dropRank: 5),
+      .init(title: "OLDEST SAVE", isNumber: true, dropRank: 5), .init(title: "NO ANSWER", isNumber: true),
     ])
     table.legend = .drills
     table.rows = reply.drills.map { drill in
@@ -62,6 +72,7 @@ package struct DrillScreen {
         .init(drill.medianSeconds.map(Figures.short)), .init(drill.longestSeconds.map(Figures.short)),
         .init(drill.players > 0 && !(terminal.isTerminal && drill.savesEveryChange == true)
           ? Figures.short(drill.oldestSaveSeconds) : nil),
+        .init(drill.silence?.longestSeconds.map(Figures.short)),
       ]
     }
     return table

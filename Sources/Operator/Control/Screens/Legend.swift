@@ -63,8 +63,9 @@ extension Legend {
     "shared": "logs directly into your database", "limited": "has reached its daily limit", "silent": "does not report",
   ])
   static let drills: Legend = Legend([
-    "PLAYED ON": "players who stayed connected", "MEDIAN": "typical wait", "LONGEST": "longest wait",
-    "OLDEST SAVE": "longest time since a player was saved",
+    "PLAYED ON": "players who stayed connected", "MEDIAN": "typical wait for a map-server",
+    "LONGEST": "longest wait for a map-server", "OLDEST SAVE": "longest time since a player was saved",
+    "NO ANSWER": "longest time until a player could play again",
   ])
   static let home: Legend = Legend([
     "WRITES": "transactions that the database lacks", "LAG": "age of the oldest missing transaction",

@@ -9,7 +9,7 @@ package struct ShardRow: Encodable, Hashable, Sendable {
   package var maps: Int
   package var replicas: Int
   package var replicasWanted: Int
-  /// Only the active bridge knows players and standbys.
+  /// Players and standbys are nil while no bridge reports them.
   package var players: Int?
   package var standbys: [HostName]?
   package var why: String?
@@ -43,13 +43,11 @@ package struct ShardRow: Encodable, Hashable, Sendable {
     isServed = shard.state == .acting || shard.state == .moving
     (maps, replicas, replicasWanted) = (shard.maps.count, shard.copies.count, shard.wanted)
     (why, epochReason, failedOver) = (shard.why, shard.epochReason, shard.failedOver)
+    (players, standbys) = (shard.players, shard.standbys)
   }
 
   private mutating func add(_ servers: [BridgeReply.MapServer]) {
-    standbys = servers.filter { $0.state == .standby }.map(\.host)
-    let serving = servers.first { $0.state == .serving && $0.epoch >= epoch }
-    players = serving?.players ?? 0
-    guard let serving else {
+    guard let serving = servers.first(where: { $0.state == .serving && $0.epoch >= epoch }) else {
       isServed = false
       why = why ?? servers.lazy.compactMap(\.why).first ?? "no map-server is in the game"
       return

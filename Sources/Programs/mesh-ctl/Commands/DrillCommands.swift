@@ -22,7 +22,8 @@ struct DrillRunCommand: ParsableCommand {
         mesh-ctl drill run
         mesh-ctl drill run --shard prontera
 
-      Players see one loading screen and lose progress since their last save. The shard must have a standby. Exits \
+      Players see one loading screen and lose progress since their last save. The shard must have a standby. The \
+      result is the time for which players got no answer, including their loading screen. Exits \
       with 3 if a player was disconnected or still waits after a minute, and 4 if the shard has no map-server.
       """)
 
@@ -39,7 +40,7 @@ struct DrillRunCommand: ParsableCommand {
       console.showIfSlow("waiting for the failover")
       // The node answers when everybody plays, or after a minute.
       try client.send(.service(DrillRequest(name: shard)))
-      guard let reply = try client.next(DrillReply.self, within: .seconds(65)) else {
+      guard let reply = try client.next(DrillReply.self, within: .seconds(70)) else {
         throw Fault(.noNode, ["socket": try console.socketPath()], evidence: ["the node closed the connection"])
       }
       let screen = DrillScreen(for: console.terminal)
