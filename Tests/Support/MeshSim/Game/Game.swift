@@ -30,10 +30,9 @@ package struct GameSettings: Sendable {
 
   var players: Int { scenario?.players ?? (isTranscribed ? Transcript.players : kind.players) }
 
-  /// Players move value around instead of gaining it.
+  /// Map-servers have the extension, and players move value around instead of gaining it.
   var isEconomy: Bool { kind == .economy || kind == .moves || hasMail }
   var hasMail: Bool { kind == .mail || kind == .stalls || addsMail }
-  var hasExtension: Bool { isEconomy && kind != .breaks }
 
   func checksDatabase(on machine: Int) -> Bool { hasMail && machine == 0 }
 

@@ -321,7 +321,7 @@ extension Simulation {
     var settings = StockMapServer.Settings()
     settings.maps = wish.maps.compactMap { LinkMapName($0) }
     settings.noSaveMaps = game.noSaveMaps
-    settings.hasExtension = game.settings.hasExtension
+    settings.hasExtension = game.settings.isEconomy
     settings.stampsSaves = true
     settings.address.port = server.port
     // As `MapServerConfiguration` has them.

@@ -308,7 +308,7 @@ extension Simulation {
   }
 
   private func words(_ maps: [LinkMapName], _ settings: GameSettings, _ chance: inout Chance) -> String {
-    if settings.hasMail { return MailPlan.words(maps, settings, &chance) }
+    if settings.hasMail { return MailPlan.words(maps, players: settings.players, &chance) }
     if settings.isEconomy { return Economy.words(maps, &chance) }
     return switch chance.below(10) {
     case 0, 1: Economy.warp(maps, &chance)

@@ -21,12 +21,11 @@ enum MailPlan {
       resentAtOnce: 1 << (10 + chance.below(8)))
   }
 
-  static func words(_ maps: [LinkMapName], _ settings: GameSettings, _ chance: inout Chance) -> String {
+  static func words(_ maps: [LinkMapName], players: Int, _ chance: inout Chance) -> String {
     switch chance.below(12) {
     case 0, 1: Economy.warp(maps, &chance)
-    // Without the extension, a move empties the ground.
-    case 2 where settings.hasExtension: Economy.words(maps, &chance)
-    case 3, 4: "@mail Player\(chance.below(settings.players))"
+    case 2: Economy.words(maps, &chance)
+    case 3, 4: "@mail Player\(chance.below(players))"
     case 5: "@mail \(MailPlan.nobody)"
     default: "@collect"
     }
