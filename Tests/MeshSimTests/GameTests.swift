@@ -50,6 +50,13 @@ import Wire
     }
   }
 
+  @Test(arguments: [GameSoak.Kind.breaks, .economy, .moves]) func mailSurvivesTheFaultsOfOtherWorlds(kind: GameSoak.Kind) {
+    for seed in 1...tier(quick: 2, full: 40) as ClosedRange<UInt64> {
+      let result = GameSoak.run(seed: seed, kind: kind, addsMail: true)
+      #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+    }
+  }
+
   @Test(arguments: 1...tier(quick: 2, full: 12) as ClosedRange<UInt64>)
   func withTheExtensionAChangeOfDoorsLogsNobodyOut(seed: UInt64) {
     let span = Nanoseconds.seconds(20)

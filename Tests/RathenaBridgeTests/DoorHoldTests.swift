@@ -172,6 +172,20 @@ extension ReEntryTests {
     #expect(rig.row(player) == nil && rig.upstream.contains(Made.offline(player)) == (state == .crossing))
   }
 
+  @Test("a resent final save from before a re-entry does not end the new stay", arguments: [true, false])
+  func resentFinalSave(isStillThere: Bool) {
+    var rig = Rig.stage(serving: 1)
+    rig.handle(.restore([PresenceRow(player: player, reign: Rig.reign(1))]))
+    Made.users([player]).withUnsafeBytes { rig.handle(.frame($0, StreamID(1), Rig.reign(1).epoch, sequence: 0)) }
+    rig.forget()
+    rig.up(StreamID(1), Rig.reign(1), Made.save(player, final: true))
+    #expect(rig.upstream == [Made.save(player)] && rig.row(player)?.state == .playing)
+    rig.up(StreamID(1), Rig.reign(1), Made.users(isStillThere ? [player] : []))
+    rig.prove()
+    rig.pass(Nanoseconds.seconds(31))
+    #expect((rig.row(player) != nil) == isStillThere && rig.upstream.contains(Made.offline(player)) == !isStillThere)
+  }
+
   @Test("who logs in anew while the next bridge waits for doors need not wait with it")
   func newLogin() {
     var rig = Rig.stage(serving: 1)

@@ -49,6 +49,20 @@ struct ArrivalTests {
     #expect(rig.toBridge.map(\.bytes) == [Made.authRequest(player)] + (isRefused ? [Made.offline(player)] : []))
   }
 
+  @Test("an entry that follows the refusal of a repeated request is set offline")
+  func acceptedAfterALateRefusal() {
+    var rig = HostLinkRig.serving()
+    rig.up(Made.authRequest(player))
+    for input in [HostLinkInput.bridgeClosed, .bridgeOpened] { rig.handle(input) }
+    rig.down(Made.welcome)
+    rig.handle(.resent)
+    rig.up(Made.authRequest(player))
+    rig.down(Made.authRefused(player))
+    rig.forget()
+    rig.down(Made.authAccepted(player))
+    #expect(rig.toBridge.map(\.bytes) == [Made.offline(player)] && rig.link.userCount == 0)
+  }
+
   @Test("a save before the variables does not hide that the map-server has dropped the player")
   func savedBeforeVariables() {
     var rig = entered(steps: 3)

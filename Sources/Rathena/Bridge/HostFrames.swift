@@ -350,7 +350,11 @@ struct HostFrames {
     // A final save from an earlier stay must not end the present one.
     var isPlayingOn = false
     if let row, row.state == .playing {
-      isPlayingOn = sender.stream == nil ? scene.backend.shards.isCurrent(row.reign) : row.reign != sender.reign
+      // A host lists its players before it resends saves to a new bridge, and again after them.
+      let isResent: Bool =
+        !scene.backend.shards[row.reign.shard].isUnlisted && scene.backend.shards[row.reign.shard].unresent != nil
+      isPlayingOn =
+        sender.stream == nil ? scene.backend.shards.isCurrent(row.reign) : row.reign != sender.reign || isResent
     }
     if save.isFinal ? isPlayingOn : isOffline {
       var bytes = [UInt8](frame.bytes)

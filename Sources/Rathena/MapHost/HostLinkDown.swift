@@ -34,6 +34,10 @@ extension HostLink {
     }
   }
 
+  mutating func setOffline(_ player: PlayerKey, into effects: inout HostLinkEffects) {
+    passAgain(written(10) { $0.characterFrame(Command.characterOffline, player) }, into: &effects)
+  }
+
   /// The outbox has sent what it kept: now what was held, and then all goes on at once.
   mutating func resume(into effects: inout HostLinkEffects) {
     guard bridge == .resending else { return }
@@ -75,13 +79,21 @@ extension HostLink {
     case Command.guildStorage: loadGuildStorage(frame, into: &effects)
     case Command.guildStorageSaved: noteQuestionAboutGuildStorage(frame)
     default:
-      guard wasAwaited(frame) else { return swallow() }
+      guard wasAwaited(frame) else {
+        // The refusal of an earlier attempt can pass for this entry's answer. The bridge would wait for a final save.
+        if frame.command == Command.authAccepted, let entry = try? AuthAcceptedFrame(frame, dialect.character.entry),
+          !users.contains(entry.player.account)
+        {
+          setOffline(entry.player, into: &effects)
+        }
+        return swallow()
+      }
       noteAnswer(frame)
       deliver(frame, into: &effects)
       if frame.command == Command.authRefused, let account = try? frame.u32(at: 2),
         let player = arrivals.refuse(account)
       {
-        passAgain(written(10) { $0.characterFrame(Command.characterOffline, player) }, into: &effects)
+        setOffline(player, into: &effects)
       }
     }
   }

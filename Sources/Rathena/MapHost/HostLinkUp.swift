@@ -33,9 +33,7 @@ extension HostLink {
     switch frame.command {
     case Command.keepalive:
       answeredPings = min(pings, answeredPings + 1)
-      for player in arrivals.forgotten(answeredPings: answeredPings) {
-        passAgain(written(10) { $0.characterFrame(Command.characterOffline, player) }, into: &effects)
-      }
+      for player in arrivals.forgotten(answeredPings: answeredPings) { setOffline(player, into: &effects) }
       // Also while the bridge is there: an answer that is lost with it would cost the link.
       counters.answeredHere &+= 1
       effects.toMapServer.append(effects.buffer.store(maximum: 2) { $0.command(Command.keepaliveAnswer) })

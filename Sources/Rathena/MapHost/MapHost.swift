@@ -298,8 +298,10 @@ package struct MapHost {
       return
     }
     // Without a bridge the players cannot be handed over, and their unsaved progress would be lost.
-    guard links.isBridgeThere, let token = handovers.begin(move, epoch) else { return }
+    guard links.isBridgeThere else { return }
+    // Each time, because the next owner ignores this until it has the placement and a replica.
     effects.send(.prepare(shard), toPeer: move.to)
+    guard let token = handovers.begin(move, epoch) else { return }
     effects.sendToBridge(.moving(shard, epoch, to: move.to))
     effects.schedule(
       TimerKind.handover.rawValue, for: .mapHost, subject: shard.rawValue, token: token,
