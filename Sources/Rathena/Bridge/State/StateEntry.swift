@@ -69,7 +69,7 @@ package enum StateEntry: Hashable, Sendable {
     }
   }
 
-  func write(_ settings: MultiplexerSettings) -> StateWrite {
+  package func write(_ settings: MultiplexerSettings) -> StateWrite {
     func entry<Value>(_ key: [UInt8], _ value: Value?, size: Int = 29, _ body: (Value, inout Writer) -> Void)
       -> StateWrite
     {
