@@ -128,12 +128,12 @@ import Wire
     mesh.stored = stored.sorted { $0.key.lexicographicallyPrecedes($1.key) }
 
     var next = BridgeRig { $0 = mesh }
+    save.withUnsafeBytes { next.receive(.left(BridgeRig.reign, by: BridgeRig.reign.epoch, sequence: 1, $0)) }
     next.receive(.caughtUp(BridgeRig.reign.shard, BridgeRig.reign.epoch))
     next.receive(.open(stream: 1, BridgeRig.reign.shard, BridgeRig.reign.epoch, ProcessNumber(1)))
     for frame in [Made.login(LinkAddress(ipv4: 1, port: 1)), Made.mapList(["map2"])] {
       frame.withUnsafeBytes { next.receive(.frame(stream: 1, BridgeRig.reign.epoch, sequence: 0, $0)) }
     }
-    save.withUnsafeBytes { next.receive(.left(BridgeRig.reign, by: BridgeRig.reign.epoch, sequence: 1, $0)) }
     for _ in 1...2 { next.up(Made.users([])) }
     next.down(Made.saveAnswer(player))
     next.bridge.settle(in: next.mesh, into: &next.effects)
