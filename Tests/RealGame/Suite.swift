@@ -302,7 +302,7 @@ struct Suite {
     [
       Suite("crowd-links", .full, plan: { _ in Street.plan }, play: { try NarrowLinkTests($0).play() }),
       Suite("crowd-thousand", .full, plan: { _ in Street.plan }, play: CrowdSuite.playThousand),
-      Suite("crowd-mixed", .full, plan: CrowdSuite.mixedPlan, play: CrowdSuite.playMixed),
+      Suite("crowd-mixed", .full, plan: { _ in CrowdSuite.mixedPlan }, play: CrowdSuite.playMixed),
       Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),
       Suite("home-large", .full) { _ in
         var plan = HomeFaultRun.plan
@@ -336,9 +336,8 @@ struct Suite {
       } play: { game in
         try DatabaseSuite.playOutages(game)
       },
-      Suite("upgrade", .full, plan: UpgradeTests.plan) { game in
-        try UpgradeTests(game: game).play()
-      },
+      Suite("upgrade", .full, plan: { _ in UpgradeTests.plan }, play: { try UpgradeTests(game: $0).play() }),
+      Suite("smoke-mixed", .full, plan: { _ in MixedSmokeGame.plan }, play: { try MixedSmokeGame($0).play() }),
       Suite("released-kill", .full) { _ in
         ReleasedStateSuite.plan
       } play: { game in

@@ -1,5 +1,3 @@
-import MeshLab
-
 /// The extension of version 0.2.0 records the scenes, and the present one restores them.
 enum ReleasedStateSuite {
   /// Those whose state 0.2.0 records.
@@ -16,8 +14,7 @@ enum ReleasedStateSuite {
 
   /// Only the first map-server is the old one, so each disturbance needs a game of its own.
   static func play(_ disturbance: Disturbance, in game: Game) throws {
-    guard let release = game.options.previousRelease else { throw LabError("this suite needs --previous-release") }
-    let cache = try BuildCache(building: release, game.options)
+    let cache = try BuildCache(building: .version020, game.options)
     let root = game.mesh.rathena.tree.root
     try Command.demand(["cp", cache.folder + "/map-server", "\(root)/\(program)"], folder: root)
     let bench = try Bench(game, standbys: 1, firstProgram: program)

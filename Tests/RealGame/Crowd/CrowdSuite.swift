@@ -1,4 +1,3 @@
-import Control
 import MeshLab
 
 /// Compares a crowd's streams, also during an upgrade from 0.2.0, and fills a map-server.
@@ -24,16 +23,15 @@ enum CrowdSuite {
     }
   }
 
-  static func mixedPlan(_ options: RunOptions) -> GamePlan {
+  static var mixedPlan: GamePlan {
     var plan = Street.plan
-    plan.release = options.previousRelease
+    plan.release = .version020
     return plan
   }
 
   /// In the manual's order, home is first and the extension last. In both tests, one door is old and one is new. The
   /// neighbour is the only host of its version, so the crash there also leads to the other version.
   static func playMixed(_ game: Game) throws {
-    guard game.options.previousRelease != nil else { throw LabError("this suite needs --previous-release") }
     let hosts = game.mesh.hosts
     try upgrade(hosts[0], in: game)
     game.record("upgrade", problems: [], expecting: [.bridgeLost])
@@ -46,6 +44,6 @@ enum CrowdSuite {
     try game.loop.wait(for: "all players to leave", every: 0.2) { try game.mesh.players().isEmpty }
     try host.upgrade(to: game.options.release)
     try game.mesh.settle()
-    try game.mesh.wait(for: "`status` to say OK") { (try host.ask(.status) as StatusReply).verdict.health == .ok }
+    try game.mesh.awaitOK(at: host)
   }
 }

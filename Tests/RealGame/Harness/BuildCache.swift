@@ -26,11 +26,11 @@ struct BuildCache {
   }
 
   /// With the extension of an earlier release.
-  init(building release: String, _ options: RunOptions) throws {
+  init(building release: EarlierRelease, _ options: RunOptions) throws {
     var options = options
     // A build removes old builds from its cache.
-    options.cache += release == options.earlierRelease ? "/earlier" : "/previous"
-    options.release = release
+    options.cache += "/" + release.rawValue
+    options.release = try options.folder(of: release)
     try self.init(options)
     // Suites run side by side.
     let lock: Int32 = open(options.cache, O_RDONLY | O_CLOEXEC)

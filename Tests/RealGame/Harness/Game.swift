@@ -38,7 +38,7 @@ final class Game {
     let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try cache())
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
     let plain = plan.hasSingle ? try install(on: network.addMachine("single"), sources: .none, loop: loop) : nil
-    mesh = try Mesh(home, plan: plan, release: plan.release ?? options.release, loop: loop)
+    mesh = try Mesh(home, plan: plan, release: plan.release.map(options.folder) ?? options.release, loop: loop)
     verdicts = VerdictWatch(mesh)
     complaints = Complaints(of: mesh, beside: plain, absent: KnownLine.absent(from: options.tree))
     if plan.release != nil { try mesh.home.copyMeasurements() }
@@ -100,8 +100,7 @@ final class Game {
     }
     Report.note("\(plan.hosts.count) hosts have joined")
     try mesh.settle()
-    // The verdict of an earlier release ignores home's servers.
-    guard plan.release == nil else { return }
+    guard plan.release?.watchesHomeServers ?? true else { return }
     loop.repeating(every: 0.5) { [verdicts] in
       verdicts.look()
       return true

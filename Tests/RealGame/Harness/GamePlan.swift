@@ -22,7 +22,7 @@ struct GamePlan {
   /// Home's tree lacks the extension, so that `setup` installs and builds it.
   var buildsExtension: Bool = false
   /// The hosts begin with this release and its extension, instead of the one under test.
-  var release: String?
+  var release: EarlierRelease?
   /// If false, no single map-server is installed, and the suite must not use `Game.single`.
   var hasSingle: Bool = true
   /// If false, `Mesh.setUp` skips the rehearsal of the shards, and `Mesh.deploy` also the trial on a standby.

@@ -46,8 +46,7 @@ final class Mesh {
       try Files.replace(home.directory + "/shards.txt", with: rules)
       options += ["--shards", home.directory + "/shards.txt"]
     }
-    // The `setup` of earlier releases has neither a rehearsal nor this flag.
-    if plan.release == nil { options = skippingTrial(options) }
+    if plan.release?.hasRehearsal ?? true { options = skippingTrial(options) }
     try home.control(["setup", rathena.tree.root, "--extension", "--yes"] + options + passphrase + settings)
   }
 
@@ -137,6 +136,15 @@ final class Mesh {
 
   func undrain(_ host: Host) throws { try host.control(["undrain"]) }
 
+  /// Installs home's own version of the extension in its tree, and compiles the map-server. A deploy must follow.
+  func rebuildExtension() throws {
+    let root = rathena.tree.root
+    try home.control(["rathena", "write", root, "--extension", "--yes"])
+    _ = try Command.run(["make", "-C", root, "-j2", "map"], folder: home.machine.folder, within: 3_600) {
+      try loop.run(for: 0)
+    }.demand("make")
+  }
+
   // MARK: Faults
 
   func killMapServer(of shard: String) throws { kill(try mapServer(of: shard), SIGKILL) }
@@ -223,9 +231,18 @@ final class Mesh {
   /// shard must be back on its host, because a command that a player types during that move is lost.
   func settle() throws { try wait(for: "a settled mesh") { unready().isEmpty } }
 
-  func wait(for what: String, every interval: Double = 0.25, until isDone: () throws -> Bool) throws {
+  func awaitOK(at host: Host) throws {
+    var verdict: Verdict?
+    try wait(for: "`status` at \(host.name) to say OK instead of \(String(describing: verdict))") {
+      verdict = (try host.ask(.status) as StatusReply).verdict
+      return verdict?.health == .ok
+    }
+  }
+
+  func wait(for what: @autoclosure () -> String, every interval: Double = 0.25, until isDone: () throws -> Bool) throws {
     try loop.wait(
-      for: "\(what) (\(unready().joined(separator: "; ")))", upTo: Mesh.loadingLimit, every: interval, until: isDone)
+      for: "\(what()) (\(unready().joined(separator: "; ")))", upTo: Mesh.loadingLimit, every: interval,
+      until: isDone)
   }
 
   private func unready() -> [String] {

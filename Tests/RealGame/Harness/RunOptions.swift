@@ -6,9 +6,8 @@ import WorldData
 /// What the runner and each suite's process are told.
 struct RunOptions: ParsableArguments {
   @Option(help: "The folder into which the mesh's tarball was unpacked.") var release: String
-  @Option(help: "The same for version 0.1.0 with the extension, for the suite `upgrade`.") var earlierRelease: String?
-  @Option(help: "The same for version 0.2.0, for the suites `crowd-mixed`, `released-kill` and `released-move`.")
-  var previousRelease: String?
+  @Option(help: "A folder in which earlier releases are unpacked, each under the name of its commit.")
+  var earlierReleases: String?
   @Option(help: "A built rAthena tree. Nothing in it changes.") var tree: String
   @Option(help: "A folder for the tree's build with the extension, which later runs reuse.") var cache: String
   @Flag(name: .customLong("full"), help: "Add the long runs.") var isFull: Bool = false
@@ -35,6 +34,12 @@ struct RunOptions: ParsableArguments {
     }
   }
 
+  func folder(of earlier: EarlierRelease) throws -> String {
+    guard let folder = earlierReleases.map({ "\($0)/\(earlier.rawValue)" }), Files.exists(folder + "/bin/mesh-ctl")
+    else { throw LabError("this suite needs the release \(earlier.rawValue) in the folder of --earlier-releases") }
+    return folder
+  }
+
   /// Compiles for some seconds at the first call for a tree.
   func measureTree() throws -> BuildProfile {
     guard let profile = try BuildProbe(root: tree).measure().profile else {
@@ -48,8 +53,7 @@ struct RunOptions: ParsableArguments {
 
   var arguments: [String] {
     ["--release", release, "--tree", tree, "--cache", cache, "--seed", "\(seed)"] + (isFull ? ["--full"] : [])
-      + (earlierRelease.map { ["--earlier-release", $0] } ?? []) + (keep ? ["--keep"] : [])
-      + (previousRelease.map { ["--previous-release", $0] } ?? [])
+      + (earlierReleases.map { ["--earlier-releases", $0] } ?? []) + (keep ? ["--keep"] : [])
       + (only.isEmpty ? [] : ["--only"] + only)
   }
 }

@@ -10,17 +10,16 @@ struct UpgradeTests {
 
   /// A node of 0.1.0 mixes a map-server's two streams within a line. The small world's errors at each start would
   /// therefore differ from those of the single map-server.
-  static func plan(_ options: RunOptions) -> GamePlan {
+  static var plan: GamePlan {
     GamePlan(
       shards: ShardLayout.single, contents: [content], hasWholeWorld: true, startsPlain: true, buildsExtension: true,
-      release: options.earlierRelease, rehearses: true)
+      release: .version010, rehearses: true)
   }
 
   let game: Game
   private var mesh: Mesh { game.mesh }
 
   func play() throws {
-    guard game.options.earlierRelease != nil else { throw LabError("this suite needs --earlier-release") }
     try game.startMesh()
     // `setup` stops the plain map-server, the char-server and the login-server, in this order.
     game.record("switch", problems: [], expecting: [.bridgeLost, .charServerLost])
@@ -45,12 +44,9 @@ struct UpgradeTests {
     }
     game.test("extension") {
       defer { game.meshed.dismissAll() }
-      let (root, shard) = (mesh.rathena.tree.root, try mesh.shard(of: "prontera"))
+      let shard = try mesh.shard(of: "prontera")
       let (player, before) = (try game.meshed.newPlayer(.init(place: .prontera)), try mesh.mapServer(of: shard))
-      try mesh.home.control(["rathena", "write", root, "--extension", "--yes"])
-      _ = try Command.run(["make", "-C", root, "-j2", "map"], folder: mesh.home.machine.folder, within: 3_600) {
-        try game.loop.run(for: 0)
-      }.demand("make")
+      try mesh.rebuildExtension()
       _ = try mesh.deploy().demand("mesh-ctl deploy")
       try mesh.settle()
       guard try mesh.mapServer(of: shard) != before else { throw LabError("the old map-server still serves") }

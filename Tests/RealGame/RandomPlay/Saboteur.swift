@@ -42,8 +42,10 @@ final class Saboteur {
   }
 
   /// Returns when the fault struck, once the mesh has settled again.
-  func cause(_ fault: Fault) throws -> Double {
-    let shard = shards[chance.below(shards.count)]
+  ///
+  /// - Parameter chosen: the shard that is hit, instead of a random one.
+  func cause(_ fault: Fault, on chosen: String? = nil) throws -> Double {
+    let shard = chosen ?? shards[chance.below(shards.count)]
     var time = LabClock.now
     switch fault {
     case .move: try mesh.move(shard)

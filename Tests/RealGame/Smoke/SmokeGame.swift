@@ -16,12 +16,12 @@ struct SmokeGame {
   /// What the servers correctly report when home's servers restart, or another host becomes home.
   private static let changeOfHome: [KnownLine] = KnownLine.lostLinks + [.finalStateUnsent, .doorStalled]
 
+  let rounds: SmokeRounds
+  let shards: [String]
   private let game: Game
   private let homes: ThreeHomes
-  private let rounds: SmokeRounds
   private let saboteur: Saboteur
   private let freezer: Freezer
-  private let shards: [String]
   private var mesh: Mesh { game.mesh }
 
   static func play(_ game: Game) throws {
@@ -30,7 +30,7 @@ struct SmokeGame {
     if game.wants("failover.") { try smoke.playWithFailover() }
   }
 
-  private init(_ game: Game) throws {
+  init(_ game: Game) throws {
     let (economy, homes) = (try Economy(game, playerCount: SmokeGame.playerCount), try ThreeHomes(game))
     (self.game, self.homes, freezer, shards) = (game, homes, Freezer(game: game), economy.towns.map(\.shard))
     rounds = try SmokeRounds(game, economy: economy, doors: homes.doors)
@@ -41,47 +41,45 @@ struct SmokeGame {
 
   private func playWithOneHome() throws {
     if game.wants("move") { try rounds.play("move") { _ in _ = try saboteur.cause(.move) } }
-    if game.wants("crash") { try rounds.play("crash") { _ in _ = try saboteur.cause(.kill) } }
-    if game.wants("deploy") { try rounds.play("deploy") { _ in try deploy() } }
-    if game.wants("backup") { try playBackups() }
+    if game.wants("crash") { try playCrash("crash") }
+    if game.wants("deploy") { try playDeploy("deploy") }
+    if game.wants("backup") { try playBackups("backup") }
     var unharmed = mesh.hosts[1]
     if game.wants("frozen-host") {
       try spreadShards(to: unharmed)
       // A host that was taken for dead gets no shard for a minute.
       if mesh.serving(shards[1]) === unharmed { unharmed = mesh.hosts[2] }
-      try rounds.play("frozen-host", tolerating: [.finalStateUnsent]) { _ in
-        try freezer.freezeOwner(of: shards[1])
-        try mesh.settle()
-      }
+      try playFrozenHost("frozen-host")
     }
     if game.wants("frozen-home") || game.wants("home-node") { try spreadShards(to: unharmed) }
-    if game.wants("frozen-home") {
-      try rounds.play("frozen-home") { _ in
-        try freezer.freezeHome(keeping: shards)
-        try mesh.settle()
-      }
-    }
-    if game.wants("home-node") { try rounds.play("home-node", expecting: [.bridgeLost]) { _ in try killHomeNode() } }
+    if game.wants("frozen-home") { try playFrozenHome("frozen-home") }
+    if game.wants("home-node") { try playKilledHomeNode("home-node") }
   }
 
   /// Afterwards, home serves the first shard and not the second.
-  private func spreadShards(to other: Host) throws {
+  func spreadShards(to other: Host) throws {
     try mesh.move(shards[0], to: mesh.home)
     if mesh.serving(shards[1]) === mesh.home { try mesh.move(shards[1], to: other) }
     try mesh.settle()
   }
 
-  private func deploy() throws {
-    let before = try mesh.world().version
-    _ = try saboteur.cause(.deploy)
-    guard try mesh.world().version > before else { throw LabError("the deploy has published nothing") }
+  func playCrash(_ name: String, of shard: String? = nil) throws {
+    try rounds.play(name) { _ in _ = try saboteur.cause(.kill, on: shard) }
   }
 
-  private func playBackups() throws {
+  func playDeploy(_ name: String) throws {
+    try rounds.play(name) { _ in
+      let before = try mesh.world().version
+      _ = try saboteur.cause(.deploy)
+      guard try mesh.world().version > before else { throw LabError("the deploy has published nothing") }
+    }
+  }
+
+  func playBackups(_ name: String) throws {
     try spreadShards(to: mesh.hosts[1])
     let folder = mesh.home.machine.folder + "/../backups"
     var backups: [BackupReply] = []
-    try rounds.play("backup") { _ in
+    try rounds.play(name) { _ in
       for _ in 0..<SmokeGame.backupCount { backups.append(try mesh.home.control(json: ["backup", folder])) }
     } inspect: {
       try backups.flatMap { backup in
@@ -91,17 +89,34 @@ struct SmokeGame {
     }
   }
 
-  private func killHomeNode() throws {
-    guard let node = mesh.home.node else { throw LabError("home has no node") }
-    kill(node, SIGKILL)
-    try game.loop.wait(for: "the end of home's node", every: 0.1) { mesh.home.node == nil }
-    try mesh.home.startNode()
-    try mesh.settle()
+  /// Freezes the host that serves the second shard.
+  func playFrozenHost(_ name: String) throws {
+    try rounds.play(name, tolerating: [.finalStateUnsent]) { _ in
+      try freezer.freezeOwner(of: shards[1])
+      try mesh.settle()
+    }
+  }
+
+  func playFrozenHome(_ name: String) throws {
+    try rounds.play(name) { _ in
+      try freezer.freezeHome(keeping: shards)
+      try mesh.settle()
+    }
+  }
+
+  func playKilledHomeNode(_ name: String) throws {
+    try rounds.play(name, expecting: [.bridgeLost]) { _ in
+      guard let node = mesh.home.node else { throw LabError("home has no node") }
+      kill(node, SIGKILL)
+      try game.loop.wait(for: "the end of home's node", every: 0.1) { mesh.home.node == nil }
+      try mesh.home.startNode()
+      try mesh.settle()
+    }
   }
 
   // MARK: Failover of home
 
-  private func playWithFailover() throws {
+  func playWithFailover() throws {
     try playOnThreeHomes("failover.enable") { _ in try homes.enable() }
     // A sole bridge goes on writing saves while it is paused. One of three does not.
     if game.wants("failover.pause") {
