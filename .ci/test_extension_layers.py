@@ -11,7 +11,7 @@ PAGE: Path = ROOT / "docs/internals/extension-code.md"
 
 
 def violations(folders: list[str], files: dict[str, str]) -> list[str]:
-    """A file may include from its own folder and from earlier ones. The first folder may not include rAthena."""
+    """A file may include from its own folder and from earlier ones. Only those in `rathena` may include rAthena."""
     found: list[str] = []
     for name, text in files.items():
         folder = os.path.dirname(name)
@@ -21,7 +21,7 @@ def violations(folders: list[str], files: dict[str, str]) -> list[str]:
                 path = os.path.normpath(os.path.join(folder, target))
                 is_allowed = path in files and os.path.dirname(path) in allowed
             else:
-                is_allowed = not target.endswith(".hpp") or (folder != folders[0] and not target.startswith("custom/"))
+                is_allowed = not target.endswith(".hpp") or ("rathena" in folder.split("/") and not target.startswith("custom/"))
             if not is_allowed:
                 found.append(f"{name} may not include {target}")
     return found
@@ -38,12 +38,12 @@ class Layers(unittest.TestCase):
 
     def test_wrong_includes_are_found(self) -> None:
         for name, target, count in [
-            ("high/b.hpp", '"../low/a.hpp"', 0),
-            ("high/b.hpp", "<map/pc.hpp>", 0),
-            ("high/b.hpp", '"absent.hpp"', 1),
-            ("high/b.hpp", "<custom/mesh/low/a.hpp>", 1),
-            ("low/a.hpp", '"../high/b.hpp"', 1),
+            ("rathena/b.hpp", '"../low/a.hpp"', 0),
+            ("rathena/b.hpp", "<map/pc.hpp>", 0),
+            ("rathena/b.hpp", '"absent.hpp"', 1),
+            ("rathena/b.hpp", "<custom/mesh/low/a.hpp>", 1),
+            ("low/a.hpp", '"../rathena/b.hpp"', 1),
             ("low/a.hpp", "<map/pc.hpp>", 1),
         ]:
-            files = {"low/a.hpp": "", "high/b.hpp": "", name: f"#include {target}\n"}
-            self.assertEqual(len(violations(["low", "high"], files)), count, target)
+            files = {"low/a.hpp": "", "rathena/b.hpp": "", name: f"#include {target}\n"}
+            self.assertEqual(len(violations(["low", "rathena"], files)), count, target)

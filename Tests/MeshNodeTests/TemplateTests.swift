@@ -15,7 +15,7 @@ import WorldData
 /// The supervisor, `mesh-sandbox` and the extension's `ForkServer`, around a program that loads no game.
 @Suite struct TemplateTests {
   private static let source = """
-    #include "mesh/fork_server.hpp"
+    #include "mesh/pure/process/fork_server.hpp"
     #include "mesh/version.hpp"
     int main(int, char** words) {
       setvbuf(stdout, nullptr, _IOLBF, 0);

@@ -1,6 +1,6 @@
 #include <random>
 
-#include "../mesh/at_command_table.hpp"
+#include "../mesh/pure/commands/at_command_table.hpp"
 #include "check.hpp"
 #include "fuzz_input.hpp"
 

@@ -1,10 +1,10 @@
-#include "../mesh/crash_notes.hpp"
+#include "../mesh/pure/process/crash_notes.hpp"
 
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#include "../mesh/measures.hpp"
-#include "../mesh/script_lines.hpp"
+#include "../mesh/pure/process/measures.hpp"
+#include "../mesh/pure/scripts/script_lines.hpp"
 #include "check.hpp"
 
 using mesh::CrashNotes;

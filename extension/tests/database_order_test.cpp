@@ -1,4 +1,4 @@
-#include "../mesh/database_order.hpp"
+#include "../mesh/pure/reloads/database_order.hpp"
 
 #include "check.hpp"
 

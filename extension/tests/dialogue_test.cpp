@@ -1,5 +1,5 @@
-#include "../mesh/command_uses.hpp"
-#include "../mesh/dialogue_page.hpp"
+#include "../mesh/pure/players/dialogue_page.hpp"
+#include "../mesh/pure/scripts/command_uses.hpp"
 #include "check.hpp"
 
 namespace {

@@ -1,4 +1,4 @@
-#include "../mesh/echo.hpp"
+#include "../mesh/pure/commands/echo.hpp"
 #include "check.hpp"
 
 using namespace mesh;

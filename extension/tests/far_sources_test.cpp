@@ -1,6 +1,6 @@
-#include "../mesh/far_sources.hpp"
+#include "../mesh/pure/scripts/far_sources.hpp"
 
-#include "../mesh/promised_ids.hpp"
+#include "../mesh/pure/commands/promised_ids.hpp"
 #include "check.hpp"
 
 using namespace mesh;

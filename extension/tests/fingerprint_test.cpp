@@ -1,4 +1,4 @@
-#include "../mesh/fingerprint.hpp"
+#include "../mesh/pure/base/fingerprint.hpp"
 
 #include <set>
 

@@ -1,4 +1,4 @@
-#include "../mesh/fork_request.hpp"
+#include "../mesh/pure/process/fork_request.hpp"
 
 #include "check.hpp"
 

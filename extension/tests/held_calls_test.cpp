@@ -1,4 +1,4 @@
-#include "../mesh/held_calls.hpp"
+#include "../mesh/pure/commands/held_calls.hpp"
 
 #include <set>
 

@@ -1,5 +1,5 @@
 // Answers that follow their player: the bridge's message, the receipt, and duplicates.
-#include "../mesh/kept_answers.hpp"
+#include "../mesh/pure/players/kept_answers.hpp"
 
 #include "check.hpp"
 

@@ -1,4 +1,4 @@
-#include "../mesh/layout_guard.hpp"
+#include "../mesh/pure/process/layout_guard.hpp"
 
 #include <sys/wait.h>
 

@@ -1,4 +1,4 @@
-#include "../mesh/ledger.hpp"
+#include "../mesh/pure/records/ledger.hpp"
 
 #include <random>
 

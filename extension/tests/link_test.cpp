@@ -1,15 +1,15 @@
 // Messages, frames and the decisions that the main loop takes from them.
 #include <set>
 
-#include "../mesh/item_news.hpp"
-#include "../mesh/mail_mark.hpp"
-#include "../mesh/message.hpp"
-#include "../mesh/minutes.hpp"
-#include "../mesh/paid_requests.hpp"
-#include "../mesh/player_key.hpp"
-#include "../mesh/roster.hpp"
-#include "../mesh/sql_statement.hpp"
-#include "../mesh/start_up.hpp"
+#include "../mesh/pure/base/roster.hpp"
+#include "../mesh/pure/players/item_news.hpp"
+#include "../mesh/pure/players/mail_mark.hpp"
+#include "../mesh/pure/players/paid_requests.hpp"
+#include "../mesh/pure/players/player_key.hpp"
+#include "../mesh/pure/records/message.hpp"
+#include "../mesh/pure/scripts/minutes.hpp"
+#include "../mesh/pure/scripts/start_up.hpp"
+#include "../mesh/pure/sql/sql_statement.hpp"
 #include "check.hpp"
 
 using namespace mesh;

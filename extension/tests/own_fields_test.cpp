@@ -1,4 +1,4 @@
-#include "../mesh/own_fields.hpp"
+#include "../mesh/pure/records/own_fields.hpp"
 
 #include "check.hpp"
 

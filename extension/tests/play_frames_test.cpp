@@ -1,5 +1,5 @@
 // The frames of the play link, and a player's waiting input.
-#include "../mesh/play_frames.hpp"
+#include "../mesh/pure/players/play_frames.hpp"
 
 #include "check.hpp"
 

@@ -1,4 +1,4 @@
-#include "../mesh/progress_notes.hpp"
+#include "../mesh/pure/base/progress_notes.hpp"
 
 #include <fcntl.h>
 

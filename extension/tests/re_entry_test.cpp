@@ -1,5 +1,5 @@
-#include "../mesh/seating.hpp"
-#include "../mesh/written_text.hpp"
+#include "../mesh/pure/commands/written_text.hpp"
+#include "../mesh/pure/players/seating.hpp"
 #include "check.hpp"
 
 using namespace mesh;

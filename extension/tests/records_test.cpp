@@ -1,7 +1,7 @@
 // The codec, the store and the restoration of records.
 #include <random>
 
-#include "../mesh/module_list.hpp"
+#include "../mesh/pure/records/module_list.hpp"
 #include "check.hpp"
 #include "fuzz_input.hpp"
 

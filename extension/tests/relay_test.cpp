@@ -1,8 +1,8 @@
-#include "../mesh/relay.hpp"
+#include "../mesh/pure/relay/relay.hpp"
 
 #include <random>
 
-#include "../mesh/replication_marks.hpp"
+#include "../mesh/pure/relay/replication_marks.hpp"
 #include "check.hpp"
 
 using namespace mesh;

@@ -1,4 +1,4 @@
-#include "../mesh/reload_request.hpp"
+#include "../mesh/pure/reloads/reload_request.hpp"
 
 #include <sstream>
 

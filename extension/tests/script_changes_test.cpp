@@ -1,4 +1,4 @@
-#include "../mesh/script_changes.hpp"
+#include "../mesh/pure/reloads/script_changes.hpp"
 
 #include "check.hpp"
 

@@ -1,9 +1,9 @@
-#include "../mesh/script_outlook.hpp"
+#include "../mesh/pure/scripts/script_outlook.hpp"
 
 #include <sstream>
 
-#include "../mesh/event_kind.hpp"
-#include "../mesh/variable_use.hpp"
+#include "../mesh/pure/scripts/event_kind.hpp"
+#include "../mesh/pure/variables/variable_use.hpp"
 #include "check.hpp"
 
 using namespace mesh;

@@ -1,7 +1,7 @@
-#include "../mesh/call_site.hpp"
-#include "../mesh/cell_edits.hpp"
-#include "../mesh/fingerprint.hpp"
-#include "../mesh/renames.hpp"
+#include "../mesh/pure/base/fingerprint.hpp"
+#include "../mesh/pure/scripts/call_site.hpp"
+#include "../mesh/pure/scripts/renames.hpp"
+#include "../mesh/pure/world/cell_edits.hpp"
 #include "check.hpp"
 
 namespace {

@@ -1,4 +1,4 @@
-#include "../mesh/variable_offers.hpp"
+#include "../mesh/pure/variables/variable_offers.hpp"
 #include "check.hpp"
 
 using namespace mesh;

@@ -1,9 +1,9 @@
-#include "../mesh/sql_channel.hpp"
+#include "../mesh/pure/sql/sql_channel.hpp"
 
 #include <random>
 
-#include "../mesh/sql_catch_up.hpp"
-#include "../mesh/sql_marks.hpp"
+#include "../mesh/pure/sql/sql_catch_up.hpp"
+#include "../mesh/pure/sql/sql_marks.hpp"
 #include "check.hpp"
 #include "fuzz_input.hpp"
 

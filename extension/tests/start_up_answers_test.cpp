@@ -1,5 +1,5 @@
-#include "../mesh/map_cache.hpp"
-#include "../mesh/planned_monsters.hpp"
+#include "../mesh/pure/commands/planned_monsters.hpp"
+#include "../mesh/pure/world/map_cache.hpp"
 #include "check.hpp"
 
 using namespace mesh;

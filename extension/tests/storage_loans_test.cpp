@@ -1,4 +1,4 @@
-#include "../mesh/storage_loans.hpp"
+#include "../mesh/pure/players/storage_loans.hpp"
 
 #include "check.hpp"
 

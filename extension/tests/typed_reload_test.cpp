@@ -1,4 +1,4 @@
-#include "../mesh/typed_reload.hpp"
+#include "../mesh/pure/reloads/typed_reload.hpp"
 
 #include "check.hpp"
 

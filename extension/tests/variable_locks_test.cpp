@@ -1,9 +1,9 @@
-#include "../mesh/variable_locks.hpp"
+#include "../mesh/pure/variables/variable_locks.hpp"
 
 #include <deque>
 #include <random>
 
-#include "../mesh/shared_values.hpp"
+#include "../mesh/pure/variables/shared_values.hpp"
 #include "check.hpp"
 
 using namespace mesh;

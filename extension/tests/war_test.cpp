@@ -1,4 +1,4 @@
-#include "../mesh/war.hpp"
+#include "../mesh/pure/world/war.hpp"
 
 #include "check.hpp"
 

@@ -1,9 +1,9 @@
-#include "../mesh/world_changes.hpp"
+#include "../mesh/pure/world/world_changes.hpp"
 
 #include <list>
 
-#include "../mesh/data_change.hpp"
-#include "../mesh/instance_list.hpp"
+#include "../mesh/pure/world/data_change.hpp"
+#include "../mesh/pure/world/instance_list.hpp"
 #include "check.hpp"
 
 using namespace mesh;

@@ -1,4 +1,4 @@
-#include "../mesh/zero_pages.hpp"
+#include "../mesh/pure/process/zero_pages.hpp"
 
 #include <vector>
 

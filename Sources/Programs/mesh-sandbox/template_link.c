@@ -1,5 +1,5 @@
 // The socket of a template map-server, and the request for a fork.
-// extension/mesh/fork_server.hpp is the other side.
+// extension/mesh/pure/process/fork_server.hpp is the other side.
 #define _GNU_SOURCE
 #include "template_link.h"
 

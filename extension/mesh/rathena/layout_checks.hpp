@@ -3,7 +3,7 @@
 
 #include <common/cli.hpp>
 
-#include "../layout_guard.hpp"
+#include "../pure/process/layout_guard.hpp"
 #include "access/private_state.hpp"
 #include "access/wrap.hpp"
 #include "scripts/compiled_script.hpp"

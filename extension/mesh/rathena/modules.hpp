@@ -2,7 +2,7 @@
 // rows do.
 #pragma once
 
-#include "../module_list.hpp"
+#include "../pure/records/module_list.hpp"
 #include "access/context.hpp"
 
 namespace mesh {

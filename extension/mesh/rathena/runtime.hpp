@@ -6,7 +6,7 @@
 
 #include <csignal>
 
-#include "../start_up.hpp"
+#include "../pure/scripts/start_up.hpp"
 #include "access/client_holds.hpp"
 #include "access/link.hpp"
 #include "access/play_link.hpp"

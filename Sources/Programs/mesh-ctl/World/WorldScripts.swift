@@ -57,7 +57,10 @@ struct WorldScripts {
     }
     // The installed extension includes this table only if it can forward calls.
     let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
-    let isExtensionOld = if case .found = read("src/custom/mesh/far_sources.hpp") { false } else { true }
+    // Up to 0.3.0, this header was in the top folder.
+    let isExtensionOld = !["pure/scripts/", ""].contains { folder in
+      if case .found = read("src/custom/mesh/\(folder)far_sources.hpp") { true } else { false }
+    }
     let tables = SideThread<(MonsterDatabase?, SaveFacts), ScriptFailure> { () throws(ScriptFailure) in
       try saved.withCache("tables") { (cache: AnalysisCache) throws(ScriptFailure) -> (MonsterDatabase?, SaveFacts) in
         let saveFacts = try SaveFacts(isRenewal: isRenewal, cache: cache, read: read)

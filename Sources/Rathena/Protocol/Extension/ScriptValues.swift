@@ -1,6 +1,6 @@
 package import Wire
 
-/// A forwarded script command, as `extension/mesh/call.hpp` encodes it.
+/// A forwarded script command, as `extension/mesh/pure/commands/call.hpp` encodes it.
 package struct ScriptCall {
   private static let argumentLimit: Int = 256
   /// The extension accepts no longer text from a volunteer.

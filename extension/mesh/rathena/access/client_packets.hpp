@@ -1,7 +1,7 @@
 // Observes and edits what passes between rAthena and a client.
 #pragma once
 
-#include "../../echo.hpp"
+#include "../../pure/commands/echo.hpp"
 #include "wrap.hpp"
 
 namespace mesh {

@@ -1,13 +1,13 @@
 // What every module shares: the records, warnings, clocks and the state of the process.
 #pragma once
 
-#include "../../containers.hpp"
-#include "../../directory.hpp"
-#include "../../module.hpp"
-#include "../../relay.hpp"
-#include "../../renames.hpp"
-#include "../../scoped_value.hpp"
-#include "../../shared_values.hpp"
+#include "../../pure/base/containers.hpp"
+#include "../../pure/base/scoped_value.hpp"
+#include "../../pure/players/directory.hpp"
+#include "../../pure/records/module.hpp"
+#include "../../pure/relay/relay.hpp"
+#include "../../pure/scripts/renames.hpp"
+#include "../../pure/variables/shared_values.hpp"
 #include "compat.hpp"
 #include "pandas.hpp"
 #include "private_state.hpp"

@@ -1,7 +1,7 @@
 // Hides the debug messages that rAthena prints only because of the mesh.
 #pragma once
 
-#include "../../scoped_value.hpp"
+#include "../../pure/base/scoped_value.hpp"
 #include "headers.hpp"
 
 namespace mesh {

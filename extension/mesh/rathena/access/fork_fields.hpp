@@ -1,7 +1,7 @@
 // The fork's own fields of players and monsters that this build carries.
 #pragma once
 
-#include "../../own_fields.hpp"
+#include "../../pure/records/own_fields.hpp"
 
 // mesh-ctl writes this file if conf/mesh_fields.txt has lines.
 #if __has_include(<custom/mesh/carried_fields.inc>)

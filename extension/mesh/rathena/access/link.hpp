@@ -6,8 +6,8 @@
 
 #include <cerrno>
 
-#include "../../hook.hpp"
-#include "../../message.hpp"
+#include "../../pure/base/hook.hpp"
+#include "../../pure/records/message.hpp"
 #include "../../version.hpp"
 #include "context.hpp"
 

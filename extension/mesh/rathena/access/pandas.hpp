@@ -1,7 +1,7 @@
 // What Pandas adds to the things that the extension handles. Its operators switch each feature with a macro.
 #pragma once
 
-#include "../../codec.hpp"
+#include "../../pure/base/codec.hpp"
 #include "adapter.hpp"
 
 namespace mesh {

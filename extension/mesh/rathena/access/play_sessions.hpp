@@ -1,8 +1,8 @@
 // rAthena's sessions for the players of the play link, who have no socket of their own.
 #pragma once
 
-#include "../../hook.hpp"
-#include "../../play_frames.hpp"
+#include "../../pure/base/hook.hpp"
+#include "../../pure/players/play_frames.hpp"
 #include "session_numbers.hpp"
 
 extern ParseFunc default_func_parse;

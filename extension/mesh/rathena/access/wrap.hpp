@@ -1,7 +1,7 @@
 // Runs the extension's code around rAthena's script commands, `@` commands and timers.
 #pragma once
 
-#include "../../hook.hpp"
+#include "../../pure/base/hook.hpp"
 #include "access.hpp"
 #include "context.hpp"
 

@@ -1,7 +1,7 @@
 // What the records of teams and queues have in common.
 #pragma once
 
-#include "../../player_key.hpp"
+#include "../../pure/players/player_key.hpp"
 #include "../script_state/script_parts.hpp"
 #include "../scripts/places.hpp"
 

@@ -1,7 +1,7 @@
 // `@channel list` counts the members of all shards.
 #pragma once
 
-#include "../../command_line.hpp"
+#include "../../pure/commands/command_line.hpp"
 #include "../social/channel_definition.hpp"
 #include "command_answers.hpp"
 

@@ -1,7 +1,7 @@
 // Lets `@` commands find the players of other shards, by the rules with which rAthena finds its own.
 #pragma once
 
-#include "../../at_command_table.hpp"
+#include "../../pure/commands/at_command_table.hpp"
 #include "../travel/proxy_player.hpp"
 
 namespace mesh {

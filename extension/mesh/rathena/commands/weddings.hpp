@@ -1,7 +1,7 @@
 // Marries two players of different shards. The partner's shard does its half first.
 #pragma once
 
-#include "../../call.hpp"
+#include "../../pure/commands/call.hpp"
 #include "command_answers.hpp"
 
 namespace mesh {

@@ -1,9 +1,9 @@
 // Finds the packet, frame, timer, script and player that a dying map-server is handling.
 #pragma once
 
-#include "../../crash_notes.hpp"
-#include "../../measures.hpp"
-#include "../../script_lines.hpp"
+#include "../../pure/process/crash_notes.hpp"
+#include "../../pure/process/measures.hpp"
+#include "../../pure/scripts/script_lines.hpp"
 #include "../access/client_holds.hpp"
 #include "../scripts/other_shards.hpp"
 

@@ -1,7 +1,7 @@
 // What one player has open: a dialogue's script and page, a shop, or a trade.
 #pragma once
 
-#include "../../dialogue_page.hpp"
+#include "../../pure/players/dialogue_page.hpp"
 #include "../runs/suspended_runs.hpp"
 #include "possessions.hpp"
 #include "shop_window.hpp"

@@ -1,7 +1,7 @@
 // The record of what a player has open with an NPC: a dialogue, a shop, or both. It also notes an open trade.
 #pragma once
 
-#include "../../player_key.hpp"
+#include "../../pure/players/player_key.hpp"
 #include "../npcs/guest_npcs.hpp"
 #include "../script_state/waiting_scripts.hpp"
 

@@ -1,7 +1,7 @@
 // Continues dialogues, NPC shops and progress bars after a move, a crash, a change of doors and a reload of their file.
 #pragma once
 
-#include "../../player_key.hpp"
+#include "../../pure/players/player_key.hpp"
 #include "../players/session_listeners.hpp"
 #include "../travel/door_changes.hpp"
 #include "edited_scripts.hpp"

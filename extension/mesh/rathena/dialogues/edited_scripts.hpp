@@ -1,7 +1,7 @@
 // Finds out whether a running script differs from the one that a deploy has put on the disk.
 #pragma once
 
-#include "../../reload_request.hpp"
+#include "../../pure/reloads/reload_request.hpp"
 #include "../scripts/npc_directory.hpp"
 #include "../scripts/other_shards.hpp"
 #include "../scripts/outlooks.hpp"

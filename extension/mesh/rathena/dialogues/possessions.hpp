@@ -1,7 +1,7 @@
 // What a player owns, to find out what a dialogue has changed.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../access/context.hpp"
 
 namespace mesh {

@@ -1,8 +1,8 @@
 // Decides whether a class 0 host continues a dialogue that a volunteer may have forged (docs/reference/permits.md).
 #pragma once
 
-#include "../../command_table.hpp"
-#include "../../command_uses.hpp"
+#include "../../pure/commands/command_table.hpp"
+#include "../../pure/scripts/command_uses.hpp"
 #include "dialogue_record.hpp"
 
 namespace mesh {

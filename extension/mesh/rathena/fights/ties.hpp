@@ -1,7 +1,7 @@
 // Units return at different times, so each tie waits here until everything that it names is back.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "attacks.hpp"
 #include "bound_statuses.hpp"
 #include "ground_skills.hpp"

@@ -1,7 +1,7 @@
 // Runs a script command on the shard of its operand, as commands.inc prescribes.
 #pragma once
 
-#include "../../held_calls.hpp"
+#include "../../pure/commands/held_calls.hpp"
 #include "../runs/script_waits.hpp"
 #include "../scripts/call_arguments.hpp"
 #include "../scripts/label_filter.hpp"

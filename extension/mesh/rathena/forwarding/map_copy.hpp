@@ -5,7 +5,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "../../map_cache.hpp"
+#include "../../pure/world/map_cache.hpp"
 #include "../fights/references.hpp"
 #include "../travel/remote_maps.hpp"
 

@@ -1,8 +1,8 @@
 // Finds the shard of the map, NPC or player that a command names.
 #pragma once
 
-#include "../../call.hpp"
-#include "../../command_table.hpp"
+#include "../../pure/commands/call.hpp"
+#include "../../pure/commands/command_table.hpp"
 #include "../maps/far_instances.hpp"
 #include "../npcs/guest_npcs.hpp"
 #include "unit_ids.hpp"

@@ -1,7 +1,7 @@
 // Answers a start-up event's questions about the maps and monsters of other shards, which may not even run yet.
 #pragma once
 
-#include "../../command_table.hpp"
+#include "../../pure/commands/command_table.hpp"
 #include "../travel/databases_with_maps.hpp"
 #include "map_copy.hpp"
 #include "unit_ids.hpp"

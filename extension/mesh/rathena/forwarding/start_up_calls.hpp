@@ -1,7 +1,7 @@
 // Calls that OnInit and other start-up events make to other shards, which may start much earlier or later.
 #pragma once
 
-#include "../../call.hpp"
+#include "../../pure/commands/call.hpp"
 #include "../scripts/other_shards.hpp"
 
 namespace mesh {

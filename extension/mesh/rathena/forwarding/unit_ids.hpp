@@ -1,8 +1,8 @@
 // Gives scripts ids of monsters and maps that mean the same on all shards.
 #pragma once
 
-#include "../../planned_monsters.hpp"
-#include "../../promised_ids.hpp"
+#include "../../pure/commands/planned_monsters.hpp"
+#include "../../pure/commands/promised_ids.hpp"
 #include "../access/debug_messages.hpp"
 #include "../access/seeded_draw.hpp"
 #include "../fights/references.hpp"

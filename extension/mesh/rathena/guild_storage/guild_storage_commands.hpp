@@ -1,7 +1,7 @@
 // Makes script commands and `@` commands wait for the loan of the guild storage that they use.
 #pragma once
 
-#include "../../call.hpp"
+#include "../../pure/commands/call.hpp"
 #include "../runs/script_waits.hpp"
 #include "guild_storages.hpp"
 

@@ -1,7 +1,7 @@
 // Borrows a guild's storage from the bridge for as long as it is used. docs/internals/guild-storage.md has the design.
 #pragma once
 
-#include "../../storage_loans.hpp"
+#include "../../pure/players/storage_loans.hpp"
 #include "../access/private_state.hpp"
 #include "../travel/proxy_player.hpp"
 

@@ -1,7 +1,7 @@
 // Takes a player into an instance of another shard.
 #pragma once
 
-#include "../../instance_list.hpp"
+#include "../../pure/world/instance_list.hpp"
 #include "../maps/far_instances.hpp"
 #include "../travel/departures.hpp"
 #include "instance_owner.hpp"

@@ -1,7 +1,7 @@
 // Publishes this shard's instances, and keeps the lists of the other shards.
 #pragma once
 
-#include "../../instance_list.hpp"
+#include "../../pure/world/instance_list.hpp"
 #include "../maps/far_instances.hpp"
 #include "../scripts/other_shards.hpp"
 #include "instance_owner.hpp"

@@ -1,7 +1,7 @@
 // The character, party, guild or clan that has an instance.
 #pragma once
 
-#include "../../instance_list.hpp"
+#include "../../pure/world/instance_list.hpp"
 #include "../travel/proxy_player.hpp"
 
 namespace mesh {

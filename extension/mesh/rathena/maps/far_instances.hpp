@@ -1,7 +1,7 @@
 // The instances of other shards that this process knows.
 #pragma once
 
-#include "../../text.hpp"
+#include "../../pure/base/text.hpp"
 #include "../access/context.hpp"
 
 namespace mesh {

@@ -1,8 +1,8 @@
 // Instances: their ids, owners, deadlines and maps. What is on the maps has records of its own.
 #pragma once
 
-#include "../../instance_list.hpp"
-#include "../../ledger.hpp"
+#include "../../pure/records/ledger.hpp"
+#include "../../pure/world/instance_list.hpp"
 #include "../scripts/call_arguments.hpp"
 #include "../scripts/npc_directory.hpp"
 #include "far_instances.hpp"

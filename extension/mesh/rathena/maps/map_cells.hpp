@@ -1,8 +1,8 @@
 // Cells and walls that scripts have set.
 #pragma once
 
-#include "../../cell_edits.hpp"
-#include "../../ledger.hpp"
+#include "../../pure/records/ledger.hpp"
+#include "../../pure/world/cell_edits.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/places.hpp"
 

@@ -1,7 +1,7 @@
 // Map flags that differ from the loaded scripts, including PvP, GvG and weather.
 #pragma once
 
-#include "../../ledger.hpp"
+#include "../../pure/records/ledger.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/script_values.hpp"
 

@@ -2,7 +2,7 @@
 // map flags have their own records.
 #pragma once
 
-#include "../../war.hpp"
+#include "../../pure/world/war.hpp"
 #include "../access/wrap.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // The value of a boss record or a monster record.
 #pragma once
 
-#include "../../text.hpp"
+#include "../../pure/base/text.hpp"
 #include "../access/fork_fields.hpp"
 #include "../access/item_codec.hpp"
 #include "../fights/references.hpp"

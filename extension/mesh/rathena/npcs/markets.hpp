@@ -1,8 +1,8 @@
 // The stock of markets and barter shops. rAthena keeps it in tables, which the next host may not share.
 #pragma once
 
-#include "../../fingerprint.hpp"
-#include "../../ledger.hpp"
+#include "../../pure/base/fingerprint.hpp"
+#include "../../pure/records/ledger.hpp"
 #include "../scripts/npc_directory.hpp"
 #include "../scripts/npc_goods.hpp"
 

@@ -1,7 +1,7 @@
 // An NPC's timer. It keeps running while no map-server does, and overdue labels then fire in order.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../scripts/ambient_timer.hpp"
 
 namespace mesh {

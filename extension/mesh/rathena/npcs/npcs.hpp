@@ -1,7 +1,7 @@
 // Finds the NPCs that have changed, and keeps a record for each aspect that differs from the loaded script.
 #pragma once
 
-#include "../../ledger.hpp"
+#include "../../pure/records/ledger.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/linked_files.hpp"
 #include "../scripts/npc_goods.hpp"

@@ -3,9 +3,9 @@
 
 #include <cstring>
 
-#include "../../fingerprint.hpp"
-#include "../../item_news.hpp"
-#include "../../roster.hpp"
+#include "../../pure/base/fingerprint.hpp"
+#include "../../pure/base/roster.hpp"
+#include "../../pure/players/item_news.hpp"
 #include "../access/wrap.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // A player's place in a chat room or in an NPC's waiting room.
 #pragma once
 
-#include "../../seating.hpp"
+#include "../../pure/players/seating.hpp"
 #include "../scripts/places.hpp"
 #include "../scripts/script_values.hpp"
 

@@ -1,7 +1,7 @@
 // What a pet, a homunculus, a mercenary or an elemental has beyond its save.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../fights/references.hpp"
 #include "../fights/unit_condition.hpp"
 #include "../scripts/places.hpp"

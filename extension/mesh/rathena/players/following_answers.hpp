@@ -1,7 +1,7 @@
 // Gives players the answers with value that the bridge keeps for them, wherever they made the request.
 #pragma once
 
-#include "../../kept_answers.hpp"
+#include "../../pure/players/kept_answers.hpp"
 #include "../access/link.hpp"
 #include "../travel/departures.hpp"
 #include "answer_fit.hpp"

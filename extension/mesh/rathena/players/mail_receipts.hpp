@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "../../mail_mark.hpp"
+#include "../../pure/players/mail_mark.hpp"
 #include "../access/client_holds.hpp"
 #include "../access/link.hpp"
 

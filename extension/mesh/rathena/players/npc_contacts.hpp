@@ -1,7 +1,7 @@
 // The NPCs that a player has touched, and those that a script has cloaked or uncloaked for this player alone.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../scripts/places.hpp"
 
 namespace mesh {

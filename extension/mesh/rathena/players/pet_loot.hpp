@@ -1,7 +1,7 @@
 // The items that a pet has picked up. rAthena saves them nowhere.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../access/item_codec.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // What a player has in the map-server beyond the character's save: the value of a player record.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "companion_state.hpp"
 #include "player_traces.hpp"
 

@@ -1,7 +1,7 @@
 // What recent play has left on a player: delays, idle times, the last kill, and triggered bonuses of equipment.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../access/context.hpp"
 
 namespace mesh {

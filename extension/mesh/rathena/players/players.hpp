@@ -1,8 +1,8 @@
 // Keeps a record for each player, and gives it back when the same login re-enters after a failover.
 #pragma once
 
-#include "../../player_key.hpp"
-#include "../../roster.hpp"
+#include "../../pure/base/roster.hpp"
+#include "../../pure/players/player_key.hpp"
 #include "player_state.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // Hides from scripts and from the player that a map was loaded again, although the player never left it.
 #pragma once
 
-#include "../../written_text.hpp"
+#include "../../pure/commands/written_text.hpp"
 #include "../access/event_gate.hpp"
 #include "../social/channel_definition.hpp"
 #include "stay.hpp"

@@ -1,7 +1,7 @@
 // A captcha that a player has yet to answer.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../access/context.hpp"
 #include "session_source.hpp"
 

@@ -1,7 +1,7 @@
 // The part of a session that lives in other objects: ties, summoned monsters and a pet's loot.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../access/context.hpp"
 #include "session_source.hpp"
 

@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "../travel/departures.hpp"
 #include "session_source.hpp"
 

@@ -3,8 +3,8 @@
 
 #include <common/cli.hpp>
 
-#include "../../database_order.hpp"
-#include "../../progress_notes.hpp"
+#include "../../pure/base/progress_notes.hpp"
+#include "../../pure/reloads/database_order.hpp"
 #include "../scripts/npc_goods.hpp"
 
 namespace mesh {

@@ -3,8 +3,8 @@
 
 #include <sstream>
 
-#include "../../progress_notes.hpp"
-#include "../../reload_request.hpp"
+#include "../../pure/base/progress_notes.hpp"
+#include "../../pure/reloads/reload_request.hpp"
 #include "../dialogues/dialogues.hpp"
 #include "../runs/suspended_runs.hpp"
 #include "../script_state/script_parts.hpp"

@@ -3,9 +3,9 @@
 
 #include <filesystem>
 
-#include "../../at_command_table.hpp"
-#include "../../progress_notes.hpp"
-#include "../../typed_reload.hpp"
+#include "../../pure/base/progress_notes.hpp"
+#include "../../pure/commands/at_command_table.hpp"
+#include "../../pure/reloads/typed_reload.hpp"
 #include "../scripts/other_shards.hpp"
 #include "../world/changed_data.hpp"
 

@@ -1,7 +1,7 @@
 // Exchanges the functions of reloaded files. rAthena would free them under the scripts that are running them.
 #pragma once
 
-#include "../../script_changes.hpp"
+#include "../../pure/reloads/script_changes.hpp"
 #include "../scripts/outlooks.hpp"
 
 namespace mesh {

@@ -1,9 +1,9 @@
 // One run of a script: from its start or waking until it ends, sleeps, or waits for input.
 #pragma once
 
-#include "../../event_kind.hpp"
-#include "../../sql_catch_up.hpp"
-#include "../../variable_use.hpp"
+#include "../../pure/scripts/event_kind.hpp"
+#include "../../pure/sql/sql_catch_up.hpp"
+#include "../../pure/variables/variable_use.hpp"
 #include "../scripts/outlooks.hpp"
 
 namespace mesh {

@@ -6,7 +6,7 @@
 
 #include <cerrno>
 
-#include "../../sql_channel.hpp"
+#include "../../pure/sql/sql_channel.hpp"
 #include "../access/session_numbers.hpp"
 #include "../scripts/other_shards.hpp"
 

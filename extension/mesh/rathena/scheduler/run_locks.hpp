@@ -1,7 +1,7 @@
 // The variables that runs have reserved: against other runs of this shard, and against other shards.
 #pragma once
 
-#include "../../variable_locks.hpp"
+#include "../../pure/variables/variable_locks.hpp"
 #include "../runs/script_runs.hpp"
 #include "../variables/shared_variables.hpp"
 

@@ -1,7 +1,7 @@
 // Applies `VariableUse` to rAthena's scripts, and remembers the results.
 #pragma once
 
-#include "../../variable_use.hpp"
+#include "../../pure/variables/variable_use.hpp"
 #include "../runs/script_run.hpp"
 
 namespace mesh {

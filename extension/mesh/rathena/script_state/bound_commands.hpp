@@ -1,7 +1,7 @@
 // `@` commands that scripts have bound to their events.
 #pragma once
 
-#include "../../ledger.hpp"
+#include "../../pure/records/ledger.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/places.hpp"
 

@@ -1,7 +1,7 @@
 // Runs OnClock, OnMinute, OnHour, OnDay and weekday events exactly once, even if the minute turns during a failover.
 #pragma once
 
-#include "../../minutes.hpp"
+#include "../../pure/scripts/minutes.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/label_filter.hpp"
 

@@ -1,7 +1,7 @@
 // Scripts that wait in `sleep`, `sleep2`, `progressbar_npc` or Pandas' `sleep3`.
 #pragma once
 
-#include "../../ledger.hpp"
+#include "../../pure/records/ledger.hpp"
 #include "../access/wrap.hpp"
 #include "../npcs/npc_timer.hpp"
 #include "../scripts/npc_directory.hpp"

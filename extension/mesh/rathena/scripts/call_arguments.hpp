@@ -1,8 +1,8 @@
 // Moves the arguments and results of a call between a script's stack and their form on the relay.
 #pragma once
 
-#include "../../call.hpp"
-#include "../../planned_monsters.hpp"
+#include "../../pure/commands/call.hpp"
+#include "../../pure/commands/planned_monsters.hpp"
 #include "other_shards.hpp"
 
 namespace mesh {

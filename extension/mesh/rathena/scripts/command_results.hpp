@@ -1,7 +1,7 @@
 // The global variables in which rAthena returns a command's result, such as `$@partymemberaid`.
 #pragma once
 
-#include "../../script_outlook.hpp"
+#include "../../pure/scripts/script_outlook.hpp"
 #include "variable_table.hpp"
 
 namespace mesh {

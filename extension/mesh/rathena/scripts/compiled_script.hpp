@@ -1,8 +1,8 @@
 // Reads rAthena's compiled form of a script.
 #pragma once
 
-#include "../../call_site.hpp"
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
+#include "../../pure/scripts/call_site.hpp"
 #include "script_values.hpp"
 
 namespace mesh {

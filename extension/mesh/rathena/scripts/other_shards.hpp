@@ -1,9 +1,9 @@
 // What this map-server knows about the maps and NPCs of other shards.
 #pragma once
 
-#include "../../far_sources.hpp"
-#include "../../fingerprint.hpp"
-#include "../../npc_index.hpp"
+#include "../../pure/base/fingerprint.hpp"
+#include "../../pure/scripts/far_sources.hpp"
+#include "../../pure/scripts/npc_index.hpp"
 #include "../access/wrap.hpp"
 #include "npc_goods.hpp"
 #include "script_files.hpp"

@@ -1,7 +1,7 @@
 // Applies `Outlook` to rAthena's scripts, and remembers the results.
 #pragma once
 
-#include "../../script_outlook.hpp"
+#include "../../pure/scripts/script_outlook.hpp"
 #include "compiled_script.hpp"
 #include "other_shards.hpp"
 

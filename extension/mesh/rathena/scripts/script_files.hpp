@@ -6,8 +6,8 @@
 
 #include <cstdio>
 
-#include "../../codec.hpp"
-#include "../../scoped_value.hpp"
+#include "../../pure/base/codec.hpp"
+#include "../../pure/base/scoped_value.hpp"
 #include "../access/adapter.hpp"
 #include "../access/opened_files.hpp"
 

@@ -1,7 +1,7 @@
 // Names and values of script variables in records.
 #pragma once
 
-#include "../../text.hpp"
+#include "../../pure/base/text.hpp"
 #include "places.hpp"
 
 namespace mesh {

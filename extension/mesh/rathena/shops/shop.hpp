@@ -1,8 +1,8 @@
 // A vending shop or buying store: the value of a shop record, and how to open it again.
 #pragma once
 
-#include "../../fingerprint.hpp"
-#include "../../player_key.hpp"
+#include "../../pure/base/fingerprint.hpp"
+#include "../../pure/players/player_key.hpp"
 #include "shop_mod.hpp"
 
 namespace mesh {

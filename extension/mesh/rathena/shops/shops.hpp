@@ -3,7 +3,7 @@
 
 #include <charconv>
 
-#include "../../player_key.hpp"
+#include "../../pure/players/player_key.hpp"
 #include "../players/session_listeners.hpp"
 #include "../scripts/script_values.hpp"
 #include "shop.hpp"

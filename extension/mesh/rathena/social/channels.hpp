@@ -1,7 +1,7 @@
 // Chat channels that span all shards.
 #pragma once
 
-#include "../../command_line.hpp"
+#include "../../pure/commands/command_line.hpp"
 #include "../travel/proxy_player.hpp"
 #include "channel_definition.hpp"
 

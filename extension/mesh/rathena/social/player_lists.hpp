@@ -1,7 +1,7 @@
 // `@who`, `@whogm`, `@users` and their variants, for the players of all shards.
 #pragma once
 
-#include "../../command_line.hpp"
+#include "../../pure/commands/command_line.hpp"
 #include "presence.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // Describes this shard's players to the others, and keeps the directory of theirs.
 #pragma once
 
-#include "../../fingerprint.hpp"
+#include "../../pure/base/fingerprint.hpp"
 #include "friend_notices.hpp"
 #include "party_bookings.hpp"
 #include "party_news.hpp"

@@ -3,9 +3,9 @@
 
 #include <random>
 
-#include "../../fingerprint.hpp"
-#include "../../replication_marks.hpp"
-#include "../../sql_marks.hpp"
+#include "../../pure/base/fingerprint.hpp"
+#include "../../pure/relay/replication_marks.hpp"
+#include "../../pure/sql/sql_marks.hpp"
 #include "../access/seeded_draw.hpp"
 #include "../scheduler/run_scheduler.hpp"
 #include "../script_state/clock_events.hpp"

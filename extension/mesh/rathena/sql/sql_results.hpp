@@ -1,7 +1,7 @@
 // Gives a script the proxy's answer, with the results and console lines of rAthena's own `query_sql`.
 #pragma once
 
-#include "../../sql_channel.hpp"
+#include "../../pure/sql/sql_channel.hpp"
 #include "../scripts/call_arguments.hpp"
 
 namespace mesh {

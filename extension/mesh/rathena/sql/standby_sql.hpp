@@ -1,7 +1,7 @@
 // Keeps the scripts of a standby from writing to the database that the shard's owner is using.
 #pragma once
 
-#include "../../sql_statement.hpp"
+#include "../../pure/sql/sql_statement.hpp"
 #include "../access/debug_messages.hpp"
 #include "../access/wrap.hpp"
 #include "../commands/mapless_npcs.hpp"

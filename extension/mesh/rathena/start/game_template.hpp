@@ -7,9 +7,9 @@
 #include <common/cli.hpp>
 #include <sstream>
 
-#include "../../fork_server.hpp"
-#include "../../scoped_value.hpp"
-#include "../../zero_pages.hpp"
+#include "../../pure/base/scoped_value.hpp"
+#include "../../pure/process/fork_server.hpp"
+#include "../../pure/process/zero_pages.hpp"
 #include "../access/listed_maps.hpp"
 #include "../access/opened_files.hpp"
 #include "../access/spare_sockets.hpp"

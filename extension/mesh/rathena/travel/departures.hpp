@@ -3,7 +3,7 @@
 
 #include <cstring>
 
-#include "../../paid_requests.hpp"
+#include "../../pure/players/paid_requests.hpp"
 #include "../runs/suspended_runs.hpp"
 #include "../scripts/outlooks.hpp"
 #include "remote_maps.hpp"

@@ -1,7 +1,7 @@
 // Limits where a volunteer's scripts may send the players of this shard. A host controls the players on its maps.
 #pragma once
 
-#include "../../call.hpp"
+#include "../../pure/commands/call.hpp"
 #include "proxy_player.hpp"
 
 namespace mesh {

@@ -1,7 +1,7 @@
 // The `.` variables of NPCs and functions, and the `'` variables of instances.
 #pragma once
 
-#include "../../ledger.hpp"
+#include "../../pure/records/ledger.hpp"
 #include "../access/wrap.hpp"
 #include "../scripts/npc_directory.hpp"
 #include "../scripts/npc_goods.hpp"

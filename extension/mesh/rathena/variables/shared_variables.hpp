@@ -1,8 +1,8 @@
 // Shares `$` and `$@` variables, and the `.` variables of code that exists on more than one shard.
 #pragma once
 
-#include "../../ledger.hpp"
-#include "../../variable_offers.hpp"
+#include "../../pure/records/ledger.hpp"
+#include "../../pure/variables/variable_offers.hpp"
 #include "../scripts/other_shards.hpp"
 #include "global_variables.hpp"
 #include "scoped_variables.hpp"

@@ -3,7 +3,7 @@
 
 #include <functional>
 
-#include "../../database_order.hpp"
+#include "../../pure/reloads/database_order.hpp"
 
 namespace mesh {
 

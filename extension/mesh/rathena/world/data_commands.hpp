@@ -1,7 +1,7 @@
 // Notes what script commands and `@` commands do to the battle flags, the drops and the item data.
 #pragma once
 
-#include "../../command_line.hpp"
+#include "../../pure/commands/command_line.hpp"
 #include "changed_data.hpp"
 #include "game_data.hpp"
 

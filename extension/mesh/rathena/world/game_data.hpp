@@ -1,10 +1,10 @@
 // Gives this process the battle flags, drops and item data that the whole game has.
 #pragma once
 
-#include "../../data_change.hpp"
-#include "../../database_order.hpp"
-#include "../../progress_notes.hpp"
-#include "../../world_changes.hpp"
+#include "../../pure/base/progress_notes.hpp"
+#include "../../pure/reloads/database_order.hpp"
+#include "../../pure/world/data_change.hpp"
+#include "../../pure/world/world_changes.hpp"
 #include "../scripts/call_arguments.hpp"
 
 namespace mesh {

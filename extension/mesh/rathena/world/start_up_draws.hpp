@@ -1,7 +1,7 @@
 // Every shard runs the start-up events of NPCs without a map. With the same random numbers, they act as one event.
 #pragma once
 
-#include "../../script_outlook.hpp"
+#include "../../pure/scripts/script_outlook.hpp"
 #include "../access/seeded_draw.hpp"
 #include "../scripts/other_shards.hpp"
 

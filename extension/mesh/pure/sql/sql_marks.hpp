@@ -1,0 +1,50 @@
+// Lets home recognise the statements that a crashed map-server has sent after its last replicated checkpoint.
+#pragma once
+
+#include <algorithm>
+#include <initializer_list>
+
+#include "../records/message.hpp"
+
+namespace mesh {
+
+/// docs/internals/sql-proxy.md specifies the marks. Times are Unix microseconds.
+class SqlMarks {
+ public:
+  /// Ends the catching up of a map-server that never hears from a bridge.
+  static constexpr std::uint64_t catch_up_time = 300'000'000;
+
+  /// `restored` is `time()` at the earlier map-server's checkpoint, or 0. With `is_doubtful`, a volunteer may have chosen it.
+  SqlMarks(std::uint64_t author, std::uint64_t restored, bool is_doubtful, std::uint64_t now)
+      : author_(author),
+        restored_(restored),
+        caught_up_at_(now + catch_up_time),
+        time_(is_doubtful ? now : std::max(restored, now)),
+        is_doubtful_(is_doubtful) {}
+
+  /// No earlier statement has a later time. Belongs in each checkpoint.
+  std::uint64_t time() const { return time_; }
+
+  /// Empty if home would have no use for it. Only a run that `is_overdue` may get the answers of a lost run.
+  std::string next(std::uint64_t source, std::uint64_t minute, bool needs_receipt, bool is_overdue, std::uint64_t now) {
+    if (now >= caught_up_at_) restored_ = 0;
+    const std::uint64_t restored = is_overdue ? restored_ : 0;
+    if (!needs_receipt && restored == 0 && minute == 0) return {};
+    time_ = std::max(time_ + 1, now);
+    std::string mark;
+    for (const std::uint64_t number : {source, author_, time_, restored, minute}) {
+      mark +=
+          little_endian(static_cast<std::uint32_t>(number)) + little_endian(static_cast<std::uint32_t>(number >> 32));
+    }
+    return mark + static_cast<char>(needs_receipt | is_doubtful_ << 1);
+  }
+
+ private:
+  std::uint64_t author_;
+  std::uint64_t restored_;
+  std::uint64_t caught_up_at_;
+  std::uint64_t time_;
+  bool is_doubtful_;
+};
+
+}  // namespace mesh
