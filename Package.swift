@@ -59,6 +59,7 @@ let folders: [String: [String]] = [
   ],
   "Tests/Support": [
     "MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames",
+    "SimulatedInternet",
   ],
   "Tests/Benchmarks": ["mesh-bench"],
 ]
@@ -218,6 +219,7 @@ let package = Package(
         "panels.js", "public.js", "stream.js",
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
     shell("MeshLab", ["Control", "WorldData", "ProcessLaunch", "RathenaTree"]),
+    shell("SimulatedInternet", ["MeshLab"]),
 
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
     // second runs them over sockets.
@@ -272,7 +274,7 @@ let package = Package(
       "mesh-real-game",
       [
         "MeshLab", "Control", "RathenaProtocol", "RathenaMapHost", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData",
-        "GeneratedFrames", "GameFiles",
+        "GeneratedFrames", "GameFiles", "SimulatedInternet",
       ],
       path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c", "results.tsv"]),
 
@@ -342,7 +344,7 @@ let package = Package(
       ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
     tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "three-homes"]),
-    tests("NodeTests", ["MeshLab", "Control", "Summary"]),
+    tests("NodeTests", ["MeshLab", "Control", "Summary", "SimulatedInternet"]),
     tests(
       "MeshNodeTests",
       [

@@ -102,6 +102,7 @@ private let allowedImports: [String: Set<String>] = [
     "HomeFailover", "HomeHost",
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "RathenaTree", "Glibc", "Synchronization"],
+  "SimulatedInternet": ["MeshLab", "Glibc", "Synchronization"],
   "GeneratedFrames": ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"],
   "mesh-bench": [
     "ArgumentParser", "GeneratedFrames", "MeshLab", "Wire", "EventLoop", "Control", "FoundationEssentials", "Glibc",

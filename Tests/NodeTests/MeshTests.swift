@@ -52,7 +52,7 @@ extension NodeTests {
       try await onOwnThread {
         let relay = try LabRelay()
         var options = Lab.Options(binaries: try binaries())
-        options.relay = relay
+        options.relay = relay.port
         options.profile = "lan"
         let lab = try Lab(options)
         defer { lab.stop() }

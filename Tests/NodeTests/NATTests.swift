@@ -1,5 +1,6 @@
 import Control
 import MeshLab
+import SimulatedInternet
 import Testing
 
 extension NodeTests.PlayTests {

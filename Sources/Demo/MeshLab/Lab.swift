@@ -36,8 +36,8 @@ package final class Lab {
     ]
     /// Where nodes get their ports; `nil`: where labs on one machine seldom meet.
     package var ports: ClosedRange<UInt16>?
-    /// All datagrams between nodes go through it.
-    package var relay: LabRelay?
+    /// Returns the port through which others send datagrams to the node at this address and port.
+    package var relay: ((String, UInt16) throws(LabError) -> UInt16)?
     /// Leave the folder (logs, data) after `stop`.
     package var keepsFolder = false
     /// The network that is kept there is started, or a new one is kept there.
@@ -121,7 +121,7 @@ package final class Lab {
     let port = if let kept { kept } else { try ports.take(portsOfHost) }
     let name = "n\(members.count + 1)"
     let member = Member(name: name, folder: folder + "/" + name, port: port, address: options.address)
-    member.relayPort = try options.relay?.port(for: member.address, port)
+    member.relayPort = try options.relay?(member.address, port)
     member.namespace = options.namespace
     members.append(member)
     return member
@@ -183,7 +183,7 @@ package final class Lab {
   package func move(_ member: Member, to address: String) throws(LabError) {
     member.address = address
     member.port = try ports.take(portsOfHost)
-    member.relayPort = try options.relay?.port(for: address, member.port)
+    member.relayPort = try options.relay?(address, member.port)
   }
 
   /// Each map-server needs one, 10,000 above these.

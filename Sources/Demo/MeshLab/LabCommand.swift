@@ -1,19 +1,19 @@
 import Glibc
 
 /// A command that is run to its end with its output kept.
-enum LabCommand {
+package enum LabCommand {
   /// Longer than any command of the lab may take (an admission derives a key from a passphrase, about 1 s).
   static let timeLimit = 180.0
 
   /// Runs a program of the machine, by its name, and demands success.
-  static func demand(_ words: [String], folder: String) throws(LabError) {
+  package static func demand(_ words: [String], folder: String) throws(LabError) {
     let result = try run("/usr/bin/env", words, folder: folder)
     guard result.status == 0 else {
       throw LabError("\(words.joined(separator: " ")) ended with \(result.status): \(result.errors)")
     }
   }
 
-  static func run(_ executable: String, _ arguments: [String], folder: String) throws(LabError) -> Lab.Output {
+  package static func run(_ executable: String, _ arguments: [String], folder: String) throws(LabError) -> Lab.Output {
     let output = folder + "/command.out"
     let errors = folder + "/command.err"
     unlink(output)

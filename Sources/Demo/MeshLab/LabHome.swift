@@ -23,11 +23,11 @@ protocol LabHome: AnyObject {
 }
 
 /// The stand-ins of rAthena: no database, no scripts, a world of four small towns.
-final class StandInHome: LabHome {
+package final class StandInHome: LabHome {
   /// First account of the players; the stand-in takes any.
   private static let firstAccount = 2_000_000
 
-  let root: String
+  package let root: String
   let towns: [String] = LabPlay.maps
   let shards = "per-map"
   let loadingLimit = 30.0
@@ -38,7 +38,7 @@ final class StandInHome: LabHome {
   private var charServer: LabProcess?
 
   /// - Parameter port: of the char-server; the next one is the door's.
-  init(folder: String, binaries: String, port: UInt16, hasExtension: Bool = false) throws(LabError) {
+  package init(folder: String, binaries: String, port: UInt16, hasExtension: Bool = false) throws(LabError) {
     self.folder = folder
     program = binaries + "/mesh-standin"
     root = folder + "/rathena"
@@ -73,5 +73,5 @@ final class StandInHome: LabHome {
   }
 
   func killCharServer() { charServer?.kill() }
-  func stop() { killCharServer() }
+  package func stop() { killCharServer() }
 }

@@ -29,10 +29,14 @@ package final class LabPlay {
   package var rathena: LabRathena? { home as? LabRathena }
   /// The rAthena tree that all hosts share.
   package var root: String { home.root }
+  /// At 127.0.0.1.
+  package var charDoorPort: UInt16 { home.doorPort }
+  /// Until all map-servers have loaded, in seconds.
+  package var loadingLimit: Double { home.loadingLimit }
   let home: any LabHome
   /// For each town, and for the shard of all other maps.
   private var warmStandbys: Int { lab.options.keepsStandbys ? home.towns.count + 1 : 0 }
-  unowned let lab: Lab
+  package unowned let lab: Lab
   private var players: LabProcess?
   private var runs = 0
   private var playersCount = 0
@@ -113,7 +117,7 @@ package final class LabPlay {
   }
 
   /// Of players who have not played yet, when all towns can be played on.
-  func nextLogins() throws(LabError) -> [String] {
+  package func nextLogins() throws(LabError) -> [String] {
     // A char-server sends whose town has no map-server to another one.
     try waitForMapServers(of: home.towns)
     runs += 1
@@ -172,7 +176,7 @@ package final class LabPlay {
     return report
   }
 
-  static func number(_ name: String, in line: Substring) -> Double? {
+  package static func number(_ name: String, in line: Substring) -> Double? {
     guard let end = line.firstRange(of: "\"\(name)\":")?.upperBound else { return nil }
     return Double(line[end...].prefix { $0.isNumber || $0 == "." })
   }

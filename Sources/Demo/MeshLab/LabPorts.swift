@@ -1,4 +1,4 @@
-import Glibc
+package import Glibc
 import Synchronization
 
 /// Gives out ports of 127.0.0.1, each once.
@@ -55,7 +55,7 @@ struct LabPorts {
 }
 
 /// Of IPv4; both in the machine's order of bytes.
-func withSocketAddress<Result>(
+package func withSocketAddress<Result>(
   _ address: UInt32, _ port: UInt16, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Result
 ) -> Result {
   var name = sockaddr_in()

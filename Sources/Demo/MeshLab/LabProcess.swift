@@ -164,7 +164,7 @@ package enum LabFiles {
     }
   }
 
-  static func text(_ path: String) -> String { read(path).map { String(decoding: $0, as: UTF8.self) } ?? "" }
+  package static func text(_ path: String) -> String { read(path).map { String(decoding: $0, as: UTF8.self) } ?? "" }
 
   static func read(_ path: String) -> [UInt8]? {
     let file = open(path, O_RDONLY | O_CLOEXEC)
@@ -180,7 +180,7 @@ package enum LabFiles {
   }
 
   /// A new folder below the system's temporary folder, only for us, until `removeTemporary`.
-  static func temporaryFolder() throws(LabError) -> String {
+  package static func temporaryFolder() throws(LabError) -> String {
     let base = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
     var template = Array((base + "/mesh-lab-XXXXXX").utf8CString)
     return try LabTraces.all.withLock { found throws(LabError) in
@@ -193,7 +193,7 @@ package enum LabFiles {
     }
   }
 
-  static func removeTemporary(_ path: String) {
+  package static func removeTemporary(_ path: String) {
     remove(path)
     _ = LabTraces.all.withLock { $0.folders.remove(path) }
   }

@@ -1,4 +1,4 @@
-import Glibc
+package import Glibc
 import Synchronization
 
 /// Runs `body` on a thread of its own and waits for it without blocking the cooperative pool.
@@ -12,14 +12,14 @@ package func onOwnThread(_ body: @escaping @Sendable () throws -> Void) async th
   }
 }
 
-enum LabThread {
+package enum LabThread {
   private final class Work {
     let body: () -> Void
     init(_ body: @escaping () -> Void) { self.body = body }
   }
 
   /// Whoever starts a thread joins or detaches it. What `body` holds belongs to it until then.
-  static func start(_ body: @escaping () -> Void) throws(LabError) -> pthread_t {
+  package static func start(_ body: @escaping () -> Void) throws(LabError) -> pthread_t {
     let work = Unmanaged.passRetained(Work(body))
     var thread = pthread_t()
     let result = pthread_create(

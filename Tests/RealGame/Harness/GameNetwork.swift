@@ -1,4 +1,5 @@
 import MeshLab
+import SimulatedInternet
 import Synchronization
 
 /// Connects the machines of one game. The suite's process has a network namespace of its own, which leads nowhere else.

@@ -1,5 +1,6 @@
 import Glibc
 import MeshLab
+import SimulatedInternet
 
 /// One computer of a game: a network namespace and a folder.
 final class Machine {

@@ -1,13 +1,14 @@
 import Glibc
+import MeshLab
 
 /// A small file system of its own for a folder of a member, to fill it. Needs root.
-package final class LabDisk {
-  package let folder: String
+final class LabDisk {
+  let folder: String
   private let scratch: String
   private var isMounted = true
 
   /// Mounts `megabytes` of memory over `folder`, which must be empty or not matter; `nil` where that is not possible.
-  package init?(over folder: String, megabytes: Int, scratch: String) {
+  init?(over folder: String, megabytes: Int, scratch: String) {
     self.folder = folder
     self.scratch = scratch
     // The node makes its folders at its first start, which is later.
@@ -24,7 +25,7 @@ package final class LabDisk {
   deinit { remove() }
 
   /// Takes all the room that is left.
-  package func fill() throws(LabError) {
+  func fill() throws(LabError) {
     let file = open(folder + "/ballast", O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
     guard file >= 0 else { throw LabError("no ballast: \(String(cString: strerror(errno)))") }
     defer { close(file) }
@@ -35,10 +36,10 @@ package final class LabDisk {
     guard errno == ENOSPC else { throw LabError("the disk cannot be filled: \(String(cString: strerror(errno)))") }
   }
 
-  package func empty() { unlink(folder + "/ballast") }
+  func empty() { unlink(folder + "/ballast") }
 
   /// After its last user.
-  package func remove() {
+  func remove() {
     guard isMounted else { return }
     isMounted = false
     _ = try? LabCommand.run("/usr/bin/env", ["umount", "--lazy", folder], folder: scratch)

@@ -1,4 +1,5 @@
 import Glibc
+import MeshLab
 import Synchronization
 
 /// Routes IPv4 packets between TUN devices, with delay and loss. It runs in a thread, because many kernels lack netem.

@@ -1,9 +1,10 @@
 import Glibc
+import MeshLab
 import Synchronization
 
 /// A switch for the datagrams of a lab's nodes, which loses some of them. Each node advertises a port of it, so that all
 /// that nodes send to each other comes through here; TCP does not, and a mesh that owns nothing needs none.
-package final class LabRelay {
+final class LabRelay {
   private struct Place: Equatable {
     var address: UInt32
     var port: UInt16
@@ -28,7 +29,7 @@ package final class LabRelay {
   private let shared = Shared()
   private let thread: pthread_t
 
-  package init() throws(LabError) {
+  init() throws(LabError) {
     thread = try LabThread.start { [shared] in LabRelay.run(shared) }
   }
 
@@ -52,7 +53,7 @@ package final class LabRelay {
   }
 
   /// From now on so many of a hundred datagrams that this node sends are lost.
-  package func lose(_ percent: Int, of member: Lab.Member) {
+  func lose(_ percent: Int, of member: Lab.Member) {
     let node = Place(address: UInt32(bigEndian: inet_addr(member.address)), port: member.port)
     shared.ports.withLock { ports in
       for index in ports.indices where ports[index].node == node { ports[index].loss = percent }
@@ -60,7 +61,7 @@ package final class LabRelay {
   }
 
   /// Datagrams that it has lost so far.
-  package var lost: Int { shared.lost.load(ordering: .relaxed) }
+  var lost: Int { shared.lost.load(ordering: .relaxed) }
 
   private static func run(_ shared: Shared) {
     var datagram = [UInt8](repeating: 0, count: 64 << 10)

@@ -1,16 +1,17 @@
 import Control
+import MeshLab
 
 /// How long players wait for answers: through a mesh, or at stock servers without one.
-package struct AnswerTimes: Sendable {
-  package var count = 0
+struct AnswerTimes: Sendable {
+  var count = 0
   /// In seconds.
-  package var median = 0.0
-  package var p99 = 0.0
+  var median = 0.0
+  var p99 = 0.0
   /// Of it, what the latest frames spent in the bridge's process, and 99 of 100 no longer.
-  package var inBridge: Double?
+  var inBridge: Double?
 
   /// What players ask for.
-  package enum Question: String, CaseIterable, Sendable {
+  enum Question: String, CaseIterable, Sendable {
     /// The time of their map-server.
     case mapServer = "idle"
     /// Something that their map-server has to ask the char-server.
@@ -19,12 +20,12 @@ package struct AnswerTimes: Sendable {
 }
 
 /// So many players, each with a question every so many milliseconds.
-package struct AnswerLoad: Sendable {
-  package var players = 20
-  package var interval = 20
-  package var seconds = 15.0
+struct AnswerLoad: Sendable {
+  var players = 20
+  var interval = 20
+  var seconds = 15.0
 
-  package init() {}
+  init() {}
 
   /// - Parameter charServer: port at 127.0.0.1 where clients find the char-server.
   fileprivate func measure(
@@ -50,9 +51,9 @@ package struct AnswerLoad: Sendable {
 
 extension LabPlay {
   /// Through doors, map-servers of the mesh and the bridge.
-  package func answerTimes(_ question: AnswerTimes.Question, _ load: AnswerLoad) throws(LabError) -> AnswerTimes {
+  func answerTimes(_ question: AnswerTimes.Question, _ load: AnswerLoad) throws(LabError) -> AnswerTimes {
     var times = try load.measure(
-      question, charServer: home.doorPort, login: nextLogins(), binaries: lab.options.binaries, folder: lab.folder)
+      question, charServer: charDoorPort, login: nextLogins(), binaries: lab.options.binaries, folder: lab.folder)
     let status: BridgeReply? = bridge.flatMap { lab.ask($0, .bridge(.status), within: 5) }
     times.inBridge = status?.rates?.passedWithin
     return times
@@ -60,14 +61,14 @@ extension LabPlay {
 }
 
 /// A char-server and one map-server, stand-ins both, without a mesh.
-package final class StockPlay {
+final class StockPlay {
   private let folder: String
   private let binaries: String
   private let port: UInt16
   private let home: StandInHome
   private let mapServer: LabProcess
 
-  package init(binaries: String) throws(LabError) {
+  init(binaries: String) throws(LabError) {
     self.binaries = binaries
     folder = try LabFiles.temporaryFolder()
     let ports = try Lab.freePorts(2)
@@ -83,11 +84,11 @@ package final class StockPlay {
     }
   }
 
-  package func answerTimes(_ question: AnswerTimes.Question, _ load: AnswerLoad) throws(LabError) -> AnswerTimes {
+  func answerTimes(_ question: AnswerTimes.Question, _ load: AnswerLoad) throws(LabError) -> AnswerTimes {
     try load.measure(question, charServer: port, login: [], binaries: binaries, folder: folder)
   }
 
-  package func stop() {
+  func stop() {
     mapServer.kill()
     home.stop()
     LabFiles.removeTemporary(folder)

@@ -1,4 +1,5 @@
 import Glibc
+package import MeshLab
 
 /// Puts the calling thread into a network namespace. What the thread opens or starts meanwhile stays there.
 package struct LabVisit {

@@ -1,15 +1,13 @@
 import Control
+import MeshLab
 
 extension LabPlay {
-  /// At 127.0.0.1.
-  package var charDoorPort: UInt16 { home.doorPort }
-
   /// Restarts the fake char-server with these lines added to its file of characters. Returns when players can log in.
-  package func addCharacters(_ lines: String) throws(LabError) {
+  func addCharacters(_ lines: String) throws(LabError) {
     killCharServer()
     try LabFiles.write(lines, to: lab.folder + "/characters")
     try startCharServer()
-    let isReady = LabClock.wait(upTo: home.loadingLimit, every: 0.2) {
+    let isReady = LabClock.wait(upTo: loadingLimit, every: 0.2) {
       let status: BridgeReply? = bridge.flatMap { lab.ask($0, .bridge(.status), within: 5) }
       return status?.charServer?.linked == true && hasAllServers
     }
@@ -18,18 +16,18 @@ extension LabPlay {
 }
 
 /// A fake char-server and a fake map-server for each town, without a mesh.
-package final class StockTowns {
+final class StockTowns {
   /// The char-server's port at 127.0.0.1.
-  package let port: UInt16
+  let port: UInt16
   /// Players are sent to these ports of 127.0.0.1.
-  package let mapPorts: [UInt16]
-  package let folder: String
+  let mapPorts: [UInt16]
+  let folder: String
   private var processes: [LabProcess] = []
 
   /// - Parameters:
   ///   - characters: lines for the char-server's file of characters.
   ///   - address: where map-servers listen. Any other than 127.0.0.1 needs a proxy in front of `mapPorts`.
-  package init(binaries: String, characters: String, listeningAt address: String = "127.0.0.1") throws(LabError) {
+  init(binaries: String, characters: String, listeningAt address: String = "127.0.0.1") throws(LabError) {
     let ports = try Lab.freePorts(1 + LabPlay.maps.count)
     (port, mapPorts) = (ports[0], Array(ports.dropFirst()))
     folder = try LabFiles.temporaryFolder()
@@ -56,7 +54,7 @@ package final class StockTowns {
 
   /// Starts a program that ends with these servers. `words` are as for env(1).
   @discardableResult
-  package func start(_ name: String, _ words: [String]) throws(LabError) -> LabProcess {
+  func start(_ name: String, _ words: [String]) throws(LabError) -> LabProcess {
     let process = try LabProcess(
       name: name, executable: "/usr/bin/env", arguments: words, logPath: "\(folder)/\(name).log")
     processes.append(process)
@@ -64,13 +62,13 @@ package final class StockTowns {
   }
 
   /// Returns the path.
-  package func write(_ text: String, named name: String) throws(LabError) -> String {
+  func write(_ text: String, named name: String) throws(LabError) -> String {
     try LabFiles.write(text, to: "\(folder)/\(name)")
     return "\(folder)/\(name)"
   }
 
   /// Waits until the program that was started last listens at this port of 127.0.0.1.
-  package func waitUntilListening(_ port: UInt16) throws(LabError) {
+  func waitUntilListening(_ port: UInt16) throws(LabError) {
     let digits = String(port, radix: 16, uppercase: true)
     let entry = "0100007F:\(String(repeating: "0", count: 4 - digits.count))\(digits) 00000000:0000 0A"
     guard LabClock.wait(upTo: 15, for: { LabFiles.text("/proc/net/tcp").contains(entry) }) else {
@@ -78,7 +76,7 @@ package final class StockTowns {
     }
   }
 
-  package func stop() {
+  func stop() {
     for process in processes.reversed() { process.kill() }
     LabFiles.removeTemporary(folder)
   }

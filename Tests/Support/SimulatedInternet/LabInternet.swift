@@ -1,4 +1,5 @@
 import Glibc
+package import MeshLab
 
 /// Sites with public addresses, each in network namespaces of its own, with equal delay and loss between any two.
 /// Nothing leaves this machine.
