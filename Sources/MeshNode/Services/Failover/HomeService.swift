@@ -259,7 +259,7 @@ final class HomeService: Service {
     } catch {
       return process.fail(error.sentence)
     }
-    process.start(
+    process.startIndependent(
       "/usr/bin/env",
       zone + [
         ProgramFolder.path + "/mesh-home", "--host=\(identity.host)", "--dir=\(shell.options.nodeDirectory)",

@@ -1,11 +1,9 @@
 import EventLoop
 import GameLogs
-import Glibc
 import KeyStore
-import Wire
 
 /// A `mesh-logs` process, started on demand, that answers one message at a time.
-final class LogHelper: StreamClient {
+final class LogHelper {
   struct Failure: Error {
     let reason: String
   }
@@ -15,15 +13,16 @@ final class LogHelper: StreamClient {
 
   private let loop: Loop
   private var plan: ChildPlan
-  private var child: Child?
-  private var messages: SizedFrames = SizedFrames(limit: LogDelivery.sizeLimit)
+  private let child: FramedChild<[UInt8]>
   private var waiting: (since: UInt64, done: (Result<[UInt8], Failure>) -> Void)?
 
   init(_ loop: Loop, program: String, arguments: [String]) {
     self.loop = loop
     plan = ChildPlan(program, arguments)
-    plan.input = .piped
     plan.output = .piped
+    child = FramedChild(loop, name: "mesh-logs", sizeLimit: LogDelivery.sizeLimit) { $0 }
+    child.hear = { [weak self] in self?.waiting.take()?.done(.success($0)) }
+    child.failed = { [weak self] in self?.waiting.take()?.done(.failure(Failure(reason: $0))) }
   }
 
   /// - Parameter inter: a file to read instead of the tree's inter_athena.conf, or empty.
@@ -37,46 +36,18 @@ final class LogHelper: StreamClient {
   func ask(_ message: [UInt8], done: @escaping (Result<[UInt8], Failure>) -> Void) {
     assert(!isBusy)
     waiting = (loop.now.monotonic, done)
-    do throws(UVError) {
-      if child == nil {
-        child = try loop.spawn(plan, pipes: self) { [weak self] child, exit in
-          if child === self?.child { self?.fail("mesh-logs has ended (\(exit))") }
-        }
-      }
-      if child?.input?.write(SizedFrames.framed(message)) ?? .refused == .refused { fail("mesh-logs does not read") }
-    } catch {
-      fail("cannot start \(plan.executable): \(error.message)")
-    }
+    if child.isRunning || child.start(plan) { child.send(message) }
   }
 
   /// Once a second.
   func tick() {
-    if let waiting, loop.now.monotonic &- waiting.since > LogHelper.answerLimit { fail("mesh-logs does not answer") }
+    guard let waiting, loop.now.monotonic &- waiting.since > LogHelper.answerLimit else { return }
+    child.fail("mesh-logs does not answer")
   }
 
   /// Safe at any moment: the collector recovers an interrupted batch.
   func stop() {
-    try? child?.kill(signal: SIGKILL)
-    child?.input?.close()
-    child?.output?.close()
-    (child, messages, waiting) = (nil, SizedFrames(limit: LogDelivery.sizeLimit), nil)
-  }
-
-  private func fail(_ reason: String) {
-    let done = waiting?.done
-    stop()
-    done?(.failure(Failure(reason: reason)))
-  }
-
-  func received(_ bytes: UnsafeRawBufferPointer, on stream: EventLoop.Stream) {
-    guard stream === child?.output else { return }
-    guard let answers = try? messages.append(bytes) else { return fail("mesh-logs has sent a malformed answer") }
-    guard let answer = answers.first, let done = waiting?.done else { return }
     waiting = nil
-    done(.success(answer))
+    child.kill()
   }
-
-  func ended(_ stream: EventLoop.Stream) { stream.close() }
-
-  func closed(_ stream: EventLoop.Stream, _ error: UVError?) {}
 }

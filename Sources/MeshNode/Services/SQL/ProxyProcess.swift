@@ -25,7 +25,7 @@ final class ProxyProcess {
   func startIfMissing() -> Bool {
     guard !child.isRunning else { return false }
     let known = ports.map { ["--mysql-port=\($0.mysql)", "--script-port=\($0.scripts)"] } ?? []
-    child.start(ProgramFolder.path + "/mesh-sql", arguments + known)
+    child.startIndependent(ProgramFolder.path + "/mesh-sql", arguments + known)
     return child.isRunning
   }
 

@@ -1,6 +1,5 @@
 package import Control
 package import EventLoop
-import Glibc
 package import Logging
 import Wire
 
@@ -8,7 +7,7 @@ import Wire
 ///
 /// Whatever happens to it or to the database concerns nobody else: lines that it does not take are dropped and counted,
 /// and when it has ended it is started again, after 1 to 60 s.
-package final class SummaryProcess: StreamClient {
+package final class SummaryProcess {
   static let longestPause: UInt64 = 60_000_000_000
   /// It ends by itself within 2 s of its last line. This is less than what the node has for closing.
   static let endLimit: UInt64 = 2_500_000_000
@@ -33,44 +32,55 @@ package final class SummaryProcess: StreamClient {
   /// A report of a thousand shards takes 70 ms to put into words, which is longer than a turn of the loop may take.
   private let encoding: Lane
   private let say: (Logger.Level, String) -> Void
-  private var child: Child?
+  private let child: FramedChild<String>
   private var startedAt: UInt64 = 0
   private var nextStart: UInt64 = 0
   private var pause: UInt64 = 0
   private var hasEnded = false
   private var isDropping = false
-  private var words = LineCutter(limit: wordsLimit)
 
   /// - Parameter say: what it says of itself, for people.
   package init(_ loop: Loop, _ plan: ChildPlan, say: @escaping (Logger.Level, String) -> Void) {
     var plan = plan
-    plan.input = .piped
     plan.output = .null
     plan.errors = .piped
     self.loop = loop
     encoding = loop.lane(waiting: 2)
     self.plan = plan
     self.say = say
+    child = FramedChild(loop, name: "mesh-summary") {
+      var words = LineCutter(limit: SummaryProcess.wordsLimit)
+      return { bytes in
+        var lines: [String] = []
+        words.cut(bytes) { lines.append(String(decoding: $0, as: UTF8.self)) }
+        return lines
+      }
+    }
+    child.hear = { text in
+      // A notice of its own begins with the number of syslog(3); anything else is a cry.
+      if text.hasPrefix("<5>") {
+        say(.notice, String(text.dropFirst(3)))
+      } else {
+        say(.warning, text.hasPrefix("<4>") ? String(text.dropFirst(3)) : "mesh-summary: \(text)")
+      }
+    }
+    child.failed = { [weak self] in self?.wait(because: $0) }
   }
-
-  package var processID: Int32? { child?.processID }
 
   /// Called again and again: starts it when it is time.
   package func keepRunning() {
     let now = loop.now.monotonic
-    guard child == nil, !hasEnded, now >= nextStart else { return }
-    do throws(UVError) {
-      child = try loop.spawn(plan, pipes: self) { [weak self] child, exit in self?.ended(child, exit) }
-      startedAt = now
-      words = LineCutter(limit: SummaryProcess.wordsLimit)
-      counters.starts &+= 1
-      isNew = true
-    } catch {
-      wait(at: now, because: "\(plan.executable) cannot be started: \(error.message)")
-    }
+    guard !child.isRunning, !hasEnded, now >= nextStart else { return }
+    startedAt = now
+    guard child.start(plan) else { return }
+    counters.starts &+= 1
+    isNew = true
   }
 
-  private func wait(at now: UInt64, because reason: String) {
+  private func wait(because reason: String) {
+    guard !hasEnded else { return }
+    let now = loop.now.monotonic
+    if now &- startedAt >= SummaryProcess.longestPause { pause = 0 }
     let longer = min(max(pause &* 2, 1_000_000_000), SummaryProcess.longestPause)
     // Once a minute for ever would be noise.
     if longer > pause { say(.warning, "summaries wait: \(reason); next try in \(longer / 1_000_000_000) s") }
@@ -82,7 +92,7 @@ package final class SummaryProcess: StreamClient {
     guard !hasEnded else { return }
     isNew = false
     let isTaken =
-      child != nil && encoding.run({ SummaryProcess.pieces(of: lines) }) { [weak self] in self?.hand($0 ?? []) }
+      child.isRunning && encoding.run({ SummaryProcess.pieces(of: lines) }) { [weak self] in self?.hand($0 ?? []) }
     if !isTaken { counters.dropped &+= UInt64(lines.count) }
   }
 
@@ -104,7 +114,7 @@ package final class SummaryProcess: StreamClient {
   private func hand(_ pieces: [Piece]) {
     var refused: UInt64 = 0
     for piece in pieces {
-      if child?.input?.write(piece.bytes) ?? .refused == .refused {
+      if !child.write(piece.bytes) {
         refused &+= piece.lines
       } else {
         counters.lines &+= piece.lines
@@ -112,7 +122,7 @@ package final class SummaryProcess: StreamClient {
     }
     counters.dropped &+= refused
     // Without a process its end has been told.
-    if refused > 0, !isDropping, child != nil { say(.warning, "mesh-summary takes no more lines: they are dropped") }
+    if refused > 0, !isDropping, child.isRunning { say(.warning, "mesh-summary takes no more lines: they are dropped") }
     isDropping = refused > 0
   }
 
@@ -120,47 +130,8 @@ package final class SummaryProcess: StreamClient {
   package func end() {
     guard !hasEnded else { return }
     hasEnded = true
-    let finish = { [weak self] in
-      guard let self else { return }
-      self.child?.input?.finish(within: SummaryProcess.endLimit)
-    }
+    let finish = { [child] in child.finish(within: SummaryProcess.endLimit) }
     // After the last lines.
     if !encoding.run({}, then: { (_: Void?) in finish() }) { finish() }
-  }
-
-  private func ended(_ child: Child, _ exit: ChildExit) {
-    self.child = nil
-    child.input?.close()
-    // What it said last may still be in the pipe; `ended` follows.
-    guard !hasEnded else { return }
-    let now = loop.now.monotonic
-    if now &- startedAt >= SummaryProcess.longestPause { pause = 0 }
-    let how =
-      switch exit {
-      case .code(let code): "with code \(code)"
-      case .signal(let signal): "by signal \(signal)"
-      }
-    wait(at: now, because: "mesh-summary has ended \(how)")
-  }
-
-  // MARK: Its standard streams
-
-  package func received(_ bytes: UnsafeRawBufferPointer, on stream: EventLoop.Stream) {
-    words.cut(bytes) { line in
-      let text = String(decoding: line, as: UTF8.self)
-      // A notice of its own begins with the number of syslog(3); anything else is a cry.
-      if text.hasPrefix("<5>") {
-        say(.notice, String(text.dropFirst(3)))
-      } else {
-        say(.warning, text.hasPrefix("<4>") ? String(text.dropFirst(3)) : "mesh-summary: \(text)")
-      }
-    }
-  }
-
-  package func ended(_ stream: EventLoop.Stream) { stream.close() }
-
-  package func closed(_ stream: EventLoop.Stream, _ error: UVError?) {
-    // It had its time.
-    if hasEnded, let child, stream === child.input { try? child.kill(signal: SIGKILL) }
   }
 }
