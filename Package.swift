@@ -59,7 +59,7 @@ let folders: [String: [String]] = [
   ],
   "Tests/Support": [
     "MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames",
-    "SimulatedInternet",
+    "SimKernel", "SimulatedInternet",
   ],
   "Tests/Benchmarks": ["mesh-bench"],
 ]
@@ -154,7 +154,8 @@ let package = Package(
     room("RathenaDoor", roleDependencies + ["Hashing"], path: "Sources/Rathena/Door"),
     room("RathenaMapHost", roleDependencies + ["ScriptPermits"], path: "Sources/Rathena/MapHost"),
     room("RathenaBridge", roleDependencies + ["RathenaFirewall", "ScriptPermits"], path: "Sources/Rathena/Bridge"),
-    room("ShardSim", ["Wire", "Hashing", "MapShard"]),
+    room("SimKernel", ["Wire"]),
+    room("ShardSim", ["Wire", "Hashing", "MapShard", "SimKernel"]),
     room(
       "NodeCore",
       [
@@ -231,7 +232,7 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaProtocol", "RathenaDoor",
         "RathenaMapHost", "RathenaBridge", "NodeCore", "ShardSim",
-        "StandIn",
+        "SimKernel", "StandIn",
       ]),
 
     program("mesh-standin", ["StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
@@ -340,7 +341,7 @@ let package = Package(
       "MeshSimTests",
       [
         "MeshSim", "ShardSim", "NodeCore", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
-        "MapShard", "Gossip", "Wire", "mesh-sim",
+        "MapShard", "Gossip", "Wire", "SimKernel", "mesh-sim",
       ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
     tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "three-homes"]),

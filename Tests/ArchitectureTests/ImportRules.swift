@@ -17,7 +17,8 @@ private let allowedImports: [String: Set<String>] = [
   "Rathena/Door": ["Wire", "Hashing", "RathenaProtocol", "DequeModule"],
   "Rathena/MapHost": ["ScriptPermits", "Wire", "RathenaProtocol", "DequeModule"],
   "Rathena/Bridge": ["ScriptPermits", "Wire", "RathenaProtocol", "RathenaFirewall", "DequeModule"],
-  "ShardSim": ["Wire", "Hashing", "MapShard"],
+  "SimKernel": ["Wire"],
+  "ShardSim": ["Wire", "Hashing", "MapShard", "SimKernel"],
   "NodeCore": [
     "Wire", "DequeModule", "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol",
     "RathenaDoor",
@@ -82,7 +83,7 @@ private let allowedImports: [String: Set<String>] = [
   "MeshSim": [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "NodeCore", "ShardSim",
-    "StandIn",
+    "SimKernel", "StandIn",
   ],
   "mesh-node": [
     "ArgumentParser", "MeshNode", "NodeRuntime", "Configuration", "Control", "KeyStore", "Glibc",

@@ -1,4 +1,5 @@
 import MeshSim
+import SimKernel
 import Testing
 import Wire
 

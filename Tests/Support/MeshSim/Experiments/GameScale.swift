@@ -1,6 +1,7 @@
 import NodeCore
 import SecureChannel
 import ShardSim
+import SimKernel
 import Wire
 
 extension Experiment {

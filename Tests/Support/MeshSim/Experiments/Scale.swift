@@ -1,4 +1,5 @@
 import ShardSim
+import SimKernel
 import Wire
 
 extension Experiment {

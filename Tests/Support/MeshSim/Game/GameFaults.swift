@@ -2,6 +2,7 @@ import MapShard
 import NodeCore
 import RathenaMapHost
 import RathenaProtocol
+import SimKernel
 import StandIn
 package import Wire
 

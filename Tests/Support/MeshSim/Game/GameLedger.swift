@@ -3,6 +3,7 @@ import RathenaBridge
 import RathenaDoor
 import RathenaMapHost
 import RathenaProtocol
+import SimKernel
 import StandIn
 import Wire
 

@@ -5,6 +5,7 @@ import RathenaDoor
 import RathenaMapHost
 import RathenaProtocol
 import SecureChannel
+import SimKernel
 import StandIn
 import Wire
 import WorldData

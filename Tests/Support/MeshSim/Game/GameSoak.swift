@@ -3,6 +3,7 @@ import NodeCore
 package import RathenaBridge
 package import RathenaProtocol
 import SecureChannel
+import SimKernel
 import StandIn
 import Wire
 import WorldData

@@ -1,4 +1,5 @@
 import RathenaProtocol
+import SimKernel
 import StandIn
 import Wire
 

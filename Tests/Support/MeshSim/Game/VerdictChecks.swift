@@ -1,6 +1,7 @@
 import NodeCore
 import RathenaDoor
 import RathenaProtocol
+import SimKernel
 import Wire
 
 /// Since when things have been as they are, sampled once a second.

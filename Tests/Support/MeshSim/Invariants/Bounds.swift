@@ -1,4 +1,5 @@
 import Gossip
+import SimKernel
 import Wire
 
 /// Check 8 and half of check 9: tables and queues stay within their limits, rumours and comparisons of tables end, no

@@ -1,4 +1,5 @@
 import Gossip
+import SimKernel
 import Wire
 
 /// Checks 3 and 6: a death is found by the observer's own suspicion, which lasts at least its minimum, or it is believed

@@ -1,4 +1,5 @@
 import Gossip
+import SimKernel
 import Wire
 
 /// Check 9: tables with equal roots are equal. Two nodes are drawn each second of world time; when their roots agree,

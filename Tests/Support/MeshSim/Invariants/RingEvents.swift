@@ -1,4 +1,5 @@
 import Gossip
+import SimKernel
 import Wire
 
 /// Check 11: what the ring follows alternates between up and down for each subject, and nobody becomes stable while he

@@ -1,4 +1,5 @@
 import Gossip
+import SimKernel
 import Wire
 
 /// Check 4: a generation that an observer holds as a tombstone, or that has said goodbye, is never alive there again;

@@ -1,4 +1,5 @@
 import SecureChannel
+import SimKernel
 package import Wire
 
 /// Real keys and certificates for the hosts of a small world, all from one seed.

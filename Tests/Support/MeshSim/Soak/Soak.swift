@@ -1,4 +1,5 @@
 import Gossip
+import SimKernel
 import Wire
 
 /// What one soak world did.

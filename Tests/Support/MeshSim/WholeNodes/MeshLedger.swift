@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// What was ever promised to anybody, kept outside of the nodes: the acknowledged log of each shard, entry by entry, the

@@ -1,4 +1,5 @@
 import SecureChannel
+import SimKernel
 import Wire
 
 /// What one soak world of whole nodes did.

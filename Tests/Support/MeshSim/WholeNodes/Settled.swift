@@ -2,6 +2,7 @@ import Gossip
 import MapShard
 import NodeCore
 import SecureChannel
+import SimKernel
 import Wire
 
 /// What must be so when nothing has been wrong for a while.

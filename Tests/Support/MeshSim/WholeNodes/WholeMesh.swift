@@ -2,6 +2,7 @@ import Hashing
 import MapShard
 import NodeCore
 import SecureChannel
+import SimKernel
 import Wire
 import WorldData
 

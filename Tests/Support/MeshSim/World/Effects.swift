@@ -1,6 +1,7 @@
 import Gossip
 import NodeCore
 import SecureChannel
+import SimKernel
 import Wire
 
 /// What the simulated shell does with a node's effects.

@@ -1,3 +1,4 @@
+import SimKernel
 import Wire
 
 /// The fault alphabet: everything that can go wrong in a world, and what mends it. Machines are named by number.

@@ -1,5 +1,6 @@
 import NodeCore
 import SecureChannel
+import SimKernel
 import Wire
 
 /// What each fault does.

@@ -1,6 +1,7 @@
 import Gossip
 import NodeCore
 import SecureChannel
+import SimKernel
 import Wire
 
 /// How nodes come to life and end.

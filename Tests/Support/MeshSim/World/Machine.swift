@@ -1,5 +1,6 @@
 import NodeCore
 import SecureChannel
+import SimKernel
 import Wire
 
 /// A machine: an address, clocks, a disk, and at most one process.

@@ -1,4 +1,5 @@
 import Gossip
+import SimKernel
 import Wire
 
 /// What a node's gossip said, in a form that costs no memory of its own.

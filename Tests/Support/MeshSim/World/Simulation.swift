@@ -1,6 +1,7 @@
 import Gossip
 package import NodeCore
 import SecureChannel
+import SimKernel
 package import Wire
 
 /// What a world is made of; with the faults it decides everything that happens.

@@ -1,4 +1,5 @@
 import SecureChannel
+import SimKernel
 import Wire
 
 /// What happened in a world: a rolling hash over everything, and the last lines of each host.
@@ -21,9 +22,8 @@ package struct Trace {
 
   private static let linesPerHost = 40
 
-  package private(set) var hash: UInt64 = 0x6d65_7368_2d74_7263
-  /// Things that happened in all.
-  package private(set) var steps: UInt64 = 0
+  package var hash: UInt64 { rolling.value }
+  private var rolling = TraceHash(start: 0x6d65_7368_2d74_7263)
   private var rings: ContiguousArray<ContiguousArray<Line>>
   private var next: ContiguousArray<Int32>
   /// What faults say of themselves.
@@ -35,11 +35,7 @@ package struct Trace {
   }
 
   mutating func note(_ kind: Line.Kind, host: Int, at: UInt64, _ first: UInt64 = 0, _ second: UInt64 = 0) {
-    steps &+= 1
-    absorb(at)
-    absorb(UInt64(host) << 8 | UInt64(kind.rawValue))
-    absorb(first)
-    absorb(second)
+    rolling.note(kind: kind.rawValue, host: host, at: at, first, second)
     keep(Line(at: at, kind: kind, first: first, second: second), of: host)
   }
 
@@ -53,10 +49,7 @@ package struct Trace {
     note(.fault, host: host, at: at, UInt64(faults.count - 1))
   }
 
-  mutating func absorb(_ value: UInt64) {
-    hash = (hash ^ value) &* 0x9e37_79b9_7f4a_7c15
-    hash ^= hash >> 31
-  }
+  mutating func absorb(_ value: UInt64) { rolling.absorb(value) }
 
   private mutating func keep(_ line: Line, of host: Int) {
     if rings[host].count < Trace.linesPerHost {
@@ -100,16 +93,4 @@ package struct Trace {
       }
     return "\(seconds(line.at)) s  \(what)"
   }
-}
-
-/// Seconds with three decimals, without Foundation.
-func seconds(_ nanoseconds: UInt64) -> String {
-  let milliseconds = nanoseconds / 1_000_000
-  let fraction = String(milliseconds % 1_000)
-  return "\(milliseconds / 1_000).\(String(repeating: "0", count: 3 - fraction.count))\(fraction)"
-}
-
-func hexadecimal(_ value: UInt64) -> String {
-  let digits = String(value, radix: 16)
-  return String(repeating: "0", count: 16 - digits.count) + digits
 }

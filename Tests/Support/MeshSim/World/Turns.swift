@@ -1,6 +1,7 @@
 import Gossip
 import NodeCore
 import SecureChannel
+import SimKernel
 import Wire
 
 /// The loop of a simulated shell, in the order of DESIGN 3.2: lateness, what came in, deadlines, then what goes out.

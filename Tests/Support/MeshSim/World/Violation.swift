@@ -1,3 +1,5 @@
+import SimKernel
+
 /// A check that failed: what, when, where, and how to see it again.
 package struct Violation: Sendable {
   /// Number in `gossip.md` 5.10.

@@ -1,4 +1,5 @@
 package import MapShard
+import SimKernel
 import Wire
 
 extension ShardExperiment {

@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// P1, and what an answer to a client must fulfil at the moment at which it is given.

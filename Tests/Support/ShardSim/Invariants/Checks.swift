@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// Where the checks hang into the run.

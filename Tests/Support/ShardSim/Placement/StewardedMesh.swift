@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 package import Wire
 
 /// A mesh that does at once what its steward asks: copies arrive in a second, moves take no time, the first in-sync host

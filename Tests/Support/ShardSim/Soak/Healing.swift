@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// What must come back when nothing is wrong any more.

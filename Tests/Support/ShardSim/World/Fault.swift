@@ -1,4 +1,5 @@
 package import MapShard
+import SimKernel
 package import Wire
 
 /// The fault alphabet of ownership: everything that can go wrong in a world, and what mends it. Machines are named by

@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// How processes begin, stand and end.

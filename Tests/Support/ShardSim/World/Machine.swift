@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// One host of a world: its clock, its disk and, while its process runs, the real core.

@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// A fault that waits for its moment: right after a compare-and-set, within a promise, before an answer arrives. Random

@@ -1,3 +1,5 @@
+import SimKernel
+
 /// An invariant that failed: which, when, where, and how to see it again.
 package struct ShardViolation: Sendable, CustomStringConvertible {
   package let rule: ShardRule

@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 package import Wire
 
 /// A world of hosts that own shards: the real core on each, and clocks, disks, wires and clients around it. A value:

@@ -1,4 +1,5 @@
 import MapShard
+import SimKernel
 import Wire
 
 /// What each event of the queue does, and how a core's effects are carried out.
