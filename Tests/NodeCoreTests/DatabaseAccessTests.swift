@@ -16,8 +16,8 @@ import Wire
   @Test func bothTheHostAndTheBridgeMustBeNew() {
     var access = DatabaseAccess()
     access.adopt([shard: .restricted])
-    let home = host(1, .tunnels, roles: [.host, .home])
-    let news = [home, home, host(2), host(2, .first), host(2, .trust), host(3, .tunnels), host(3, .first)].map {
+    let home = host(1, .version010, roles: [.host, .home])
+    let news = [home, home, host(2), host(2, .first), host(2, .trust), host(3, .version010), host(3, .first)].map {
       access.note($0)
     }
     #expect(news == [true, false, false, false, false, true, false])

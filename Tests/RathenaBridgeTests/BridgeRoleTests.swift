@@ -147,7 +147,7 @@ struct BridgeRig {
     let key = [UInt8](repeating: 7, count: SpareDoors.keySize)
     var rig = BridgeRig(serves: false, ticketKey: key) {
       $0.admit(3, .door, class: 0)
-      $0.admit(4, .door, class: 0, revision: .doors)
+      $0.admit(4, .door, class: 0, revision: .first)
     }
     func keys(after input: BridgeInput) -> [[UInt8]] {
       rig.handle(input)

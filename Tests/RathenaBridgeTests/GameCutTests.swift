@@ -177,7 +177,7 @@ import Wire
   }
 
   @Test mutating func anOlderHostGetsNoMessageOfACut() {
-    rig = BridgeRig { $0.admit(2, .host, class: 0, revision: .health) }
+    rig = BridgeRig { $0.admit(2, .host, class: 0, revision: .version010) }
     start()
     beginAndAwaitTheOrder()
     confirm()

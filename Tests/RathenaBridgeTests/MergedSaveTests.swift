@@ -209,7 +209,7 @@ private let cid: PlayerKey = Made.player(3)
     #expect(acknowledged == sequence)
   }
 
-  @Test(arguments: [(LinkRevision.current, true, true), (.tunnels, true, false), (.current, false, false)])
+  @Test(arguments: [(LinkRevision.current, true, true), (.version010, true, false), (.current, false, false)])
   func onlyACurrentHostWithTheExtensionIsMerged(revision: LinkRevision, hasExtension: Bool, isMerged: Bool) {
     var rig = BridgeRig { $0.admit(2, .host, class: 0, revision: revision) }
     rig.startMapServer()

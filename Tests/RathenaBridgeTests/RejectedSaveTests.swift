@@ -378,7 +378,7 @@ extension Rig {
     #expect(rig.work().isEmpty && rig.row(player.key) == nil && !rig.multiplexer.hasKeptSaves)
   }
 
-  @Test(arguments: [LinkRevision.homes, .keptSaves])
+  @Test(arguments: [LinkRevision.version020, .version030])
   func noAcknowledgementCoversARejectedSave(revision: LinkRevision) {
     var rig = BridgeRig(checksSaves: true) { $0.admit(2, .host, class: 0, revision: revision) }
     rig.startMapServer()
@@ -393,6 +393,6 @@ extension Rig {
         if case .taken(_, _, let targets)? = try? CharLinkMessage.FromBridge($0) { targets } else { nil }
       }
     }
-    #expect(exceptions == (revision == .homes ? [] : [[SaveTarget(Command.saveCharacter, of: player.character)]]))
+    #expect(exceptions == (revision == .version020 ? [] : [[SaveTarget(Command.saveCharacter, of: player.character)]]))
   }
 }

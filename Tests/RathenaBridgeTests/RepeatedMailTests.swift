@@ -98,7 +98,7 @@ import Wire
   }
 
   /// Host 2 hands in the mail of host 3, and the hello of one of them comes later.
-  @Test(arguments: [LinkRevision.homes, .keptSaves], [2, 3] as [UInt64])
+  @Test(arguments: [LinkRevision.version020, .version030], [2, 3] as [UInt64])
   func theReleasesOfBothHostsCount(revision: LinkRevision, late: UInt64) {
     var rig = BridgeRig { $0.admit(3, .host, class: 0) }
     rig.mesh.admit(late, .host, class: 0, revision: .first)
@@ -110,7 +110,7 @@ import Wire
     rig.mesh.now = Now(monotonic: rig.mesh.now.monotonic + Nanoseconds.seconds(5), wall: rig.mesh.now.wall)
     rig.handle(.site(DoorSite()))
     let counters = rig.bridge.multiplexer.counters
-    #expect((revision == .keptSaves ? counters.leftSavesPassed : counters.leftSavesRefused) == 1)
+    #expect((revision == .version030 ? counters.leftSavesPassed : counters.leftSavesRefused) == 1)
   }
 
   @Test func aRefundThatNobodyCanReceiveIsRecorded() {

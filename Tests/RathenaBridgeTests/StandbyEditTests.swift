@@ -98,7 +98,7 @@ private struct BridgePair {
     var pair = BridgePair()
     pair.standby.mesh.admit(3, .bridge, class: 0, revision: .first)
     pair.expectEdit(passes: false)
-    pair.standby.mesh.admit(3, .bridge, class: 0, revision: isOlder ? .homes : .current)
+    pair.standby.mesh.admit(3, .bridge, class: 0, revision: isOlder ? .version020 : .current)
     pair.expectEdit(passes: isOlder, after: 5)
     #expect(pair.standby.effects.toBridge.isEmpty == isOlder)
   }

@@ -20,7 +20,7 @@ private struct DoorRig {
   init(readsIntents: Bool = true, packets: FrameTable? = FrameTable.client(date: 2021_11_03)) {
     door.settings.playerLimit = 1
     door.settings.packets = packets.map { ($0, $0) }
-    handle(.bridgeReadsIntents(readsIntents))
+    handle(.bridgeUnderstands(readsIntents ? .trust : .first))
     handle(.bridgeOpened)
     handle(.player(DoorRig.client, from: nil))
     client(MapDoorRig.first)
@@ -127,7 +127,7 @@ private struct DoorRig {
     var rig = DoorRig(readsIntents: false)
     rig.client(characterSelect + unknownPacket)
     #expect(rig.takeIntents() == [])
-    for _ in 1...2 { rig.handle(.bridgeReadsIntents(true)) }
+    for _ in 1...2 { rig.handle(.bridgeUnderstands(.trust)) }
     #expect(rig.takeIntents() == [.unreadable])
   }
 
@@ -165,7 +165,7 @@ private struct DoorRig {
   @Test func onlyACurrentBridgeHearsThatTheDoorIsBusy() {
     var (mesh, offers, effects, site) = (FakeMesh(), DoorOffers(), RathenaEffects(), DoorSite())
     mesh.admit(2, .bridge, class: 0)
-    mesh.admit(3, .bridge, class: 0, revision: .homes)
+    mesh.admit(3, .bridge, class: 0, revision: .version020)
     site.uplink = 10_000_000
     for megabytes: UInt64 in [0, 5, 12] {
       offers.publish(site, bytesSent: megabytes * 1_000_000, in: mesh, into: &effects)
@@ -182,7 +182,7 @@ private struct DoorRig {
   @Test func eachBridgeThatReadsOffersGetsEachChangeOnce() {
     var (mesh, offers, effects) = (FakeMesh(), DoorOffers(), RathenaEffects())
     let bridge = mesh.admit(2, .bridge, class: 0)
-    mesh.admit(3, .bridge, class: 0, revision: .mapState)
+    mesh.admit(3, .bridge, class: 0, revision: .first)
     let (behindBridge, elsewhere) = (LinkAddress(ipv4: 0x0a00_0002, port: 7_001), LinkAddress.virtual)
     offers.check([behindBridge, elsewhere], for: bridge, in: mesh)
     #expect(offers.addressesToProbe == [behindBridge])

@@ -70,7 +70,7 @@ struct TunnelRig {
       door.settings.secret = [UInt8](repeating: UInt8(host.rawValue), count: 32)
       doors[host] = door
       let spares = SpareDoors(key: TunnelRig.key, entries: entries)
-      for input in [DoorInput.bridgeKnowsTickets(true), .bridgeOpened, .spares(spares)] { tell(host, input) }
+      for input in [DoorInput.bridgeUnderstands(.current), .bridgeOpened, .spares(spares)] { tell(host, input) }
     }
     let (shard, link) = (TunnelRig.reign.shard, PlainConnectionID(PlainConnectionID.acceptedBit | 1))
     for input in [
@@ -207,6 +207,7 @@ struct TunnelRig {
     for action in effects.actions { perform(action, of: host, effects) }
     for message in effects.takeToBridge() {
       switch message.withUnsafeBytes({ try? CharLinkMessage.FromHost($0) }) {
+      case .door(_, .movable)?: break
       case .door(let number, let report)?: reports.append((DoorID(host: host, number: number), report))
       case .clients(let report)?: checkReports.append(report)
       default: break

@@ -160,7 +160,7 @@ private struct HostRig {
     return bytes
   }
 
-  @Test(arguments: [0x3051, 0x3055, 0x3070, 0x307c, 0x3080, 0x3090] as [UInt16], [LinkRevision.homes, .current])
+  @Test(arguments: [0x3051, 0x3055, 0x3070, 0x307c, 0x3080, 0x3090] as [UInt16], [LinkRevision.version020, .current])
   func aPaidRequestOutlivesItsHostUnlessThePeersAreOlder(command: UInt16, revision: LinkRevision) {
     let request = paid(command)
     var rig = HostRig(revision: revision)
@@ -369,7 +369,7 @@ private struct HostRig {
     #expect(bytesAllocated(amongPlayers: 1_000) < 2 * bytesAllocated(amongPlayers: 10))
   }
 
-  @Test(arguments: [LinkRevision.current, .tunnels])
+  @Test(arguments: [LinkRevision.current, .version010])
   func theOutboxKeepsOnlyTheNewestSaveOfAnExtension(revision: LinkRevision) {
     var rig = HostRig()
     rig.start()
@@ -382,7 +382,7 @@ private struct HostRig {
     // An older bridge needs the trailing zeros.
     successor = HostRig(epoch: 2, inherited: rig.log, revision: revision)
     let size = successor.effects.takeToBridge().joined().count
-    #expect((size > seller.count) == (revision == .tunnels))
+    #expect((size > seller.count) == (revision == .version010))
   }
 
   /// rAthena's frames have a 16-bit length, so no value of `MAX_STORAGE` or its relatives makes a larger one.
@@ -571,7 +571,7 @@ private struct HostRig {
   @Test func aQuestionIsAnsweredAtOnceIfTheBridgeHasNoRelay() throws {
     var question = RelayMessage(topic: 66, .all, body: [1])
     question.request = 7
-    var rig = HostRig(revision: .mapState)
+    var rig = HostRig(revision: .first)
     rig.start()
     rig.commit(question)
     #expect(rig.written.last == ExtensionMessage.relay(try #require(question.receipt(receivers: 0))).encoded())

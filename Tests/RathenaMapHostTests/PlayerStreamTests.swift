@@ -30,7 +30,7 @@ private struct StreamRig {
   init(doors: [UInt64], hasPlayLink: Bool = true) {
     self.hasPlayLink = hasPlayLink
     for door: UInt64 in 1...4 {
-      mesh.admit(door, .all, class: door == 4 ? 1 : 0, revision: door == 3 ? .homes : .current)
+      mesh.admit(door, .all, class: door == 4 ? 1 : 0, revision: door == 3 ? .version020 : .current)
     }
     handle(.begin)
     handle(.clientPackets(FrameTable.client(date: 2021_11_03)))
@@ -138,7 +138,7 @@ private struct StreamRig {
     case .some: break
     case nil:
       let isSound = decoders[door, default: BundleDecoder()].expand(message, deliver)
-      #expect(isSound && mesh.host(door).revision >= .crowds)
+      #expect(isSound && mesh.host(door).revision >= .version030)
     }
   }
 }

@@ -21,9 +21,9 @@ package struct DatabaseAccess {
 
   /// Returns whether the host has just turned out to be too old for some shard.
   package mutating func note(_ host: MeshHost) -> Bool {
-    if host.revision >= .database { outdated.remove(host.id) }
+    if host.revision >= .version020 { outdated.remove(host.id) }
     // Every link passes through `trust` before the hello.
-    guard host.revision > .trust, host.revision < .database else { return false }
+    guard host.revision > .trust, host.revision < .version020 else { return false }
     return outdated.insert(host.id).inserted && needs.values.contains { $0 != .unused }
   }
 

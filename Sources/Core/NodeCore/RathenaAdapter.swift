@@ -95,12 +95,12 @@ extension Node {
 
   /// Doors exist in meshes without a game too. A host without a duty keeps links only to the voters.
   private var expectsHealthReports: Bool {
-    if let bridge = rathena.bridge, linkQueues.revision(of: bridge) ?? .health < .health { return false }
+    if let bridge = rathena.bridge, linkQueues.revision(of: bridge) ?? .version020 < .version020 { return false }
     let keepsLink = rathena.duties.isDoor || rathena.bridge.map(stewardship.voters.contains) ?? true
     return rathena.duties.runsMapServers || rathena.duties.bridge != nil || health.hasHeardBridge && keepsLink
   }
 
-  private func understandsHealth(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .health }
+  private func understandsHealth(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .version020 }
 
   private func pulse(now: Now) -> HostPulse {
     var pulse = health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) {
@@ -171,7 +171,7 @@ extension Node {
     else { return [] }
     return stewardship.orders.drained.sorted().filter { host in
       hosts?.certified(host)?.roles.contains(.door) == true && membership.status(of: host) == .alive
-        && linkQueues.revision(of: host) ?? .current >= .drains
+        && linkQueues.revision(of: host) ?? .current >= .version010
     }
   }
 
@@ -362,14 +362,11 @@ extension Node {
     }
   }
 
-  /// Whether the host can read game reports, and sights that mention games.
-  func understandsGames(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .mapState }
-
-  /// The same for play reports, and sights with door distances.
-  func understandsPlayReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .playReports }
+  /// Whether the host can read game and play reports, and sights with games and door distances.
+  func understandsGames(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .version010 }
 
   /// The same for query reports, and sights that mention the database.
-  func understandsQueryReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .database }
+  func understandsQueryReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .version020 }
 
   func hasDatabaseProxy(_ host: HostID) -> Bool { rathena.databaseAccess.hasProxy(host, bridge: rathena.bridge) }
 
@@ -394,7 +391,7 @@ extension Node {
   mutating func announcePlay(now: Now, into effects: inout NodeEffects) {
     guard let report = playReport(now: now) else { return }
     stewardship.play.note(report, from: membership.host, now: now)
-    for host in votersAndPartners where understandsPlayReports(host) {
+    for host in votersAndPartners where understandsGames(host) {
       send(.play(report), to: host, now: now, into: &effects)
     }
   }

@@ -161,7 +161,7 @@ package struct RathenaRoles {
         duties.freshStart = nil
         tell(.freshStart(nil), mesh, &effects)
       }
-      let canReport = bridge.map { mesh.host($0).revision >= .clientChecks && !mesh.isCongested($0) } ?? false
+      let canReport = bridge.map { mesh.host($0).revision >= .version010 && !mesh.isCongested($0) } ?? false
       door.handle(.tick(canReport: canReport), in: mesh, into: &effects)
     case .closeGame: tellBridge(.close, mesh, &effects)
     case .closeDoor:
@@ -184,7 +184,7 @@ package struct RathenaRoles {
     case .toHome(let host, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       if !mesh.isLinked(to: host) { effects.commands.append(.wantLink(host, true, forPlayers: false)) }
-      if mesh.host(host).revision >= .homes { body.withUnsafeBytes { effects.send(.home($0), toPeer: host) } }
+      if mesh.host(host).revision >= .version020 { body.withUnsafeBytes { effects.send(.home($0), toPeer: host) } }
     case .fetched(let id, let object, let bytes): door.handle(.fetched(id, object, bytes), in: mesh, into: &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
@@ -230,7 +230,7 @@ package struct RathenaRoles {
 
   func clearance(ofDoor host: HostID, _ mesh: any MeshView) -> DoorClearance? {
     guard host == mesh.ownHost else { return ownBridge?.clearance(of: host, in: mesh) }
-    guard let bridge, mesh.host(bridge).revision >= .doors else { return DoorClearance(staying: guests.count) }
+    guard let bridge, mesh.host(bridge).revision >= .version010 else { return DoorClearance(staying: guests.count) }
     return offers.clearance ?? DoorClearance(moving: guests.count)
   }
 
@@ -521,10 +521,7 @@ package struct RathenaRoles {
     if databaseAccess.note(mesh.host(host)), isActive { effects.send(.serving, to: host) }
     guard host == bridge else { return }
     let revision = mesh.host(host).revision
-    door.handle(.bridgeMovesPlayers(revision >= .doors), in: mesh, into: &effects)
-    door.handle(.bridgeReadsIntents(revision >= .trust), in: mesh, into: &effects)
-    door.handle(.bridgeReadsTypedText(revision >= .relay), in: mesh, into: &effects)
-    door.handle(.bridgeKnowsTickets(revision >= .tunnels), in: mesh, into: &effects)
+    door.handle(.bridgeUnderstands(revision), in: mesh, into: &effects)
     tell(.bridgeUnderstands(revision), mesh, &effects)
   }
 

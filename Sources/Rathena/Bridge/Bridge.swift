@@ -459,7 +459,7 @@ package struct Bridge {
       if let id = streams[host, number] { run(.frame(bytes, id, epoch, sequence: sequence), mesh, &effects) }
     case .extended(let number, let isLogged):
       if let id = streams[host, number] {
-        let (hasRelay, allowsMerging) = (sender.revision >= .relay, sender.revision >= .mergedSaves)
+        let (hasRelay, allowsMerging) = (sender.revision >= .version010, sender.revision >= .version020)
         run(.streamExtended(id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging), mesh, &effects)
       }
     case .relay(let number, let message): if let id = streams[host, number] { run(.relay(message, id), mesh, &effects) }
@@ -565,7 +565,7 @@ package struct Bridge {
   /// Moves the players of a door that is draining or stopping.
   private mutating func vacate(_ host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let state = doors.directory.state(of: host.id)
-    guard isActive, state.isClosing, host.revision >= .doors else { return }
+    guard isActive, state.isClosing, host.revision >= .version010 else { return }
     let census = census(of: host.id, mesh)
     for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
     effects.send(.order(.clearance(census.clearance)), to: host.id)

@@ -107,7 +107,7 @@ struct BridgeOutput {
     guard kept.count <= SaveTarget.listLimit else { return }
     if owner == taken.reign { unkept[taken.reign.shard] = (taken, kept) }
     let keeper = (multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host) ?? taken.reign.host
-    guard kept.isEmpty || mesh.host(keeper).revision >= .keptSaves else { return }
+    guard kept.isEmpty || mesh.host(keeper).revision >= .version030 else { return }
     effects.send(.taken(taken.reign, sequence: taken.sequence, except: kept), to: keeper)
   }
 

@@ -48,11 +48,8 @@ package struct Door {
   /// Reused, so that a packet allocates nothing.
   private var spareOutput: MapDoorEffects?
   private var links: PlayerLinks = PlayerLinks()
-  private var bridgeMovesPlayers: Bool = false
   private var isBridgeReached: Bool = false
-  private var bridgeReadsIntents: Bool = false
-  private var bridgeReadsTypedText: Bool = false
-  private var bridgeKnowsTickets: Bool = false
+  private var bridgeRevision: LinkRevision = .first
   private var lastSession: UInt64 = 0
   private var lastStream: UInt64 = 0
 
@@ -127,22 +124,10 @@ package struct Door {
       for number in sessions.keys.sorted() {
         run(isBridgeReached ? .bridgeOpened : .bridgeClosed, number, mesh, &effects)
       }
-    case .bridgeMovesPlayers(let moves):
-      guard moves != bridgeMovesPlayers else { return }
-      bridgeMovesPlayers = moves
-      if isBridgeReached { for number in sessions.keys.sorted() { reportMovable(number, &effects) } }
-    case .bridgeReadsIntents(let reads):
-      defer { bridgeReadsIntents = reads }
-      guard reads, !bridgeReadsIntents, isBridgeReached else { return }
-      for number in sessions(where: { $0.door.isUnreadable }) {
-        effects.sendToBridge(.door(number: number, .intent(.unreadable)))
-      }
-    case .bridgeReadsTypedText(let reads): bridgeReadsTypedText = reads
-    case .bridgeKnowsTickets(let knows):
-      guard knows != bridgeKnowsTickets else { return }
-      bridgeKnowsTickets = knows
-      guard knows, isBridgeReached else { return }
-      for number in sessions(where: { $0.door.isResuming }) { run(.bridgeOpened, number, mesh, &effects) }
+    case .bridgeUnderstands(let revision):
+      let earlier: LinkRevision = bridgeRevision
+      bridgeRevision = revision
+      if isBridgeReached { reportAgain(since: earlier, mesh, &effects) }
     case .spares(let spares): tunnels.note(spares, mesh, &effects)
     case .catalogue(let version, let root): tunnels.noteCatalogue(version: version, root: root, &effects)
     case .fetched(let client, let object, let bytes):
@@ -254,7 +239,7 @@ package struct Door {
       return (session.client, wasKnown, wasMovable, session.door.player, session.stream, session.tunnel != nil)
     }
     let (client, wasKnown, wasMovable, player, stream, isTunnelled) = handle(
-      &sessions.values[index], bridgeReadsTypedText)
+      &sessions.values[index], bridgeRevision >= .version010)
     if !wasKnown, let player {
       guard clients.identify(client, as: player.key.account, at: mesh.now.monotonic) else {
         if sessions.removeValue(forKey: number)?.tunnel != nil { tunnels.close(client, .protocolError, &effects) }
@@ -267,8 +252,9 @@ package struct Door {
     }
     for report in output.reports {
       switch report {
-      case .intent where !bridgeReadsIntents, .claim where !bridgeKnowsTickets: break
-      case .tookOver(let player) where !bridgeKnowsTickets: effects.sendToBridge(.door(number: number, .holds(player)))
+      case .intent where bridgeRevision < .trust, .claim where bridgeRevision < .version010: break
+      case .tookOver(let player) where bridgeRevision < .version010:
+        effects.sendToBridge(.door(number: number, .holds(player)))
       default: effects.sendToBridge(.door(number: number, report))
       }
     }
@@ -304,8 +290,20 @@ package struct Door {
     events.append(.mapDoorEnded(account, end))
   }
 
+  /// Sends the reports that the bridge could not read at its earlier revision.
+  private mutating func reportAgain(since earlier: LinkRevision, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if earlier < .trust, bridgeRevision >= .trust {
+      for number in sessions(where: { $0.door.isUnreadable }) {
+        effects.sendToBridge(.door(number: number, .intent(.unreadable)))
+      }
+    }
+    guard earlier < .version010, bridgeRevision >= .version010 else { return }
+    for number in sessions.keys.sorted() { reportMovable(number, &effects) }
+    for number in sessions(where: { $0.door.isResuming }) { run(.bridgeOpened, number, mesh, &effects) }
+  }
+
   private func reportMovable(_ number: UInt64, _ effects: inout RathenaEffects) {
-    guard bridgeMovesPlayers, let session = sessions[number], session.door.isMovable else { return }
+    guard bridgeRevision >= .version010, let session = sessions[number], session.door.isMovable else { return }
     effects.sendToBridge(.door(number: number, .movable(session.origin.side)))
   }
 
@@ -510,6 +508,6 @@ extension MeshView {
       return false
     }
     return reign.host == ownHost
-      || isAlive(reign.host) && isLinked(to: reign.host) && host(reign.host).revision >= .tunnels
+      || isAlive(reign.host) && isLinked(to: reign.host) && host(reign.host).revision >= .version010
   }
 }

@@ -24,14 +24,8 @@ package enum DoorInput {
   case leave(Reign, atOnce: Bool)
   case bridgeOpened
   case bridgeClosed
-  /// Whether the serving bridge understands `DoorReport.movable`.
-  case bridgeMovesPlayers(Bool)
-  /// Whether the serving bridge understands `DoorReport.intent`.
-  case bridgeReadsIntents(Bool)
-  /// Whether the serving bridge understands `ClientIntent.typed`.
-  case bridgeReadsTypedText(Bool)
-  /// Whether the serving bridge understands `DoorReport.claim` and `tookOver`.
-  case bridgeKnowsTickets(Bool)
+  /// The revision of the serving bridge.
+  case bridgeUnderstands(LinkRevision)
   case spares(SpareDoors)
   /// The active world's catalogue for clients.
   case catalogue(version: UInt64, root: Digest)

@@ -411,15 +411,15 @@ package struct MapServerLinks {
 
   /// Whether every replica's host can read what was added to the log's format since the first release.
   private func areReplicasCurrent(_ shard: ShardID, _ mesh: any MeshView) -> Bool {
-    mesh.record(of: shard)?.members.allSatisfy { mesh.host($0).revision >= .mapState } ?? false
+    mesh.record(of: shard)?.members.allSatisfy { mesh.host($0).revision >= .version010 } ?? false
   }
 
   /// Older hosts and bridges recover only saves and mail.
   private func mayLogRequests(of shard: ShardID, _ mesh: any MeshView) -> Bool {
-    guard bridgeRevision >= .keptSaves, let members = mesh.record(of: shard)?.members else { return false }
+    guard bridgeRevision >= .version030, let members = mesh.record(of: shard)?.members else { return false }
     let nextBridges = isBridgeThere ? [] : mesh.hosts(withRole: .bridge).map(\.id)
     // The revision of a host without a link is unknown.
-    return (members + nextBridges).allSatisfy { !mesh.linkedHosts.contains($0) || mesh.host($0).revision >= .keptSaves }
+    return (members + nextBridges).allSatisfy { !mesh.linkedHosts.contains($0) || mesh.host($0).revision >= .version030 }
   }
 
   /// Only an extension that announces a request recognises a second answer to it.
@@ -469,7 +469,7 @@ package struct MapServerLinks {
   }
 
   private func describeExtension(_ id: PlainConnectionID, _ effects: inout RathenaEffects) {
-    guard outlet.revision >= .mapState, let entry = entries[id], entry.hasExtension else { return }
+    guard outlet.revision >= .version010, let entry = entries[id], entry.hasExtension else { return }
     effects.sendToBridge(.extended(stream: entry.number, isLogged: states[entry.link.reign.shard]?.isLogged ?? true))
   }
 
@@ -589,7 +589,7 @@ package struct MapServerLinks {
   /// A relay message is never kept or repeated, so it cannot take effect twice.
   private mutating func relay(_ message: RelayMessage, from id: PlainConnectionID, _ effects: inout RathenaEffects) {
     guard let (number, shard) = entries[id].map({ ($0.number, $0.link.reign.shard) }) else { return }
-    if outlet.revision >= .relay, entries[id]?.link.state == .serving {
+    if outlet.revision >= .version010, entries[id]?.link.state == .serving {
       send(.relay(stream: number, message), of: shard, &effects)
     } else if let receipt = message.receipt(receivers: 0) {
       write(.relay(receipt), to: id, &effects)
@@ -648,7 +648,7 @@ package struct MapServerLinks {
     guard !said.saves.isEmpty || !said.paid.isEmpty || batch != nil else { return }
     let isCurrent = (!said.saves.isEmpty || !said.paid.isEmpty) && areReplicasCurrent(reign.shard, mesh)
     // A batch has the payment, so the request must outlive this host as well.
-    let paid = (batch != nil && isCurrent && outlet.revision >= .mapState ? said.paid : []).filter {
+    let paid = (batch != nil && isCurrent && outlet.revision >= .version010 ? said.paid : []).filter {
       Command.of(effects.bytes(of: $0.message)) == Command.sendMail || mayLogRequests(of: reign.shard, mesh)
     }
     var kept = SaveOutboxEffects(buffer: effects.buffer)

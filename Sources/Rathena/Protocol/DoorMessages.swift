@@ -63,11 +63,11 @@ package enum DoorReport: Hashable, Sendable {
   case closed
   /// What the client has asked its map-server for. Not understood by bridges of the first release.
   case intent(ClientIntent)
-  /// The client can be sent to another door that works from this side. Needs `LinkRevision.doors`.
+  /// The client can be sent to another door that works from this side. Needs `LinkRevision.version010`.
   case movable(PlayerSide)
-  /// A question: the client has a ticket of this other door, and its stream is gone. Needs `LinkRevision.tunnels`.
+  /// A question: the client has a ticket of this other door, and its stream is gone. Needs `LinkRevision.version010`.
   case claim(DoorPlayer, from: DoorID)
-  /// Like `holds`, for a session that began at another door. Needs `LinkRevision.tunnels`.
+  /// Like `holds`, for a session that began at another door. Needs `LinkRevision.version010`.
   case tookOver(DoorPlayer)
 }
 

@@ -183,8 +183,6 @@ extension Node {
     var sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
     if !understandsGames(host) {
       for index in sight.shards.indices { sight.shards[index].staysForGame = false }
-    }
-    if !understandsPlayReports(host) {
       for index in sight.hosts.indices {
         sight.hosts[index].doorDistance = .none
         sight.hosts[index].grade = .good

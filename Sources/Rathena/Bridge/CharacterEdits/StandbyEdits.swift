@@ -42,7 +42,7 @@ package struct StandbyEdits {
     defer { questions.set(question, for: account) }
     let time: UInt64 = mesh.now.monotonic
     let isLinked: Bool = mesh.isLinked(to: bridge)
-    if isLinked, mesh.host(bridge).revision < .crowds {
+    if isLinked, mesh.host(bridge).revision < .version030 {
       // An older bridge never answers, and holds no edit at its own door either. Every host looks old until its hello.
       if let older = question.older, older.host == bridge { return time >= older.since &+ HostAdmission.helloTime }
       question.older = (bridge, time)

@@ -31,7 +31,7 @@ struct DoorChoice {
   /// The doors that players from this side can be moved to. A host without a link has the first revision.
   func openDoors(for side: PlayerSide) -> [DoorAddress] {
     admitted(directory.doors(for: side, mesh)).filter {
-      directory.state(of: $0.host) == .open && mesh.host($0.host).revision >= .doors
+      directory.state(of: $0.host) == .open && mesh.host($0.host).revision >= .version010
     }
   }
 

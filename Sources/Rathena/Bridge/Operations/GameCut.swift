@@ -145,7 +145,7 @@ struct GameCut {
   }
 
   func releaseHosts(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for host in Set(asked.values).sorted() where mesh.host(host).revision >= .cuts {
+    for host in Set(asked.values).sorted() where mesh.host(host).revision >= .version020 {
       effects.send(.endCut(id), to: host)
     }
   }
@@ -160,7 +160,7 @@ struct GameCut {
     _ multiplexer: Multiplexer, _ streams: HostStreams, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     for stream in multiplexer.scene.backend.servers.serving {
-      guard let origin = streams[stream], mesh.host(origin.host).revision >= .cuts else { continue }
+      guard let origin = streams[stream], mesh.host(origin.host).revision >= .version020 else { continue }
       asked[stream] = origin.host
       effects.send(.mark(stream: origin.number, cut: id), to: origin.host)
     }

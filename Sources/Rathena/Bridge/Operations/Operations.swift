@@ -26,7 +26,7 @@ struct Operations {
     case .empty(let reign):
       effects.send(.empty(reign.shard, reign.epoch), to: reign.host)
       // An older host admits players during the move, and they could not be saved after it.
-      let mayAdmit = mesh.host(reign.host).revision < .keptSaves && !multiplexer.isMapServerGone(reign.shard)
+      let mayAdmit = mesh.host(reign.host).revision < .version030 && !multiplexer.isMapServerGone(reign.shard)
       return mayAdmit ? .ending(reign) : nil
     case .stop(let reign):
       effects.send(.stop(reign.shard, reign.epoch), to: reign.host)

@@ -33,7 +33,7 @@ struct StoredMail {
   /// Only a link shows a host's release, so an absent author counts as older while any linked host is.
   static func mayCheck(mailOf author: HostID, from sender: MeshHost, _ mesh: any MeshView) -> Bool {
     let authors = author == mesh.ownHost || mesh.isLinked(to: author) ? [author] : mesh.linkedHosts
-    return mesh.otherBridges.isEmpty && ([sender] + authors.map(mesh.host)).allSatisfy { $0.revision >= .keptSaves }
+    return mesh.otherBridges.isEmpty && ([sender] + authors.map(mesh.host)).allSatisfy { $0.revision >= .version030 }
   }
 
   mutating func noteRead(_ newestFirst: [MailStamp]?, at wall: UInt64) {

@@ -109,7 +109,7 @@ struct PlayerOutput {
     _ feed: inout DoorFeed, table: FrameTable?, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     guard feed.door != mesh.ownHost else { return feed.send(room: .max, table: nil, &effects) }
-    let table = mesh.host(feed.door).revision >= .crowds ? table : nil
+    let table = mesh.host(feed.door).revision >= .version030 ? table : nil
     let window = table == nil ? plainWindow : bundleWindow
     feed.send(room: window - mesh.playUnderWay(to: feed.door), table: table, &effects)
   }

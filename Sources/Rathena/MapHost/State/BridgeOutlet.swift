@@ -96,12 +96,12 @@ struct BridgeOutlet {
   }
 
   private mutating func pass(_ message: CharLinkMessage.FromHost, _ effects: inout RathenaEffects) {
-    if isRemote, revision >= .mapState, case .frame(let stream, let epoch, let sequence, let frame) = message,
+    if isRemote, revision >= .version010, case .frame(let stream, let epoch, let sequence, let frame) = message,
       history.encode(frame, send: { effects.sendToBridge(.update(stream: stream, epoch, sequence: sequence, $0)) })
     {
       return
     }
-    if isRemote, revision >= .mergedSaves, case .left(let reign, let epoch, let sequence, let frame) = message {
+    if isRemote, revision >= .version020, case .left(let reign, let epoch, let sequence, let frame) = message {
       let packed = frame.withoutZerosAtEnd(keeping: Frame.variableHeader)
       return effects.sendToBridge(.left(reign, by: epoch, sequence: sequence, packed))
     }

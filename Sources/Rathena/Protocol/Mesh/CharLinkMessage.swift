@@ -26,9 +26,9 @@ package enum CharLinkMessage {
     case prepare(ShardID)
     /// What the map door of one of its players has to say.
     case door(number: UInt64, DoorReport)
-    /// To every bridge, serving or not. Needs `LinkRevision.doors`.
+    /// To every bridge, serving or not. Needs `LinkRevision.version010`.
     case offer(DoorOffer)
-    /// Needs `LinkRevision.clientChecks`.
+    /// Needs `LinkRevision.version010`.
     case clients(CheckReport)
     /// The char door of a bridge, which may be another one than the bridge that serves, has sent a player to a map door: he
     /// will ask for this map. `isExposed`: that door is not of class 0. Setting it needs `LinkRevision.trust`.
@@ -37,16 +37,16 @@ package enum CharLinkMessage {
     case hello(LinkRevision)
     /// For the bridge's shell. Needs `LinkRevision.trust`.
     case request(topic: UInt8, UnsafeRawBufferPointer)
-    /// A `frame` that is a save, as a difference. Needs `LinkRevision.mapState`.
+    /// A `frame` that is a save, as a difference. Needs `LinkRevision.version010`.
     case update(stream: UInt32, Epoch, sequence: UInt64, SaveUpdate)
     /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state. Needs
-    /// `LinkRevision.mapState`.
+    /// `LinkRevision.version010`.
     case extended(stream: UInt32, isLogged: Bool)
-    /// Needs `LinkRevision.relay`.
+    /// Needs `LinkRevision.version010`.
     case relay(stream: UInt32, RelayMessage)
     /// Answers `mark`, behind everything that the map-server has said before. `hasRecords`: its records are set aside.
     case marker(stream: UInt32, cut: UInt64, hasRecords: Bool)
-    /// To the shell of another home host instead of the bridge. Needs `LinkRevision.homes`.
+    /// To the shell of another home host instead of the bridge. Needs `LinkRevision.version020`.
     case home(UnsafeRawBufferPointer)
   }
 
@@ -56,14 +56,14 @@ package enum CharLinkMessage {
     case comeAlong(stream: UInt32, UnsafeRawBufferPointer)
     /// Everything of the reign up to this sequence has reached the char-server, or needed not to. Of an earlier reign than
     /// today's it is told to the host that has handed it in.
-    /// The saves of the targets in `except` are not written, and stay in the outbox. That needs `LinkRevision.keptSaves`.
+    /// The saves of the targets in `except` are not written, and stay in the outbox. That needs `LinkRevision.version030`.
     case taken(Reign, sequence: UInt64, except: [SaveTarget] = [])
     /// The map-server is to begin its char-link anew; or, `isOutdated`, to be stopped: a younger one has its place.
     case close(stream: UInt32, isOutdated: Bool)
     case verdict(door: UInt64, DoorVerdict)
-    /// Needs `LinkRevision.doors`.
+    /// Needs `LinkRevision.version010`.
     case order(DoorOrder)
-    /// Needs `LinkRevision.clientChecks`.
+    /// Needs `LinkRevision.version010`.
     case blocks(BlockList)
     /// Players of this reign are to leave their map-server as soon as each can, or at once.
     case leave(Reign, atOnce: Bool)
@@ -84,9 +84,9 @@ package enum CharLinkMessage {
     case reply(topic: UInt8, UnsafeRawBufferPointer)
     /// The shard's map state may be forged or outdated. Precedes the admission of a map-server that is `extended`.
     case distrust(stream: UInt32)
-    /// Needs `LinkRevision.relay`.
+    /// Needs `LinkRevision.version010`.
     case relay(stream: UInt32, RelayMessage)
-    /// Asks for a `marker`. What the map-server says after that waits for `endCut`. Needs `LinkRevision.cuts`.
+    /// Asks for a `marker`. What the map-server says after that waits for `endCut`. Needs `LinkRevision.version020`.
     case mark(stream: UInt32, cut: UInt64)
     case endCut(UInt64)
 
@@ -172,36 +172,16 @@ package enum CharLinkMessage {
 package struct LinkRevision: Hashable, Comparable, Sendable {
   /// Commit 7882977.
   package static let first: LinkRevision = LinkRevision(rawValue: 0)
-  /// Adds `hello`, `request`, `reply`, exposed choices and the intents of clients.
+  /// A later release that has sent its probe, but no `hello` yet. It understands `hello`, `request`, `reply`, exposed
+  /// choices and the intents of clients.
   package static let trust: LinkRevision = LinkRevision(rawValue: 1)
-  /// Adds the extension's messages, players' addresses, and saves as differences on links and in logs.
-  package static let mapState: LinkRevision = LinkRevision(rawValue: 2)
-  /// Adds relay messages, and the text of typed commands.
-  package static let relay: LinkRevision = LinkRevision(rawValue: 3)
-  /// Adds offers of doors, orders to doors, and moves of players between doors.
-  package static let doors: LinkRevision = LinkRevision(rawValue: 4)
-  /// Adds play reports.
-  package static let playReports: LinkRevision = LinkRevision(rawValue: 5)
-  /// Adds the steward's order to close a door, and its answer.
-  package static let drains: LinkRevision = LinkRevision(rawValue: 6)
-  /// Adds doors' reports about clients, and lists of blocks.
-  package static let clientChecks: LinkRevision = LinkRevision(rawValue: 7)
-  /// Adds what resumes a client's session at another door: spare doors, claims and the takeover of streams.
-  package static let tunnels: LinkRevision = LinkRevision(rawValue: 8)
-  /// The outbox keeps only an extension's newest saves, so the bridge may delay them. `left` may omit trailing zeros.
-  package static let mergedSaves: LinkRevision = LinkRevision(rawValue: 9)
-  /// Map-servers' queries go to the operator's database. Adds query reports.
-  package static let database: LinkRevision = LinkRevision(rawValue: 10)
-  /// Adds hosts' pulses, their echoes and the bridge's report on the game's health.
-  package static let health: LinkRevision = LinkRevision(rawValue: 11)
-  /// Adds the markers of a cut for a backup.
-  package static let cuts: LinkRevision = LinkRevision(rawValue: 12)
-  /// Adds the messages between home hosts.
-  package static let homes: LinkRevision = LinkRevision(rawValue: 13)
-  /// Adds exceptions to acknowledgements.
-  package static let keptSaves: LinkRevision = LinkRevision(rawValue: 14)
-  /// Adds output bundles, and the upload of doors.
-  package static let crowds: LinkRevision = LinkRevision(rawValue: 15)
+  /// Commit 96750f4d. Adds the extension's messages, the relay, saves as differences, players' addresses, play reports,
+  /// and the offers, orders, client checks and tickets of doors.
+  package static let version010: LinkRevision = LinkRevision(rawValue: 8)
+  /// Adds merged saves, `left` without trailing zeros, the SQL proxy, health reports, cuts and messages between homes.
+  package static let version020: LinkRevision = LinkRevision(rawValue: 13)
+  /// Adds exceptions to acknowledgements, output bundles and the upload of doors.
+  package static let version030: LinkRevision = LinkRevision(rawValue: 15)
   /// Adds the end of a player's stream that allows no re-entry.
   package static let forcedLogouts: LinkRevision = LinkRevision(rawValue: 16)
   package static let current: LinkRevision = forcedLogouts

@@ -21,10 +21,10 @@ package enum PlayerMessage: MeshMessage {
   case open(UInt64, ShardID, Epoch)
   case toServer(UInt64, UnsafeRawBufferPointer)
   case leave(UInt64)
-  /// The player's IPv4 address, ahead of the first packet. Needs `LinkRevision.mapState`.
+  /// The player's IPv4 address, ahead of the first packet. Needs `LinkRevision.version010`.
   case address(UInt64, UInt32)
   /// Ahead of the first packet: a door that knows the token may take the stream over. This and the next two need
-  /// `LinkRevision.tunnels`.
+  /// `LinkRevision.version010`.
   case keep(UInt64, token: UInt64)
   /// The next `toServer` ends at this offset of the client's bytes.
   case mark(UInt64, offset: UInt64)
