@@ -291,7 +291,8 @@ package struct Door {
   }
 
   /// Sends the reports that the bridge could not read at its earlier revision.
-  private mutating func reportAgain(since earlier: LinkRevision, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+  private mutating func reportAgain(since earlier: LinkRevision, _ mesh: any MeshView, _ effects: inout RathenaEffects)
+  {
     if earlier < .trust, bridgeRevision >= .trust {
       for number in sessions(where: { $0.door.isUnreadable }) {
         effects.sendToBridge(.door(number: number, .intent(.unreadable)))

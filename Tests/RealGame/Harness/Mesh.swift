@@ -239,7 +239,8 @@ final class Mesh {
     }
   }
 
-  func wait(for what: @autoclosure () -> String, every interval: Double = 0.25, until isDone: () throws -> Bool) throws {
+  func wait(for what: @autoclosure () -> String, every interval: Double = 0.25, until isDone: () throws -> Bool) throws
+  {
     try loop.wait(
       for: "\(what()) (\(unready().joined(separator: "; ")))", upTo: Mesh.loadingLimit, every: interval,
       until: isDone)

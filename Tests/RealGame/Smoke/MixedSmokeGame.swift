@@ -97,7 +97,9 @@ struct MixedSmokeGame {
   /// A bridge reports the entries of `@bridge` that it cannot read with this event.
   private func unreadableState() throws -> [String] {
     let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
-    return reply.events.filter { $0.origin == nil && $0.name.rawValue == "bridge.limit" }.map { "home reports: \($0.text)" }
+    return reply.events.filter { $0.origin == nil && $0.name.rawValue == "bridge.limit" }.map {
+      "home reports: \($0.text)"
+    }
   }
 
   /// Nobody plays during the build, which takes all cores of a small machine.

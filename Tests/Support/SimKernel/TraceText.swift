@@ -5,4 +5,6 @@ package func seconds(_ nanoseconds: UInt64, decimals: Int = 3) -> String {
 
 package func hexadecimal(_ value: UInt64) -> String { padded(String(value, radix: 16), to: 16) }
 
-private func padded(_ digits: String, to count: Int) -> String { String(repeating: "0", count: count - digits.count) + digits }
+private func padded(_ digits: String, to count: Int) -> String {
+  String(repeating: "0", count: count - digits.count) + digits
+}
