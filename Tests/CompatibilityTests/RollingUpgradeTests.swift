@@ -59,12 +59,14 @@ struct RollingUpgradeTests {
     }
   }
 
-  @Test("after a drain, the upgrade of the only home takes no player's map-server or door away")
-  func drainedHome() async throws {
+  @Test(
+    "after a drain, the upgrade of the only home takes no player's map-server or door away",
+    arguments: Release.withHomeFailover)
+  func drainedHome(from release: Release) async throws {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      let lab = try start(.third, in: bin).lab
+      let lab = try start(release, in: bin).lab
       defer { lab.stop() }
       let play = try #require(lab.play)
       let (home, town) = (lab.members[0], LabPlay.maps[0])
@@ -93,21 +95,22 @@ struct RollingUpgradeTests {
   }
 
   @Test(
-    "backups of 0.2.0 restore, and its three home candidates start with their databases and survive the loss of home")
-  func threeHomes() async throws {
+    "backups restore, and three home candidates start with their databases and survive the loss of home",
+    arguments: Release.withHomeFailover)
+  func threeHomes(of release: Release) async throws {
     try await onOwnThread {
       guard try ThreeHomes.canRun() else { return }
-      if Release.third.isRecording { try ThreeHomes.run("record", with: Release.third.programs()) }
-      try ThreeHomes.run("restore", with: Release.currentPrograms)
-      try ThreeHomes.run("open", with: Release.currentPrograms)
+      if release.isRecording { try ThreeHomes.run("record", of: release, with: release.programs()) }
+      try ThreeHomes.run("restore", of: release, with: Release.currentPrograms)
+      try ThreeHomes.run("open", of: release, with: Release.currentPrograms)
     }
   }
 
-  @Test("three home candidates of 0.2.0 are upgraded one at a time")
-  func homeCandidates() async throws {
+  @Test("three home candidates are upgraded one at a time", arguments: Release.withHomeFailover)
+  func homeCandidates(of release: Release) async throws {
     try await onOwnThread {
       guard try ThreeHomes.canRun() else { return }
-      try ThreeHomes.run("upgrade", with: Release.currentPrograms, Release.third.programs())
+      try ThreeHomes.run("upgrade", of: release, with: Release.currentPrograms, release.programs())
     }
   }
 
@@ -120,7 +123,7 @@ struct RollingUpgradeTests {
       // The released fake map-server has no switch for its extension.
       try install(["mesh-standin"], from: Release.currentPrograms, into: bin)
       try install(["mesh-logs", "mesh-sandbox"], from: release.programs(), into: bin)
-    case .third: try install(["mesh-logs", "mesh-sql", "mesh-sandbox"], from: release.programs(), into: bin)
+    case .third, .fourth: try install(["mesh-logs", "mesh-sql", "mesh-sandbox"], from: release.programs(), into: bin)
     }
     options.hasExtension = release != .first
     options.plays = true

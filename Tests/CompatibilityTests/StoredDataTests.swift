@@ -27,6 +27,7 @@ private struct StoredData {
   private var archive: String { release.fixtures + "/data.tar.gz" }
   /// The first release had no map state and no histories of characters.
   private var plays: Bool { release != .first }
+  private var hasBusyBridge: Bool { release >= .fourth }
   private let database = "mesh/data/summaries.sqlite"
   private let shards = ["prontera", "geffen"]
   private let character = "150000"
@@ -45,10 +46,11 @@ private struct StoredData {
     try ask("world show 1.world --shards")
     try space.run("mesh-ctl world verify 1.world --rathena rathena")
 
-    let node = try startNode(space, ports: Lab.freePorts(6))
+    let ports = try Lab.freePorts(6)
+    let node = try startNode(space, ports: ports)
     defer { node.kill() }
     for shard in shards {
-      try waitFor("state get \(shard) kept", space, node)
+      try space.waitFor("state get \(shard) kept", at: node)
       try ask("state list \(shard)")
       for key in ["kept", "changed", "logged"] { try ask("state get \(shard) \(key)", ignoring: ["epoch"]) }
       try ask("state get \(shard) 00ff --hex", ignoring: ["epoch"])
@@ -60,6 +62,7 @@ private struct StoredData {
       facts += try mapState(space)
       try ask("char history \(character)", ignoring: ["at"])
     }
+    if hasBusyBridge { try BusyBridge(space, node, charServer: ports[4], door: ports[5]).finish() }
     try restoreSnapshot(space)
 
     // The operator's key still decrypts, and the node accepts a successor of the old world.
@@ -67,6 +70,8 @@ private struct StoredData {
     try space.run("mesh-ctl world sign 2.world --passphrase-file passphrase")
     try space.run("mesh-ctl world publish 2.world")
     #expect(try !space.errors(of: node).contains("damaged"))
+    // A bridge reports the entries of `@bridge` that it cannot read with this event.
+    #expect(try !space.errors(of: node).contains("bridge.limit"))
     return Set(facts)
   }
 
@@ -74,12 +79,12 @@ private struct StoredData {
   private func play(_ space: Workspace, _ node: LabProcess, ports: [UInt16]) throws {
     let charServer = try space.start("mesh-standin char-server --port \(ports[4]) --data characters")
     defer { charServer.kill() }
-    try waitFor("bridge status", printing: "serving", space, node)
+    try space.waitFor("bridge status", printing: "serving", at: node)
     let player = try space.start("mesh-standin player --char 127.0.0.1:\(ports[5]) --say @boss")
     defer { player.kill() }
-    try waitFor("map prontera --json", printing: "ground_item", space, node)
+    try space.waitFor("map prontera --json", printing: "ground_item", at: node)
     _ = player.terminate(within: 10)
-    try waitFor("char history \(character) --json", printing: "zeny", space, node)
+    try space.waitFor("char history \(character) --json", printing: "zeny", at: node)
   }
 
   private func mapState(_ space: Workspace) throws -> [String] {
@@ -132,13 +137,6 @@ private struct StoredData {
     return try space.start("setpriv --pdeathsig KILL mesh-node", settings.flatMap { ["--set", $0] })
   }
 
-  private func waitFor(_ command: String, printing text: String = "\n", _ space: Workspace, _ node: LabProcess) throws {
-    let ended = LabClock.wait(upTo: 90, every: 0.3) {
-      !node.isRunning || (try? space.run("mesh-ctl " + command))?.contains(text) == true
-    }
-    guard ended, node.isRunning else { throw LabError("\(command) never succeeded: \(try space.errors(of: node))") }
-  }
-
   func record() throws {
     let space = try Workspace(programs: release.programs())
     try space.write("a passphrase for tests only\n", to: "passphrase")
@@ -166,25 +164,26 @@ private struct StoredData {
     let ports = try Lab.freePorts(6)
     let node = try startNode(space, ports: ports)
     defer { node.kill() }
-    try waitFor("members", space, node)
+    try space.waitFor("members", at: node)
     try space.run("mesh-ctl world build --rathena rathena --shards per-map --output 1.world")
     try space.run("mesh-ctl world sign 1.world --passphrase-file passphrase")
     try space.run("mesh-ctl world publish 1.world")
     if plays { try play(space, node, ports: ports) }
     for shard in shards {
-      for key in ["kept", "changed", "deleted"] { try waitFor("state put \(shard) \(key) first", space, node) }
+      for key in ["kept", "changed", "deleted"] { try space.waitFor("state put \(shard) \(key) first", at: node) }
       try space.run("mesh-ctl state put \(shard) 00ff 80000a --hex")
     }
     for shard in shards {
-      try waitFor("state history \(shard) --json", printing: "taken_at", space, node)
+      try space.waitFor("state history \(shard) --json", printing: "taken_at", at: node)
       // Only the log has these changes: the node is killed before its next snapshot.
       try space.run("mesh-ctl state delete \(shard) deleted")
       for key in ["changed", "logged"] { try space.run("mesh-ctl state put \(shard) \(key) second") }
     }
+    if hasBusyBridge { try BusyBridge(space, node, charServer: ports[4], door: ports[5]).interrupt() }
     node.kill()
     // `place` ties a data folder to its machine; it is removed whenever a folder moves.
     try space.run(
       "tar --exclude=place --exclude=control.sock --exclude=map-servers --numeric-owner -czf",
-      [archive, "mesh", "rathena", "1.world", "passphrase"])
+      [archive, "mesh", "rathena", "1.world", "passphrase"] + (hasBusyBridge ? [BusyBridge.characters] : []))
   }
 }

@@ -25,8 +25,8 @@ struct SurfaceTests {
   private func surface(of release: Release, in programs: String) throws -> Set<String> {
     let space = try Workspace(programs: programs)
     var facts: [String] = []
-    // The fixture of 0.2.0 covers the programs of its packages, which have no simulator.
-    let others: [String] = release == .third ? ["mesh-logs", "mesh-sql", "mesh-home"] : ["mesh-sim"]
+    // From 0.2.0 on, a fixture covers the programs of the packages, which have no simulator.
+    let others: [String] = release >= .third ? ["mesh-logs", "mesh-sql", "mesh-home"] : ["mesh-sim"]
     for program in ["mesh-ctl", "mesh-node", "mesh-summary", "mesh-standin"] + others {
       let help = try space.json("\(program) --experimental-dump-help")
       facts += try commands(#require(help["command"] as? Object), under: "command")

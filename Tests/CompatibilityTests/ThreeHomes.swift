@@ -18,8 +18,8 @@ enum ThreeHomes {
     return false
   }
 
-  static func run(_ step: String, with programs: String...) throws {
+  static func run(_ step: String, of release: Release, with programs: String...) throws {
     let space = try Workspace(programs: programs[0], minutesAfterRecording: step == "record" ? 0 : 30)
-    try space.run("setpriv --pdeathsig KILL", [script, step] + programs, within: 1_200)
+    try space.run("setpriv --pdeathsig KILL", [script, release.rawValue, step] + programs, within: 1_200)
   }
 }

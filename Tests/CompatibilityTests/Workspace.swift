@@ -3,44 +3,6 @@ import MeshLab
 import Summary
 import Testing
 
-/// An earlier release, by its commit. The first two call themselves 0.1.0, and the third is 0.2.0.
-enum Release: String, CaseIterable {
-  case first = "7882977"
-  case second = "96750f4d"
-  case third = "12a24ce8"
-
-  static let currentPrograms = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
-    .path
-
-  /// What that release's programs wrote.
-  var fixtures: String { URL(filePath: #filePath).deletingLastPathComponent().path + "/Released/" + rawValue }
-  var isRecording: Bool { ProcessInfo.processInfo.environment["MESH_RECORD_RELEASE"] == rawValue }
-
-  func programs() throws -> String {
-    let variable =
-      switch self {
-      case .first: "MESH_RELEASED_PROGRAMS"
-      case .second: "MESH_SECOND_RELEASE_PROGRAMS"
-      case .third: "MESH_THIRD_RELEASE_PROGRAMS"
-      }
-    return try #require(
-      ProcessInfo.processInfo.environment[variable],
-      "\(variable) is not set; bootstrap/test --stage upgrade builds the released programs")
-  }
-
-  func record(_ facts: Set<String>, as name: String) throws {
-    try Data(facts.sorted().map { $0 + "\n" }.joined().utf8).write(to: URL(filePath: "\(fixtures)/\(name)"))
-  }
-
-  /// Every recorded fact must still hold. New facts are allowed.
-  func expect(_ facts: Set<String>, include name: String) throws {
-    let recorded = try String(contentsOfFile: "\(fixtures)/\(name)", encoding: .utf8).split(separator: "\n")
-    let missing = recorded.filter { !facts.contains(String($0)) }
-    #expect(!recorded.isEmpty)
-    #expect(missing == [], "lines of Released/\(rawValue)/\(name) that no longer hold")
-  }
-}
-
 /// A temporary folder in which the programs of one release run. Their wall clock starts at a fixed date, so that recorded
 /// certificates, worlds and snapshots never expire.
 final class Workspace {
@@ -101,6 +63,14 @@ final class Workspace {
       throw LabError("\(command) failed: \(process.logTail()) \(try errors(of: process))")
     }
     return try String(contentsOfFile: process.logPath, encoding: .utf8)
+  }
+
+  /// Repeats a command of mesh-ctl until it succeeds with this text.
+  func waitFor(_ command: String, printing text: String = "\n", at node: LabProcess) throws {
+    let ended = LabClock.wait(upTo: 90, every: 0.3) {
+      !node.isRunning || (try? run("mesh-ctl " + command))?.contains(text) == true
+    }
+    guard ended, node.isRunning else { throw LabError("\(command) never succeeded: \(try errors(of: node))") }
   }
 
   func json(_ command: String) throws -> [String: Any] {
