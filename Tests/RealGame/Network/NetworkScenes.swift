@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import SimulatedInternet
 
 enum NetworkScene: String, CaseIterable {
   case ping, memory, drain
