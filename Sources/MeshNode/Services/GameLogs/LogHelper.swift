@@ -1,6 +1,7 @@
 import EventLoop
 import GameLogs
 import KeyStore
+import Wire
 
 /// A `mesh-logs` process, started on demand, that answers one message at a time.
 final class LogHelper {
