@@ -41,10 +41,10 @@ struct BusyBridge {
     charServer.freeze()
     let requests = reports(of: "request")
     try wait(for: "a mail without an answer") { reports(of: "request") > requests }
+    let answers = try writes(of: "@answer/")
     let mapServer = try #require(LabProcess.running(with: serverFolder).first)
     kill(mapServer, SIGSTOP)
     defer { kill(mapServer, SIGKILL) }
-    let answers = try writes(of: "@answer/")
     charServer.thaw()
     try wait(for: "the kept refund") { (try? writes(of: "@answer/")) ?? 0 > answers }
     node.kill()
@@ -82,9 +82,7 @@ struct BusyBridge {
 
   /// How often the node's log has a key with this prefix.
   private func writes(of prefix: String) throws -> Int {
-    let store = space.folder + "/mesh/data/store/"
-    return try FileManager.default.contentsOfDirectory(atPath: store).filter { $0.hasPrefix("log-") }
-      .map { try Data(contentsOf: URL(filePath: store + $0)).ranges(of: Data(prefix.utf8)).count }.reduce(0, +)
+    try space.run("sh -c", [#"grep -aohF "$0" mesh/data/store/log-* || [ $? -eq 1 ]"#, prefix]).count { $0 == "\n" }
   }
 
   private func wait(for what: @autoclosure () -> String, until isDone: () -> Bool) throws {
