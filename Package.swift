@@ -59,6 +59,7 @@ let folders: [String: [String]] = [
   ],
   "Tests/Support": [
     "MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames",
+    "SimKernel", "SimulatedInternet",
   ],
   "Tests/Benchmarks": ["mesh-bench"],
 ]
@@ -153,7 +154,8 @@ let package = Package(
     room("RathenaDoor", roleDependencies + ["Hashing"], path: "Sources/Rathena/Door"),
     room("RathenaMapHost", roleDependencies + ["ScriptPermits"], path: "Sources/Rathena/MapHost"),
     room("RathenaBridge", roleDependencies + ["RathenaFirewall", "ScriptPermits"], path: "Sources/Rathena/Bridge"),
-    room("ShardSim", ["Wire", "Hashing", "MapShard"]),
+    room("SimKernel", ["Wire"]),
+    room("ShardSim", ["Wire", "Hashing", "MapShard", "SimKernel"]),
     room(
       "NodeCore",
       [
@@ -218,6 +220,7 @@ let package = Package(
         "panels.js", "public.js", "stream.js",
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
     shell("MeshLab", ["Control", "WorldData", "ProcessLaunch", "RathenaTree"]),
+    shell("SimulatedInternet", ["MeshLab"]),
 
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
     // second runs them over sockets.
@@ -229,7 +232,7 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaProtocol", "RathenaDoor",
         "RathenaMapHost", "RathenaBridge", "NodeCore", "ShardSim",
-        "StandIn",
+        "SimKernel", "StandIn",
       ]),
 
     program("mesh-standin", ["StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol"]),
@@ -272,7 +275,7 @@ let package = Package(
       "mesh-real-game",
       [
         "MeshLab", "Control", "RathenaProtocol", "RathenaMapHost", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData",
-        "GeneratedFrames", "GameFiles",
+        "GeneratedFrames", "GameFiles", "SimulatedInternet",
       ],
       path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c", "results.tsv"]),
 
@@ -338,11 +341,11 @@ let package = Package(
       "MeshSimTests",
       [
         "MeshSim", "ShardSim", "NodeCore", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
-        "MapShard", "Gossip", "Wire", "mesh-sim",
+        "MapShard", "Gossip", "Wire", "SimKernel", "mesh-sim",
       ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
     tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "three-homes"]),
-    tests("NodeTests", ["MeshLab", "Control", "Summary"]),
+    tests("NodeTests", ["MeshLab", "Control", "Summary", "SimulatedInternet"]),
     tests(
       "MeshNodeTests",
       [

@@ -112,7 +112,7 @@ import Wire
   }
 
   /// The bridge crashes after the divorce, and the host hands the final save with the marriage to the next one.
-  @Test(arguments: [nil, LinkRevision.crowds, .current], [true, false])
+  @Test(arguments: [nil, LinkRevision.version030, .current], [true, false])
   func theNextBridgeRepeatsADivorceAfterTheResentSave(otherBridge: LinkRevision?, hasRow: Bool) {
     let save: [UInt8] = Made.save(player, final: true)
     var rig = BridgeRig { if let otherBridge { $0.admit(3, .bridge, class: 0, revision: otherBridge) } }

@@ -411,15 +411,15 @@ package struct MapServerLinks {
 
   /// Whether every replica's host can read what was added to the log's format since the first release.
   private func areReplicasCurrent(_ shard: ShardID, _ mesh: any MeshView) -> Bool {
-    mesh.record(of: shard)?.members.allSatisfy { mesh.host($0).revision >= .mapState } ?? false
+    mesh.record(of: shard)?.members.allSatisfy { mesh.host($0).revision >= .version010 } ?? false
   }
 
-  /// Older hosts and bridges recover only saves and mail.
-  private func mayLogRequests(of shard: ShardID, _ mesh: any MeshView) -> Bool {
-    guard bridgeRevision >= .keptSaves, let members = mesh.record(of: shard)?.members else { return false }
+  /// Whether the bridge and the shard's replicas can recover the requests that this revision added to the log.
+  private func mayLogRequests(since revision: LinkRevision, of shard: ShardID, _ mesh: any MeshView) -> Bool {
+    guard bridgeRevision >= revision, let members = mesh.record(of: shard)?.members else { return false }
     let nextBridges = isBridgeThere ? [] : mesh.hosts(withRole: .bridge).map(\.id)
     // The revision of a host without a link is unknown.
-    return (members + nextBridges).allSatisfy { !mesh.linkedHosts.contains($0) || mesh.host($0).revision >= .keptSaves }
+    return (members + nextBridges).allSatisfy { !mesh.linkedHosts.contains($0) || mesh.host($0).revision >= revision }
   }
 
   /// Only an extension that announces a request recognises a second answer to it.
@@ -428,7 +428,7 @@ package struct MapServerLinks {
   ) -> [RelayMessage] {
     let messages = (batch?.relays ?? []).filter { $0.topic == RelayTopic.answer.rawValue }
     guard !messages.isEmpty, let shard = entries[id]?.link.reign.shard else { return [] }
-    return mayLogRequests(of: shard, mesh) ? messages : []
+    return mayLogRequests(since: .version030, of: shard, mesh) ? messages : []
   }
 
   // MARK: The bridge
@@ -469,7 +469,7 @@ package struct MapServerLinks {
   }
 
   private func describeExtension(_ id: PlainConnectionID, _ effects: inout RathenaEffects) {
-    guard outlet.revision >= .mapState, let entry = entries[id], entry.hasExtension else { return }
+    guard outlet.revision >= .version010, let entry = entries[id], entry.hasExtension else { return }
     effects.sendToBridge(.extended(stream: entry.number, isLogged: states[entry.link.reign.shard]?.isLogged ?? true))
   }
 
@@ -589,7 +589,7 @@ package struct MapServerLinks {
   /// A relay message is never kept or repeated, so it cannot take effect twice.
   private mutating func relay(_ message: RelayMessage, from id: PlainConnectionID, _ effects: inout RathenaEffects) {
     guard let (number, shard) = entries[id].map({ ($0.number, $0.link.reign.shard) }) else { return }
-    if outlet.revision >= .relay, entries[id]?.link.state == .serving {
+    if outlet.revision >= .version010, entries[id]?.link.state == .serving {
       send(.relay(stream: number, message), of: shard, &effects)
     } else if let receipt = message.receipt(receivers: 0) {
       write(.relay(receipt), to: id, &effects)
@@ -648,8 +648,9 @@ package struct MapServerLinks {
     guard !said.saves.isEmpty || !said.paid.isEmpty || batch != nil else { return }
     let isCurrent = (!said.saves.isEmpty || !said.paid.isEmpty) && areReplicasCurrent(reign.shard, mesh)
     // A batch has the payment, so the request must outlive this host as well.
-    let paid = (batch != nil && isCurrent && outlet.revision >= .mapState ? said.paid : []).filter {
-      Command.of(effects.bytes(of: $0.message)) == Command.sendMail || mayLogRequests(of: reign.shard, mesh)
+    let paid = (batch != nil ? said.paid : []).filter {
+      let isMail = Command.of(effects.bytes(of: $0.message)) == Command.sendMail
+      return mayLogRequests(since: isMail ? .version010 : .version030, of: reign.shard, mesh)
     }
     var kept = SaveOutboxEffects(buffer: effects.buffer)
     for save in paid.isEmpty ? said.saves : (said.saves + paid).sorted(by: { $0.sequence < $1.sequence }) {

@@ -56,7 +56,7 @@ struct PlannedMoves {
       if isEmpty {
         effects.send(.empty(shard, reign.epoch), to: reign.host)
         // An older host admits players during the move, and they could not be saved after it.
-        if mesh.host(reign.host).revision < .keptSaves, !multiplexer.isMapServerGone(shard) {
+        if mesh.host(reign.host).revision < .version030, !multiplexer.isMapServerGone(shard) {
           inputs.append(.ending(reign))
         }
         continue

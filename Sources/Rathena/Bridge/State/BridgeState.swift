@@ -21,7 +21,7 @@ package enum BridgeState {
         (shard, $0.key, nil)
       }
     // A bridge of 0.3.0 would not erase it, and a later one could then undo a new marriage.
-    case .ending(_, _, isOpen: true) where mesh.otherBridges.contains { mesh.host($0).revision <= .crowds }: break
+    case .ending(_, _, isOpen: true) where mesh.otherBridges.contains { mesh.host($0).revision <= .version030 }: break
     default: effects.writes.append(entry.write(settings))
     }
   }
