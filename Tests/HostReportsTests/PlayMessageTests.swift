@@ -22,6 +22,13 @@ import Wire
     #expect(ShardCensus(bytes: census.bytes.dropLast()) == nil)
   }
 
+  @Test func aStandbyInquirySurvivesTheLink() {
+    let inquiry = StandbyInquiry(.notComing, peer: door, shard: ShardID(rawValue: 7))
+    #expect(StandbyInquiry(bytes: inquiry.bytes) == inquiry)
+    #expect(StandbyInquiry(bytes: inquiry.bytes.dropLast()) == nil)
+    #expect(StandbyInquiry(bytes: [3] + inquiry.bytes.dropFirst()) == nil)
+  }
+
   @Test func aDrillWaitsOnlyForPlayersWhoseDoorReports() throws {
     // Player 4 is at an older door, player 5 has left, and player 6 is on another shard.
     let doors: [UInt32: HostID] = [1: door, 2: door, 3: door, 4: olderDoor, 6: door]

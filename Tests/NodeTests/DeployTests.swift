@@ -54,6 +54,29 @@ extension NodeTests {
       }
     }
 
+    /// An owner that waited for the standby would need 5 minutes, and a command has only 3.
+    @Test func aDeployDoesNotWaitForAStandbyThatItsHostHasGivenUp() async throws {
+      try await onOwnThread {
+        guard let scene = try SetupScene(name: "no-room") else { return }
+        try scene.succeed(0, "setup", scene.tree(0), "--yes")
+        try scene.succeed(1, "join", scene.succeed(0, "invite", "--class", "0").token, "--name", "prt", "--yes")
+        try scene.succeed(0, "pin", "prontera", "home", "--yes")
+        func hasStandby() -> Bool? {
+          (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.contains { $0.state == .standby }
+        }
+        try #require(LabClock.wait(upTo: 120) { servingHost(scene) == "home" && hasStandby() == true })
+        // The owner looks for standbys every 5 s.
+        sleep(7)
+        let (settings, old) = (scene.node(1) + "/setup.conf", try scene.mapServerProcesses(0))
+        try scene.write(scene.text(settings) + "p2p_settings.supervisor.warm_standby: 0\n", to: settings)
+        try scene.succeed(1, "reload")
+        try #require(LabClock.wait(upTo: 60) { hasStandby() == false })
+        try scene.write("mes \"one\";\n", to: scene.tree(0) + "/npc/custom/guide.txt")
+        try scene.succeed(0, "deploy", "--yes", "--no-trial", "--replace")
+        #expect(try !old.isEmpty && scene.mapServerProcesses(0).isDisjoint(with: old))
+      }
+    }
+
     /// `status` names a host that cannot install the files, at home and on that host, until the cause is gone.
     private func checkBlockedHost(_ scene: SetupScene, script: String) throws {
       func blockedHosts(seenFrom host: Int) -> [String?]? {

@@ -2,7 +2,7 @@ import Control
 import HostReports
 import Wire
 
-/// A map-server's output, a host's upload, a door's report on a drill, and the bridge's measures and census.
+/// A map-server's output, a host's upload, a door's report on a drill, a standby inquiry, and the bridge's measures and census.
 enum HostReportsFuzz {
   private static let now: Timestamp = Timestamp(seconds: 1_800_000_000)
   private static let output: [UInt8] = Array(
@@ -14,6 +14,7 @@ enum HostReportsFuzz {
       + [
         ShardCensus([ShardID(rawValue: 1): .init(players: 3, standbys: [HostID(rawValue: 2)])]).bytes,
         [1, 0, 0, 0, 9, 0, 0, 0],
+        StandbyInquiry(.coming, peer: HostID(rawValue: 2), shard: ShardID(rawValue: 1)).bytes,
       ]
   }
 
@@ -30,6 +31,7 @@ enum HostReportsFuzz {
     let (bytes, host) = (Array(input), HostName(id: "1", name: "h"))
     keep(JSONLine.decode(MeasureList.self, from: bytes)?.file(of: "s").isEmpty == true ? 1 : 0)
     if let census = ShardCensus(bytes: bytes) { precondition(ShardCensus(bytes: census.bytes) == census) }
+    if let inquiry = StandbyInquiry(bytes: bytes) { precondition(StandbyInquiry(bytes: inquiry.bytes) == inquiry) }
     if let report = DrillAnswers.Report(bytes) { precondition(DrillAnswers.Report(report.bytes) == report) }
     var (gate, console, crashes) = (UploadGate(), ConsoleBook(at: now), CrashBook())
     let upload = gate.admit(bytes, from: host, trusted: false, at: now) ?? upload(of: bytes)

@@ -1,10 +1,12 @@
 import Configuration
 import Control
 import EventLoop
+import HostReports
 import Logging
 import MapShard
 import NodeCore
 import NodeRuntime
+import RathenaBridge
 import RathenaMapHost
 import RathenaProtocol
 import RathenaTree
@@ -29,6 +31,7 @@ protocol TreeKeeper: AnyObject {
 final class MapServerService: Service {
   /// In seconds. Reading a stock tree takes a fraction of a second of a pool thread.
   private static let treePeriod: UInt64 = 60
+  private static let inquiryTopic: UInt8 = 43
 
   unowned let shell: Shell
   weak var treeKeeper: (any TreeKeeper)?
@@ -71,7 +74,10 @@ final class MapServerService: Service {
     }
     supervisor?.watchLoading()
     supervisor?.watchWaits()
-    if supervisor?.outdatedCount ?? 0 > 0 { lookForStandbys() }
+    if supervisor?.outdatedCount ?? 0 > 0 {
+      lookForStandbys()
+      askAboutStandbys()
+    }
     wishMapServers()
     if runsAny, !shell.ending.hasBegun { tellSteward() }
   }
@@ -96,9 +102,34 @@ final class MapServerService: Service {
   }
 
   private func lookForStandbys() {
-    let reports = identity.roster.hosts.compactMap { shell.stewardship.play.current(of: $0, now: loop.now) }
-    let shards = reports.flatMap { $0.shards.filter { $0.value.server == .standby }.keys }
-    sightings.note(ready: Set(shards), at: loop.now.monotonic)
+    var standbys: [HostID: [ShardID]] = [:]
+    for host in identity.roster.hosts where host != identity.host && [.alive, .suspect].contains(memberState(of: host))
+    {
+      let shards = shell.stewardship.play.current(of: host, now: loop.now)?.shards ?? [:]
+      standbys[host] = shards.filter { $0.value.server == .standby }.map(\.key)
+    }
+    sightings.note(ready: standbys, at: loop.now.monotonic)
+  }
+
+  /// Play reports show only loaded standbys, so one that restarts looks like one that has lost its room.
+  private func askAboutStandbys() {
+    for report in reports where report.state == .serving {
+      for host in sightings.hostsToAsk(about: report.shard) {
+        send(StandbyInquiry(.question, peer: host, shard: report.shard))
+      }
+    }
+  }
+
+  private func send(_ inquiry: StandbyInquiry) {
+    gather(.rathena(.request(topic: MapServerService.inquiryTopic, inquiry.bytes)))
+  }
+
+  private func receive(_ inquiry: StandbyInquiry) {
+    guard inquiry.kind == .question else {
+      return sightings.note(isComing: inquiry.kind == .coming, inquiry.shard, at: inquiry.peer)
+    }
+    let isComing: Bool = canStart && reports.contains { $0.shard == inquiry.shard && !$0.isOwner }
+    send(StandbyInquiry(isComing ? .coming : .notComing, peer: inquiry.peer, shard: inquiry.shard))
   }
 
   func follow(_ event: NodeEvent) {
@@ -112,6 +143,14 @@ final class MapServerService: Service {
       let servers = shell.rathena?.mapServers ?? [:]
       for server in servers.values where server.shard == shard { supervisor?.note(.serving, of: server) }
     case .rathena(.mapHost(.reloaded(let shard, let answer))): supervisor?.note(answer, of: shard)
+    case .rathena(.bridge(.request(MapServerService.inquiryTopic, let sender, let bytes))):
+      guard let inquiry = StandbyInquiry(bytes: bytes),
+        inquiry.peer == identity.host || shell.linkedHosts.contains(inquiry.peer)
+      else { return }
+      let passed = StandbyInquiry(inquiry.kind, peer: sender, shard: inquiry.shard)
+      gather(.rathena(.reply(topic: MapServerService.inquiryTopic, to: inquiry.peer, passed.bytes)))
+    case .rathena(.reply(MapServerService.inquiryTopic, let bytes)):
+      if let inquiry = StandbyInquiry(bytes: bytes) { receive(inquiry) }
     default: break
     }
   }
