@@ -57,6 +57,28 @@ struct GameAccountTests {
     }
   }
 
+  /// The charter of a mesh that has enabled failover with 0.3.0 has neither option.
+  @Test func theOperatorsFileAddsWhatTheCharterLacks() async throws {
+    try await onOwnThread {
+      let lab = try LivedInDatabase()
+      try lab.own.rows("SET GLOBAL character_set_server = latin1")
+      let move = try lab.move(asAdministrator: true)
+      let replica = lab.replica(try move.survey())
+      try move.copy(into: replica) { _ in }
+      try LabFiles.write(
+        "[mysqld]\ninit_connect = \"SET NAMES euckr\"\nskip-character-set-client-handshake\n",
+        to: replica.folder.path + "/server.cnf")
+      try lab.running(replica) { administrator in
+        let query: String = "SELECT @@character_set_client"
+        #expect(try SQLClient(port: replica.ports.database, user: "ro").values(query) == ["euckr"])
+        #expect(try administrator.values(query) == ["latin1"])
+        let own = try replica.connect(within: 300)
+        defer { own.close() }
+        #expect(try own.rows(query)[0][0] == "utf8mb4")
+      }
+    }
+  }
+
   @Test func aCopyThatRefusesTheGameFailsBeforeTheSwitch() async throws {
     try await onOwnThread {
       let lab = try LivedInDatabase()

@@ -114,7 +114,7 @@ package struct ReplicaServer: Sendable {
     let connection = try Array(charter.password.utf8).withUnsafeBytes { password in
       Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: password, answerSeconds: seconds) }
     }.get()
-    guard charter.serverOptions.contains(ReplicaServer.forcedCharacterSet) else { return connection }
+    // The charter or `server.cnf` may force another character set.
     do throws(DatabaseFailure) {
       try connection.execute("SET NAMES utf8mb4")
     } catch {

@@ -87,7 +87,10 @@ struct SetupCommand: ParsableCommand {
       guard !node.settings.home.isEnabled else {
         var fault = Fault(
           .setupBlocked, ["reason": "this host takes part in a failover of home", "command": "setup"],
-          notes: ["`mesh-ctl deploy` publishes changes. For anything else, run `mesh-ctl home undo` first."])
+          notes: [
+            "`mesh-ctl deploy` publishes changes, and docs/manual/home.md shows how to change settings.",
+            "For anything else, run `mesh-ctl home undo` first.",
+          ])
         fault.help = undo ? "mesh-ctl home undo  # where you ran `home enable`" : "mesh-ctl deploy  # at home"
         throw fault
       }
