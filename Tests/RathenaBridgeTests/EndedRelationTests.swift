@@ -142,7 +142,7 @@ import Wire
     }
     let written = sent.ranges(of: save).last
     let repeated = sent.ranges(of: repeatedDivorce).last
-    #expect(written != nil && (repeated != nil) == (otherBridge != .crowds))
+    #expect(written != nil && (repeated != nil) == (otherBridge != .version030))
     #expect(repeated?.lowerBound ?? .max > written?.lowerBound ?? 0)
   }
 

@@ -40,7 +40,7 @@ struct VariableRights {
   }
 }
 
-// The fields of `SharedValue` in `extension/mesh/shared_values.hpp`.
+// The fields of `SharedValue` in `extension/mesh/pure/variables/shared_values.hpp`.
 extension SharedVariable {
   /// The extension's checksums are odd.
   private static let unknownScripts: UInt64 = 2
