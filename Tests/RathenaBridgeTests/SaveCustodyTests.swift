@@ -27,11 +27,11 @@ import Wire
   private func nextBridge(
     after rig: Rig, volunteers: Bool = false, _ change: (inout MultiplexerSettings) -> Void = { _ in }
   ) -> Rig {
-    var (rows, holders): ([UInt32: PresenceRow], [UInt32: Reign]) = ([:], [:])
+    var (rows, holders): ([UInt32: PresenceRow], [UInt32: StateEntry]) = ([:], [:])
     for change in rig.presence {
       switch change {
       case .player(let account, let row): rows[account] = row
-      case .holder(let character, let reign): holders[character] = reign
+      case .holder(let character, let reign, _): holders[character] = reign == nil ? nil : change
       default: break
       }
     }
@@ -41,7 +41,7 @@ import Wire
       next.handle(.owner(Rig.reign(number).shard, Rig.reign(number)))
     }
     for record in rig.accounts.values { next.handle(.inherit(.account(record.player.account, record))) }
-    for (character, reign) in holders { next.handle(.inherit(.holder(character: character, reign))) }
+    for holder in holders.values { next.handle(.inherit(holder)) }
     for (shard, mark) in rig.marks { next.handle(.inherit(.mark(shard, mark))) }
     for case .guildStorage(let guild, let shard?) in rig.presence { next.handle(.inherit(.guildStorage(guild, shard))) }
     next.handle(.restore(Array(rows.values)))
@@ -119,6 +119,31 @@ import Wire
     rig.handle(.caughtUp(successor))
     #expect(rig.upstream.last == Made.save(player, value: 7))
     #expect(rig.doors.map(\.verdict) == [.route(Rig.reign(2), map: Made.map("map2"))])
+  }
+
+  /// The first host keeps the save of the first stay, and has missed the player's return.
+  @Test(arguments: [[1, 2], [2, 1]] as [[UInt64]])
+  func aSaveOfAnEarlierStayDoesNotReplaceTheHolders(order: [UInt64]) {
+    var rig = outage()
+    let first = rig.lastSequence(of: Rig.reign(1))
+    cross(&rig)
+    rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
+    let newer = Made.save(player, value: 8, size: CharStatus.usualSize)
+    rig.up(StreamID(2), Rig.reign(2), newer)
+    let second = rig.lastSequence(of: Rig.reign(2))
+    rig.up(StreamID(2), Rig.reign(2), Made.changeServer(player, map: "map1", address: Made.door(1)))
+    rig.handle(.door(door, ReEntryTests.reenter(.crossing, map: "map1")))
+    rig.up(one, Rig.reign(1), Made.authRequest(player))
+    #expect(rig.row(player) == PresenceRow(player: player, reign: Rig.reign(1)))
+    var next = nextBridge(after: rig)
+    func resend(_ bytes: [UInt8], from number: UInt64, _ sequence: UInt64) {
+      bytes.withUnsafeBytes { next.handle(.frame($0, StreamID(number), Rig.reign(number).epoch, sequence: sequence)) }
+    }
+    for number in order { resend(number == 1 ? save : newer, from: number, number == 1 ? first : second) }
+    #expect(next.upstream == [newer] && next.journal.isEmpty)
+    let newest = Made.save(player, value: 9, size: CharStatus.usualSize)
+    resend(newest, from: 1, rig.lastSequence(of: Rig.reign(1)) + 1)
+    #expect(next.upstream == [newer, newest])
   }
 
   /// The entry may not have reached the next host, so only the previous one surely has the saves.

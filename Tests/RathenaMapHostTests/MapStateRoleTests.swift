@@ -213,6 +213,16 @@ private struct HostRig {
     #expect(successor.takeSent() == [hatching, collecting, buyer])
   }
 
+  @Test func aMailIsLoggedWithItsPaymentWhileAReplicaHasNoLink() {
+    let mail = paid(Command.sendMail, size: 1_032, [4: 1, 8 + 624: 77])
+    var rig = HostRig()
+    rig.mesh.members.append(HostID(rawValue: 3))
+    rig.start()
+    rig.commit([mail, buyer])
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [mail, buyer])
+  }
+
   @Test func aScriptsMailThatWaitsForTheBridgeOutlivesItsMapServer() {
     let mail = paid(Command.sendMail, size: 1_032, [8 + 32: 5, 8 + 624: 77])
     var rig = HostRig()

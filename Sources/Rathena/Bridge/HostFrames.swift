@@ -50,7 +50,7 @@ struct HostFrames {
     }
     // Only the owner's frames are counted: others would have their sequence taken for the owner's.
     let isCounted = sequence > 0 && isInReign(stream, epoch, scene.backend.shards)
-    if isCounted, !isDue(frame, sequence, of: reign, &scene.backend, &step) { return }
+    if isCounted, !isDue(frame, sequence, of: reign, &scene, &step) { return }
     if isCounted, !SaveKind.isKept(frame.command) {
       scene.sessions.noteResent(shard, shards: &scene.backend.shards, &step)
     }
@@ -89,7 +89,7 @@ struct HostFrames {
     }
     let sender = Sender(recovering: reign, scene.backend.shards)
     let frame = (try? Frame(bytes, table: .toCharServer)).flatMap { SaveKind.isRecoverable($0.command) ? $0 : nil }
-    guard isDue(frame, sequence, of: reign, &scene.backend, &step) else { return }
+    guard isDue(frame, sequence, of: reign, &scene, &step) else { return }
     var refusal: FrameRefusal? = .malformed
     if let frame {
       let mayRepeat =
@@ -138,19 +138,21 @@ struct HostFrames {
     stream.reign.epoch == epoch && shards.isCurrent(stream.reign) && stream.phase != .fenced
   }
 
-  /// False for a frame that has been handled before, and for those behind one that had no room.
-  private func isDue(
-    _ frame: Frame?, _ sequence: UInt64, of reign: Reign, _ backend: inout Backend, _ step: inout Step
-  ) -> Bool {
-    let isFull = backend.shards[reign.shard].isFull
-    if !isFull, let written = written[reign], sequence <= written.sequence,
-      frame.flatMap(SaveTarget.init).map(written.except.contains) != true
-    {
-      backend.shards.setHandled(sequence, of: reign)
+  /// False for a frame that has been handled or superseded before, and for those behind one that had no room.
+  private func isDue(_ frame: Frame?, _ sequence: UInt64, of reign: Reign, _ scene: inout Scene, _ step: inout Step)
+    -> Bool
+  {
+    let isFull = scene.backend.shards[reign.shard].isFull
+    let isWritten: Bool? = written[reign].map {
+      sequence <= $0.sequence && frame.flatMap(SaveTarget.init).map($0.except.contains) != true
     }
-    if case .through(let handled) = backend.shards.handled(of: reign), sequence <= handled {
+    let isSuperseded: Bool? = frame.map {
+      scene.sessions.custody.precedesReturn($0, sequence, of: reign, scene.presence)
+    }
+    if !isFull, isWritten == true || isSuperseded == true { scene.backend.shards.setHandled(sequence, of: reign) }
+    if case .through(let handled) = scene.backend.shards.handled(of: reign), sequence <= handled {
       step.counters.repeated &+= 1
-      backend.upstream.acknowledge(reign, shards: backend.shards, &step)
+      scene.backend.upstream.acknowledge(reign, shards: scene.backend.shards, &step)
       return false
     }
     if isFull { step.counters.noRoom &+= 1 }

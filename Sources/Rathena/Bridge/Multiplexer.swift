@@ -125,8 +125,8 @@ package struct Multiplexer {
       scene.sessions.restore(rows, shards: &scene.backend.shards, &step)
       guards.policy.inherit(rows, sessions: scene.sessions, &step)
       guards.resume(&scene, &step)
-    case .inherit(.holder(let character, let reign?)):
-      scene.sessions.restoreHolder(of: character, reign, shards: &scene.backend.shards)
+    case .inherit(.holder(let character, let reign?, let entry)):
+      scene.sessions.restoreHolder(of: character, reign, entry: entry, shards: &scene.backend.shards)
     case .inherit(.castle(let castle, let shard)): hosts.restore(castle: castle, conqueredIn: shard)
     case .inherit(.guildStorage(let guild, let shard?)): scene.guildStorages.restore(guild, heldBy: shard)
     case .inherit(.account(_, let record?)): guards.policy.restore(record)

@@ -124,6 +124,8 @@ struct Rig {
     now.monotonic = end
   }
 
+  func lastSequence(of reign: Reign) -> UInt64 { sequences[reign] ?? 0 }
+
   /// A frame of a map-server with the next sequence.
   mutating func up(_ stream: StreamID, _ reign: Reign, _ bytes: [UInt8]) {
     sequences[reign, default: 0] += 1

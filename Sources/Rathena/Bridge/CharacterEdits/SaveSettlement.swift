@@ -67,7 +67,7 @@ enum SaveSettlement {
     for character: UInt32, _ sessions: Sessions, _ backend: inout Backend, _ step: inout Step
   ) -> UInt64 {
     // The ticket needs a write, and this one changes nothing.
-    step.effects.entries.append(.holder(character: character, sessions.custody.keptHolder(of: character)))
+    step.effects.entries.append(sessions.custody.stateEntry(of: character))
     return backend.tickets.take(&step)
   }
 }

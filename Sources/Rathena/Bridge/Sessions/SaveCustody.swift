@@ -12,15 +12,29 @@ struct SaveCustody {
   private static let keptLimit: Int = 16_384
 
   private var holders: NewestEntries<UInt32, Reign> = NewestEntries(atLeast: SaveCustody.limit / 2)
-  private var kept: Set<UInt32> = []
+  /// Each with the request by which the character has since entered another shard from the cache.
+  private var kept: [UInt32: HandledMark?] = [:]
 
   func holder(of character: UInt32) -> Reign? { holders[character] }
 
-  func keptHolder(of character: UInt32) -> Reign? { kept.contains(character) ? holders[character] : nil }
+  func keptHolder(of character: UInt32) -> Reign? { kept[character] != nil ? holders[character] : nil }
 
-  mutating func restore(_ character: UInt32, heldBy reign: Reign) {
+  func stateEntry(of character: UInt32) -> StateEntry {
+    .holder(character: character, keptHolder(of: character), entry: kept[character] ?? nil)
+  }
+
+  /// Whether a save is from an earlier stay on the shard to which its player has returned. The holder's saves are newer.
+  func precedesReturn(_ save: Frame, _ sequence: UInt64, of reign: Reign, _ presence: Presence) -> Bool {
+    guard !kept.isEmpty, SaveKind.isKept(save.command), save.command != Command.saveGuildStorage,
+      let row = (try? save.subject()).flatMap(presence.row(of:)),
+      row.reign.shard == reign.shard, row.state != .crossing, let entry = kept[row.player.character] ?? nil
+    else { return false }
+    return holders[row.player.character]?.shard != reign.shard && HandledMark(reign.epoch, sequence: sequence) < entry
+  }
+
+  mutating func restore(_ character: UInt32, heldBy reign: Reign, entry: HandledMark?) {
     holders.set(reign, for: character)
-    kept.insert(character)
+    kept[character] = .some(entry)
   }
 
   /// True if the bridge's state has changed.
@@ -29,26 +43,27 @@ struct SaveCustody {
     let isNew = holders[character] != reign
     if isNew, let former = holders[character] { step.leftShards.append(former.shard) }
     holders.set(reign, for: character)
-    guard isNew, kept.contains(character) else { return false }
-    step.effects.entries.append(.holder(character: character, reign))
+    guard isNew, kept[character] != nil else { return false }
+    kept[character] = .some(nil)
+    step.effects.entries.append(stateEntry(of: character))
     return true
   }
 
-  mutating func keep(_ character: UInt32, _ step: inout Step) {
-    guard let reign = holders[character] else { return }
-    guard kept.count < SaveCustody.keptLimit || kept.contains(character) else { return step.hitLimit(.players) }
-    kept.insert(character)
-    step.effects.entries.append(.holder(character: character, reign))
+  mutating func keep(_ character: UInt32, entry: HandledMark? = nil, _ step: inout Step) {
+    guard holders[character] != nil else { return }
+    guard kept.count < SaveCustody.keptLimit || kept[character] != nil else { return step.hitLimit(.players) }
+    kept[character] = .some(entry ?? kept[character] ?? nil)
+    step.effects.entries.append(stateEntry(of: character))
   }
 
   /// Erases the kept holders from which no save can come any more.
   mutating func release(presence: Presence, _ backend: Backend, _ step: inout Step) {
     guard backend.shards.isActive, !kept.isEmpty, !backend.oweSaves else { return }
-    let settled = kept.filter { character in
+    let settled = kept.keys.filter { character in
       guard let row = presence.row(character: character) else { return true }
       return !row.isBetweenServers && !backend.upstream.hasUnprovenSaves(of: row.player)
     }
-    kept.subtract(settled)
+    for character in settled { kept[character] = nil }
     step.effects.entries += settled.sorted().map { .holder(character: $0, nil) }
   }
 

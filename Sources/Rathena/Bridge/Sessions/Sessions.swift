@@ -69,8 +69,8 @@ struct Sessions {
     }
   }
 
-  mutating func restoreHolder(of character: UInt32, _ reign: Reign, shards: inout ShardTable) {
-    custody.restore(character, heldBy: reign)
+  mutating func restoreHolder(of character: UInt32, _ reign: Reign, entry: HandledMark?, shards: inout ShardTable) {
+    custody.restore(character, heldBy: reign, entry: entry)
     shards.awaitResending(of: reign)
   }
 
@@ -393,6 +393,9 @@ struct Sessions {
     logins.vouched[account] = nil
     apply(.enteredFromCache, to: request.player, at: stream.reign, &step)
     // The holder changes with the first save, which shows that the host has received the copies of the earlier ones.
+    if let holder = custody.keptHolder(of: request.player.character), holder.shard != stream.reign.shard {
+      custody.keep(request.player.character, entry: HandledMark(stream.reign.epoch, sequence: step.sequence), &step)
+    }
     arrive(login.player, at: step.time)
     diary.note(account, .served(stream.reign), at: step.now.wall)
     return entry

@@ -6,7 +6,8 @@ package enum StateEntry: Hashable, Sendable {
   /// Account 4: character 4, shard 8, host 8, epoch 8, state 1.
   case player(account: UInt32, PresenceRow?)
   /// Character 4: shard 8, host 8, epoch 8. Who has the newest saves, while the player's row does not say so.
-  case holder(character: UInt32, Reign?)
+  /// After an entry from the cache at another shard, the epoch 8 and sequence 8 of that request follow.
+  case holder(character: UInt32, Reign?, entry: HandledMark? = nil)
   /// Castle 2: the shard 8 in which it was conquered last.
   case castle(UInt16, ShardID)
   /// Guild 4: the shard 8 that had its storage last.
@@ -82,7 +83,11 @@ package enum StateEntry: Hashable, Sendable {
         $1.reign($0.reign)
         $1.u8($0.state.rawValue)
       }
-    case .holder(let id, let reign): return entry(Prefix.holder.key { $0.u32(id) }, reign) { $1.reign($0) }
+    case .holder(let id, let reign, let mark):
+      return entry(Prefix.holder.key { $0.u32(id) }, reign, size: 40) {
+        $1.reign($0)
+        mark?.write(into: &$1)
+      }
     case .castle(let id, let shard): return entry(Prefix.castle.key { $0.u16(id) }, shard) { $1.shardID($0) }
     case .guildStorage(let id, let at): return entry(Prefix.guildStorage.key { $0.u32(id) }, at) { $1.shardID($0) }
     case .account(let id, let record): return (.bridge, Prefix.account.key { $0.u32(id) }, record?.encoded)
@@ -99,9 +104,7 @@ package enum StateEntry: Hashable, Sendable {
       }
     case .mark(let shard, let mark), .creationMark(let shard, let mark):
       let prefix: Prefix = if case .mark = self { .mark } else { .creationMark }
-      return entry(prefix.key { $0.shardID(shard) }, mark) {
-        for field in [$0.epoch.rawValue, $0.sequence] { $1.u64(field) }
-      }
+      return entry(prefix.key { $0.shardID(shard) }, mark) { $0.write(into: &$1) }
     case .answer(let number, let kept):
       let value: [UInt8]? = kept?.stored(secret: settings.password, hostSecret: settings.hostSecret)
       return (.bridge, Prefix.answer.key { $0.u64(number) }, value)
@@ -144,7 +147,8 @@ package enum StateEntry: Hashable, Sendable {
       let (player, reign) = try (PlayerKey(account: name.u32(), character: value.u32()), value.reign())
       guard let state = PresenceRow.State(rawValue: try value.u8()) else { throw .invalid }
       return .player(account: player.account, PresenceRow(player: player, reign: reign, state: state))
-    case .holder: return try .holder(character: name.u32(), value.reign())
+    case .holder:
+      return try .holder(character: name.u32(), value.reign(), entry: value.isAtEnd ? nil : HandledMark(from: &value))
     case .castle: return try .castle(name.u16(), value.shardID())
     case .guildStorage: return try .guildStorage(name.u32(), value.shardID())
     case .account:
@@ -159,7 +163,7 @@ package enum StateEntry: Hashable, Sendable {
       while !value.isAtEnd { targets.append(try SaveTarget(from: &value)) }
       return .acknowledgement(taken, except: targets, isOfOwner: prefix == .taken || prefix == .partlyTaken)
     case .mark, .creationMark:
-      let (shard, mark) = try (name.shardID(), HandledMark(Epoch(value.u64()), sequence: value.u64()))
+      let (shard, mark) = try (name.shardID(), HandledMark(from: &value))
       return prefix == .mark ? .mark(shard, mark) : .creationMark(shard, mark)
     case .finishedMail:
       _ = try name.u64()

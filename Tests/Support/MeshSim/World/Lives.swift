@@ -91,6 +91,7 @@ extension Simulation {
     if let game = whole?.game {
       handle(.rathena(.closeDoor), on: machine, process)
       closeDoor(on: machine, process, game)
+      finishTurn(of: machine, process)
     } else if whole != nil {
       leaveWhole(machine, process)
     } else {

@@ -100,6 +100,8 @@ package final class Simulation<Channel: PeerChannel> {
   var starts: [(machine: Int, seeds: [Int])] = []
   var effects = NodeEffects()
   var twinEffects = NodeEffects()
+  /// The machine that `effects` belong to.
+  var machineInTurn: Int?
   private var nextAddress: UInt32 = 0
   /// Things that have happened at this moment. A node that asks for a deadline which is past already, again and again,
   /// would keep the world from going on.

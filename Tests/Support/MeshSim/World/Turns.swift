@@ -103,6 +103,8 @@ extension Simulation {
   }
 
   func handle(_ input: NodeInput, on machine: Int, _ process: Process<Channel>) {
+    precondition(machineInTurn ?? machine == machine, "a turn ends before another machine's begins")
+    machineInTurn = machine
     let now = clock(of: machine)
     if settings.twin == machine {
       // The twin goes first, on a copy where the input can be changed by the one who reads it.
@@ -130,6 +132,7 @@ extension Simulation {
     carryOut(on: machine, process)
     inspect(machine, process)
     effects.removeAll()
+    machineInTurn = nil
     if process.starvedUntil > time { stand(process, on: machine, until: time + process.pause) }
   }
 
