@@ -8,7 +8,7 @@ package struct HandledMark: Hashable, Comparable, Sendable {
 
   package init(_ epoch: Epoch, sequence: UInt64) { (self.epoch, self.sequence) = (epoch, sequence) }
 
-  init(from reader: inout Reader) throws(WireError) { try self.init(reader.epoch(), sequence: reader.u64()) }
+  init(from reader: inout Reader) throws(WireError) { try self.init(Epoch(reader.u64()), sequence: reader.u64()) }
 
   func write(into writer: inout Writer) { for field in [epoch.rawValue, sequence] { writer.u64(field) } }
 
