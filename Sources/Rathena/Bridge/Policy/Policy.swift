@@ -81,8 +81,8 @@ struct Policy {
     guard let rule = rule(for: frame) else { return isVolunteer ? .refuse(.unauthorised(.customFrame)) : .pass }
     guard rule.size.admits(frame) else { return .refuse(.malformed) }
     guard !scene.backend.cache.isOfOtherBuild(frame) else { return .refuse(.otherBuild) }
-    // The payment has gone along with a sender who has crossed since.
-    let isPaidMail = isRecovered && !isVolunteer && frame.command == Command.sendMail
+    // The payment has gone along with a sender who has crossed since. A volunteer's sender must still be a visitor.
+    let isPaidMail = isRecovered && frame.command == Command.sendMail
     let isAdmitted = isPaidMail ? true : try PresenceFence(scene: scene, sender: sender).admits(frame, rule)
     if isAdmitted, !isVolunteer {
       // The shard's log may have been on a volunteer's host.
