@@ -54,6 +54,19 @@ import Wire
     #expect(delivered(to: 3, rig).isEmpty)
   }
 
+  @Test func aMailThatBouncesAfterItsSenderHasLeftIsRefundedAtTheNextLogin() {
+    let refund = Made.frame(0x384d, size: 1_028, [8: player.character, 4 + 624: 77])
+    var rig = stage()
+    rig.logout(player)
+    rig.login(player, at: 1)
+    rig.logout(player, at: 1)
+    rig.send(
+      Made.frame(Command.sendMail, size: 1_032, [4: player.account, 12: player.character, 8 + 624: 77]), from: 1)
+    rig.down(refund)
+    rig.login(player, at: 3)
+    #expect(delivered(to: 3, rig) == [refund])
+  }
+
   @Test func anUnannouncedAnswerIsForwarded() {
     var rig = stage()
     announce(Command.attachment, from: 3, &rig)

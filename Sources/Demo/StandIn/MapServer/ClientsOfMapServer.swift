@@ -340,17 +340,20 @@ extension StockMapServer {
     effects.steps.append(.close(connection))
   }
 
+  mutating func failEntry(of player: MapPlayer, code: UInt8?, into effects: inout PartEffects) {
+    players[player.account] = nil
+    if let connection = player.connection { close(connection, code: code, into: &effects) }
+    if link == .online {
+      effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, player.character.player) }
+    }
+  }
+
   /// Who waits for an answer for too long.
   mutating func expire(_ now: UInt64, into effects: inout PartEffects) {
     let overdue = players.filter { $0.value.state != .playing && now > $0.value.since + StockMapServer.stallLimit }
     for (account, player) in overdue.sorted(by: { $0.key < $1.key }) {
       switch player.state {
-      case .entering, .crossing:
-        players[account] = nil
-        if let connection = player.connection { close(connection, code: nil, into: &effects) }
-        if link == .online {
-          effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, player.character.player) }
-        }
+      case .entering, .crossing: failEntry(of: player, code: nil, into: &effects)
       case .saving:
         players[account]?.since = now
         save(player, .final, into: &effects)

@@ -90,7 +90,8 @@ extension StockMapServer {
       switch player.state {
       case .saving: save(player, .final, into: &effects)
       case .crossing(let place, let address): askToCross(player, place, address, into: &effects)
-      case .entering, .playing: break
+      case .entering: failEntry(of: player, code: 0, into: &effects)
+      case .playing: break
       }
     }
   }

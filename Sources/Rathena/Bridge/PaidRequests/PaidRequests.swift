@@ -94,9 +94,14 @@ struct PaidRequests {
     if kind == .attachment { return stream == nil ? .handled : .send }
     let player = (try? frame.subject()).flatMap(scene.identifier(policy))
     if kind.isForCompanion { return keep(request: frame, for: player, stream: stream, reign: reign, &scene, &step) }
-    // An earlier bridge may have refunded a mail that this one has not witnessed.
-    guard stream == nil, let player, scene.backend.shards.isWitnessed(step.sequence, of: reign) else { return .send }
-    // The announcement was lost with the host or its link.
+    guard let player else { return .send }
+    // The announcement was lost with the host or its link, or the request has waited there until its player had left.
+    // An earlier bridge may have refunded a recovered mail that this one has not witnessed.
+    let hasLeft: Bool = scene.presence.row(account: player.account) != PresenceRow(player: player, reign: reign)
+    let lacksAnnouncement: Bool =
+      stream.map { hasLeft && scene.backend.servers[$0]?.hasRelay == true }
+      ?? scene.backend.shards.isWitnessed(step.sequence, of: reign)
+    guard lacksAnnouncement else { return .send }
     scene.backend.upstream.paid.announce(Command.mirrored(frame.command), for: player)
     guard kind == .auction, !scene.isLinked else { return .send }
     let isRefunded = Refund.answer(to: frame)?.asFrame(.toMapServer) {
