@@ -165,7 +165,8 @@ import Wire
     rig.up(StreamID(2), Rig.reign(2), Made.authRequest(player))
     var next = nextBridge(after: rig)
     let newer = Made.save(player, value: 8, size: CharStatus.usualSize)
-    next.up(StreamID(2), Rig.reign(2), newer)
+    let sequence = rig.lastSequence(of: Rig.reign(2)) + 1
+    newer.withUnsafeBytes { next.handle(.frame($0, StreamID(2), Rig.reign(2).epoch, sequence: sequence)) }
     next.up(one, Rig.reign(1), save)
     #expect(next.upstream == [newer] && next.journal.map(\.bytes) == [save])
   }

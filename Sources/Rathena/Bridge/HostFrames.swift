@@ -388,7 +388,7 @@ struct HostFrames {
         scene.sessions.mayOpenShop(of: request.player, at: stream.reign, shards: scene.backend.shards)
       else { return .notHere }
     }
-    guard let entry = scene.sessions.admit(request, to: stream, cache: scene.backend.cache, &step) else {
+    guard let entry = scene.sessions.admit(request, to: stream, scene.backend, &step) else {
       return guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step)
     }
     step.counters.answeredHere &+= 1

@@ -12,7 +12,7 @@ struct SaveCustody {
   private static let keptLimit: Int = 16_384
 
   private var holders: NewestEntries<UInt32, Reign> = NewestEntries(atLeast: SaveCustody.limit / 2)
-  /// Each with the request by which the character has since entered another shard from the cache.
+  /// Each with the last frame of another shard before the character entered that shard from the cache.
   private var kept: [UInt32: HandledMark?] = [:]
 
   func holder(of character: UInt32) -> Reign? { holders[character] }
@@ -29,7 +29,7 @@ struct SaveCustody {
       let row = (try? save.subject()).flatMap(presence.row(of:)),
       row.reign.shard == reign.shard, row.state != .crossing, let entry = kept[row.player.character] ?? nil
     else { return false }
-    return holders[row.player.character]?.shard != reign.shard && HandledMark(reign.epoch, sequence: sequence) < entry
+    return holders[row.player.character]?.shard != reign.shard && HandledMark(reign.epoch, sequence: sequence) <= entry
   }
 
   mutating func restore(_ character: UInt32, heldBy reign: Reign, entry: HandledMark?) {

@@ -382,19 +382,20 @@ struct Sessions {
 
   /// Lets in a player for whom the bridge has vouched, and returns the 2afd. Nil when the request is for the char-server.
   mutating func admit(
-    _ request: AuthRequestFrame, to stream: Downstream, cache: CharacterCache, _ step: inout Step
+    _ request: AuthRequestFrame, to stream: Downstream, _ backend: Backend, _ step: inout Step
   ) -> [UInt8]? {
     let account = request.player.account
     guard let place = logins.vouched[account], let login = logins[account],
       login.player == DoorPlayer(key: request.player, loginID1: request.loginID1),
       let row = presence.row(account: account), row.state == .crossing, row.reign == stream.reign,
-      let entry = cache.entry(of: login, at: place, layout: step.dialect.character)
+      let entry = backend.cache.entry(of: login, at: place, layout: step.dialect.character)
     else { return nil }
     logins.vouched[account] = nil
     apply(.enteredFromCache, to: request.player, at: stream.reign, &step)
     // The holder changes with the first save, which shows that the host has received the copies of the earlier ones.
     if let holder = custody.keptHolder(of: request.player.character), holder.shard != stream.reign.shard {
-      custody.keep(request.player.character, entry: HandledMark(stream.reign.epoch, sequence: step.sequence), &step)
+      let mark: HandledMark = HandledMark(stream.reign.epoch, sequence: backend.shards[stream.reign.shard].handled)
+      custody.keep(request.player.character, entry: mark, &step)
     }
     arrive(login.player, at: step.time)
     diary.note(account, .served(stream.reign), at: step.now.wall)

@@ -6,7 +6,7 @@ package enum StateEntry: Hashable, Sendable {
   /// Account 4: character 4, shard 8, host 8, epoch 8, state 1.
   case player(account: UInt32, PresenceRow?)
   /// Character 4: shard 8, host 8, epoch 8. Who has the newest saves, while the player's row does not say so.
-  /// After an entry from the cache at another shard, the epoch 8 and sequence 8 of that request follow.
+  /// After an entry from the cache at another shard, the epoch 8 and sequence 8 of its last frame before follow.
   case holder(character: UInt32, Reign?, entry: HandledMark? = nil)
   /// Castle 2: the shard 8 in which it was conquered last.
   case castle(UInt16, ShardID)
