@@ -146,6 +146,14 @@ import Wire
     #expect(next.upstream == [newer, newest])
   }
 
+  @Test func aListedPlayerIsPlayingAgainAfterTheReignWasTakenForEnded() {
+    var rig = OutageTests().stage(CharStatus.usualSize) { _ in }
+    rig.presence = [.player(account: player.account, PresenceRow(player: player, reign: Rig.reign(1), state: .atDoor))]
+    var next = nextBridge(after: rig)
+    next.up(one, Rig.reign(1), written(14) { $0.userListFrame([player]) })
+    #expect(next.row(player) == PresenceRow(player: player, reign: Rig.reign(1)))
+  }
+
   /// The entry may not have reached the next host, so only the previous one surely has the saves.
   @Test(arguments: [false, true])
   func theHolderOutlastsAVouchedEntry(volunteers: Bool) {

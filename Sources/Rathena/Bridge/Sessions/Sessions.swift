@@ -290,7 +290,8 @@ struct Sessions {
         apply(.listed, to: player, at: stream.reign, &step)
         custody.note(player.character, heldBy: stream.reign, &step)
       } else if let row, row.player == player, row.reign == stream.reign {
-        continue
+        // A bridge has taken the reign for ended while its host was cut off.
+        if row.state == .atDoor { apply(.listed, to: player, at: stream.reign, &step) }
       } else if row == nil, adopts {
         step.counters.usersAdopted &+= 1
         apply(.listed, to: player, at: stream.reign, &step)

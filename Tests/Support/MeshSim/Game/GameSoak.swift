@@ -252,11 +252,11 @@ extension Simulation {
     expectTotalsKept(game)
   }
 
-  /// A planned stop can take longer than planned, and only a serving bridge shows what it owes.
+  /// A planned stop can take longer than planned, and only a linked bridge shows what it owes.
   private func isEverybodyServed(_ game: Game) -> Bool {
     let processes = running.compactMap { machines[$0].process }
     return game.ledger.players.allSatisfy { $0.servedAt > game.ledger.isCalmFrom }
-      && !processes.contains(where: \.isLeaving) && processes.contains(where: \.node.rathena.isActive)
+      && !processes.contains(where: \.isLeaving) && processes.contains { $0.node.rathena.isActive && $0.node.rathena.multiplexer?.isLinked == true }
   }
 
   /// With what led to it, and how to repeat it.
