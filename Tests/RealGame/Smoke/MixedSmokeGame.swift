@@ -84,7 +84,9 @@ struct MixedSmokeGame {
   }
 
   private func upgrade(_ host: Host) throws {
-    try mesh.drain(host, waits: true)
+    let drain: Command.Output = try host.run(["drain", "--yes", "--no-input"])
+    // A single home keeps `@bridge`.
+    if host !== mesh.home || !drain.errors.contains("M510") { _ = try drain.demand("mesh-ctl drain") }
     try host.upgrade(to: game.options.release)
     // A node that has just started may not know the steward yet.
     try game.loop.wait(for: "the undrain of \(host.name)", upTo: 120, every: 1) {
