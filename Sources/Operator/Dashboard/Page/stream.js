@@ -7,7 +7,8 @@ const RETRY_MS = 1000;
 /** @param {string} text The token, possibly in quotes or in the dashboard's address. */
 export function rememberToken(text) {
   const pasted = text.replace(/^[^]*#token=/, "").replace(/\p{Cf}/gu, "");
-  sessionStorage.setItem("token", pasted.match(/[\w.~+/=-]{16,}/)?.[0] ?? encodeURIComponent(pasted));
+  const found = pasted.match(/[\w.~+/=-]{16,}/);
+  sessionStorage.setItem("token", found ? found[0] : encodeURIComponent(pasted));
 }
 
 /**
