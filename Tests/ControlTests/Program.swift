@@ -118,7 +118,10 @@ enum Program {
           if asked < prompts.count, prompts[asked] == prompts[asked - 1] { break }
         }
       }
-      return Outcome(code: wait(for: process), output: seen, errors: "")
+      // On a busy machine any command can show its time, which a terminal erases again.
+      let shown = seen.replacingOccurrences(
+        of: #"(  [^\r\n]*\d s so far\x1b\[K\r)+\r\x1b\[K"#, with: "", options: .regularExpression)
+      return Outcome(code: wait(for: process), output: shown, errors: "")
     }
   }
 
