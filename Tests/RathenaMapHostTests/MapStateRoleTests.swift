@@ -171,6 +171,18 @@ private struct HostRig {
     #expect(successor.takeSent() == (revision == .current ? [request, buyer] : [buyer]))
   }
 
+  @Test func aMailIsLoggedBeforeANewLinkHasStatedItsRevision() {
+    let mail = [UInt8](hex: "4d30 0c00 81841e00 01020304")
+    var rig = HostRig()
+    rig.start()
+    rig.handle(.bridgeClosed(isLost: true))
+    rig.mesh.admit(2, [.bridge, .door], class: 0, revision: .first)
+    rig.handle(.bridgeOpened(HostRig.peer))
+    rig.commit([mail, buyer])
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [mail, buyer])
+  }
+
   @Test func manyRecordsAreReplayedAndRestoredInSlices() {
     let records = (0...2 * MapRecords.slice).map { record(.groundItem, "item \($0)") }
     var rig = HostRig()

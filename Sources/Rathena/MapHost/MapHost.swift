@@ -165,7 +165,7 @@ package struct MapHost {
     case .bridgeOpened(let host) where isRunning:
       bridge = host
       links.bridgeOpened(host, mesh, &effects)
-    case .bridgeUnderstands(let revision): links.bridgeUnderstands(revision, &effects)
+    case .bridgeUnderstands(let revision): links.bridgeUnderstands(revision, mesh, &effects)
     case .acting, .prepare, .suspected, .bridgeOpened: break
     case .bridgeClosed(let isLost):
       if isLost { handovers.bridgeIsLost() }

@@ -57,8 +57,7 @@ package struct MapServerLinks {
   /// Shards that this host owns, and whose journal it is still reading.
   private var replays: [ShardID: (reign: Reign, replay: MapJournal.Replay)] = [:]
   private var outlet: BridgeOutlet = BridgeOutlet()
-  /// Of the present bridge, or else of the last one.
-  private var bridgeRevision: LinkRevision = .first
+  private var readers: LogReaders = LogReaders()
   package private(set) var isBridgeThere: Bool = false
   /// Of map-servers that have lost their link, and may make a new one.
   private var unlinked: [ShardID: (process: ProcessNumber, link: HostLink)] = [:]
@@ -401,6 +400,7 @@ package struct MapServerLinks {
 
   /// Those that serve are asked for a sign of life. A frozen one is not: it would have a heap to answer.
   mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects, as input: HostLinkInput = .ping) {
+    readers.noteLinks(mesh)
     for id in entries.keys.sorted() where mayPass(id) { handle(input, id, mesh, &effects) }
     for shard in seats.keys.sorted() where seats[shard]?.mayAct == true { states[shard]?.tick(now: mesh.now, &effects) }
   }
@@ -409,26 +409,13 @@ package struct MapServerLinks {
     entries.filter { $0.value.link.reign.shard == shard }.keys.sorted()
   }
 
-  /// Whether every replica's host can read what was added to the log's format since the first release.
-  private func areReplicasCurrent(_ shard: ShardID, _ mesh: any MeshView) -> Bool {
-    mesh.record(of: shard)?.members.allSatisfy { mesh.host($0).revision >= .version010 } ?? false
-  }
-
-  /// Whether the bridge and the shard's replicas can recover the requests that this revision added to the log.
-  private func mayLogRequests(since revision: LinkRevision, of shard: ShardID, _ mesh: any MeshView) -> Bool {
-    guard bridgeRevision >= revision, let members = mesh.record(of: shard)?.members else { return false }
-    let nextBridges = isBridgeThere ? [] : mesh.hosts(withRole: .bridge).map(\.id)
-    // The revision of a host without a link is unknown.
-    return (members + nextBridges).allSatisfy { !mesh.linkedHosts.contains($0) || mesh.host($0).revision >= revision }
-  }
-
   /// Only an extension that announces a request recognises a second answer to it.
   private func announcements(
     in batch: ExtensionLink.Batch?, of id: PlainConnectionID, _ mesh: any MeshView
   ) -> [RelayMessage] {
     let messages = (batch?.relays ?? []).filter { $0.topic == RelayTopic.answer.rawValue }
     guard !messages.isEmpty, let shard = entries[id]?.link.reign.shard else { return [] }
-    return mayLogRequests(since: .version030, of: shard, mesh) ? messages : []
+    return readers.recoverRequests(since: .version030, of: shard, hasBridge: isBridgeThere, mesh) ? messages : []
   }
 
   // MARK: The bridge
@@ -438,7 +425,7 @@ package struct MapServerLinks {
     isBridgeThere = true
     outlet.reset(isRemote: bridge != host)
     outlet.revision = mesh.host(bridge).revision
-    bridgeRevision = outlet.revision
+    readers.note(bridge: bridge, mesh)
     effects.sendToBridge(.begin)
     handle(.bridgeOpened, mesh, &effects)
     for id in entries.keys.sorted() { openStream(id, mesh, &effects) }
@@ -453,9 +440,10 @@ package struct MapServerLinks {
     for shard in seats.keys.sorted() { readWaiting(of: shard, mesh, &effects) }
   }
 
-  mutating func bridgeUnderstands(_ revision: LinkRevision, _ effects: inout RathenaEffects) {
+  mutating func bridgeUnderstands(_ revision: LinkRevision, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    readers.noteLinks(mesh)
     guard isBridgeThere, revision != outlet.revision else { return }
-    (outlet.revision, bridgeRevision) = (revision, revision)
+    outlet.revision = revision
     for id in entries.keys.sorted() { describeExtension(id, &effects) }
   }
 
@@ -646,11 +634,12 @@ package struct MapServerLinks {
     _ effects: inout RathenaEffects
   ) {
     guard !said.saves.isEmpty || !said.paid.isEmpty || batch != nil else { return }
-    let isCurrent = (!said.saves.isEmpty || !said.paid.isEmpty) && areReplicasCurrent(reign.shard, mesh)
+    let isCurrent = (!said.saves.isEmpty || !said.paid.isEmpty) && readers.readDifferences(of: reign.shard, mesh)
     // A batch has the payment, so the request must outlive this host as well.
     let paid = (batch != nil ? said.paid : []).filter {
       let isMail = Command.of(effects.bytes(of: $0.message)) == Command.sendMail
-      return mayLogRequests(since: isMail ? .version010 : .version030, of: reign.shard, mesh)
+      return readers.recoverRequests(
+        since: isMail ? .version010 : .version030, of: reign.shard, hasBridge: isBridgeThere, mesh)
     }
     var kept = SaveOutboxEffects(buffer: effects.buffer)
     for save in paid.isEmpty ? said.saves : (said.saves + paid).sorted(by: { $0.sequence < $1.sequence }) {
