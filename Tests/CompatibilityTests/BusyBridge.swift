@@ -10,6 +10,8 @@ struct BusyBridge {
   static let characters: String = "characters"
   private static let account: String = "2000001"
   private static let town: String = "geffen"
+  private static let paid: Substring = #""zeny":990,"items":18"#
+  private static let refunded: Substring = #""zeny":995,"items":19"#
   /// What a single bridge stores for fakes. Variables, castles, guild storages and companions need a real map-server.
   private static let keys: [String] = [
     "@player/", "@login/", "@account/", "@taken/", "@mark/", "@mailed/", "@answer/",
@@ -60,13 +62,13 @@ struct BusyBridge {
     defer { player.kill() }
     try wait(for: "the refund") { reports(of: "gain") > 0 }
     _ = player.terminate(within: 10)
-    let entry = try #require(LabFiles.text(player.logPath).split(separator: "\n").first { $0.contains("entered:") })
-    #expect(!entry.contains("zeny 995"), "the mail was not paid for")
     try space.waitFor("players --json", printing: #""total":0"#, at: node)
-    var saved: Substring?
-    try wait(for: "995 zeny and 19 items instead of \(saved ?? "")") {
-      saved = LabFiles.text("\(space.folder)/\(BusyBridge.characters)").split(separator: "\n").last
-      return saved?.contains(#""zeny":995,"items":19,"#) == true
+    // The character had 995 zeny before the mail too, so only the order of the saves shows both payment and refund.
+    var balances: [Substring] = []
+    try wait(for: "a payment and then 995 zeny and 19 items, instead of \(balances)") {
+      let saves = LabFiles.text("\(space.folder)/\(BusyBridge.characters)")
+      balances = saves.matches(of: #/"zeny":\d+,"items":\d+/#).map(\.output)
+      return balances.contains(BusyBridge.paid) && balances.last == BusyBridge.refunded
     }
   }
 
