@@ -286,13 +286,15 @@ struct RaceTests {
     let shard = try mesh.shard(of: player.map)
     func processes() -> Set<pid_t> { Set(mesh.mapServers(of: shard)) }
     let (serving, old) = (try mesh.mapServer(of: shard), processes())
+    // A fork of the small world can load between two looks, so it must wait for its template.
+    let templates: [pid_t] = mesh.mapServers(of: ".template")
+    for template in templates { kill(template, SIGSTOP) }
     var (heldUntil, isOver, hasServed): (Double?, Bool, Bool) = (nil, false, false)
     defer { isOver = true }
     game.loop.repeating(every: 0.5) {
-      let new = processes().subtracting(old)
-      if heldUntil == nil, !new.isEmpty { heldUntil = LabClock.now + 45 }
+      if heldUntil == nil, processes() != old { heldUntil = LabClock.now + 45 }
       let holds = !isOver && LabClock.now < heldUntil ?? .infinity
-      for process in new { kill(process, holds ? SIGSTOP : SIGCONT) }
+      for process in processes().subtracting(old).union(templates) { kill(process, holds ? SIGSTOP : SIGCONT) }
       if !holds { hasServed = kill(serving, 0) == 0 }
       return holds
     }
