@@ -171,18 +171,6 @@ private struct HostRig {
     #expect(successor.takeSent() == (revision == .current ? [request, buyer] : [buyer]))
   }
 
-  @Test func aMailIsLoggedBeforeANewLinkHasStatedItsRevision() {
-    let mail = [UInt8](hex: "4d30 0c00 81841e00 01020304")
-    var rig = HostRig()
-    rig.start()
-    rig.handle(.bridgeClosed(isLost: true))
-    rig.mesh.admit(2, [.bridge, .door], class: 0, revision: .first)
-    rig.handle(.bridgeOpened(HostRig.peer))
-    rig.commit([mail, buyer])
-    var successor = HostRig(epoch: 2, inherited: rig.log)
-    #expect(successor.takeSent() == [mail, buyer])
-  }
-
   @Test func manyRecordsAreReplayedAndRestoredInSlices() {
     let records = (0...2 * MapRecords.slice).map { record(.groundItem, "item \($0)") }
     var rig = HostRig()
@@ -230,6 +218,19 @@ private struct HostRig {
     var rig = HostRig()
     rig.mesh.members.append(HostID(rawValue: 3))
     rig.start()
+    rig.commit([mail, buyer])
+    var successor = HostRig(epoch: 2, inherited: rig.log)
+    #expect(successor.takeSent() == [mail, buyer])
+  }
+
+  @Test func aMailIsLoggedBeforeAReplicasNewLinkHasStatedItsRevision() {
+    let mail = paid(Command.sendMail, size: 1_032, [4: 1, 8 + 624: 77])
+    var rig = HostRig()
+    rig.mesh.members.append(HostID(rawValue: 3))
+    rig.mesh.admit(3, .host, class: 0)
+    rig.start()
+    rig.handle(.probe)
+    rig.mesh.admit(3, .host, class: 0, revision: .first)
     rig.commit([mail, buyer])
     var successor = HostRig(epoch: 2, inherited: rig.log)
     #expect(successor.takeSent() == [mail, buyer])
