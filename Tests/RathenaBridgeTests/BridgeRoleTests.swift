@@ -205,6 +205,23 @@ struct BridgeRig {
     #expect(rig.bridge.addressesToProbe(in: rig.mesh).map(\.port) == [443])
   }
 
+  @Test func aDoorHearsOfATakeoverThatCameBeforeItsFirstReport() {
+    var rig = BridgeRig { for host: UInt64 in [3, 4] { $0.admit(host, [.host, .door], class: 0) } }
+    for epoch: UInt64 in [2, 3] {
+      let successor = Made.reign(2, host: epoch + 1, epoch: epoch)
+      rig.handle(.serve(false))
+      rig.mesh.placements = [ShardPlacement(shard: successor.shard, owner: successor, members: [], succession: [])]
+      rig.handle(.ownerChanged(successor.shard))
+      rig.handle(.serve(true))
+      _ = rig.effects.takeToHosts()
+      for number: UInt64 in [1, 2] {
+        rig.receive(.door(number: number, .holds(Made.doorPlayer(UInt32(number)))), from: HostID(rawValue: 3))
+      }
+      let news = CharLinkMessage.FromBridge.reign(successor).encoded()
+      #expect(rig.effects.takeToHosts().count { $0 == news } == 1)
+    }
+  }
+
   @Test func doorReportsNeedTheDoorRole() {
     var rig = BridgeRig { $0.admit(3, .door, class: 1) }
     rig.receive(.door(number: 9, .holds(Made.doorPlayer(1))))

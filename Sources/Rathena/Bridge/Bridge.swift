@@ -73,6 +73,7 @@ package struct Bridge {
     admission.removeDeferred(of: host)
     closeStreams(of: host, mesh, &effects)
     effects.send(.serving, to: host)
+    tellOwners(to: host, &effects)
   }
 
   private mutating func dispatch(_ input: BridgeInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -296,8 +297,7 @@ package struct Bridge {
     isActive = false
     admission.stopServing()
     outgoing.commitGate.abandon(nil, &effects)
-    doors.spares.reset()
-    doors.arrivals.stopServing()
+    doors.stopServing()
     operations.endDrill(&events)
     run(.active(false), mesh, &effects)
     waiting?.forEachInput { run($0, mesh, &effects) }
@@ -343,6 +343,13 @@ package struct Bridge {
     replayDeferredMessages(mesh, &effects)
     // Doors need not wait until the previous owner is declared dead.
     if isActive { doors.tell(.reign(owner), &effects) }
+  }
+
+  /// The door may have missed a takeover, such as from the last bridge's host. Its link to a silent host stays open for 30 s.
+  private func tellOwners(to host: HostID, _ effects: inout RathenaEffects) {
+    for shard in multiplexer.scene.backend.shards.entries.keys.sorted() {
+      if let owner = multiplexer.owner(of: shard) { effects.send(.reign(owner), to: host) }
+    }
   }
 
   // MARK: Messages of hosts
@@ -491,7 +498,7 @@ package struct Bridge {
       run(PlannedMoves.evacuate(reign(shard, epoch), multiplexer, doors, &effects), mesh, &effects)
     case .door(let number, let report):
       if isClosed, report != .closed { return effects.send(.verdict(door: number, .refused), to: host) }
-      doors.notePlayer(at: host)
+      if doors.notePlayer(at: host) { tellOwners(to: host, &effects) }
       if case .claim(_, let former) = report, !mesh.isAlive(former.host) { run(.doorLost(former), mesh, &effects) }
       let door = DoorID(host: host, number: number)
       doors.arrivals.note(report, of: door, multiplexer.scene.sessions.doors, mesh)

@@ -136,10 +136,22 @@ struct SmokeGame {
 
   /// Everybody must play on without the old home. It then returns with a state that no longer counts.
   private func loseHome(under crowd: Crowd) throws {
-    let survivors = homes.replicas
+    let (survivors, lost) = (homes.replicas, mesh.home)
+    try mesh.move(mesh.shard(of: "prontera"), to: lost)
+    try mesh.settle()
+    func stranded() throws -> [PlayerReport] {
+      try mesh.players().filter { $0.host?.name == lost.name && $0.door.map { $0.name != lost.name } == true }
+    }
+    try game.loop.wait(for: "players of home's shard at other doors", every: 0.2) { try !stranded().isEmpty }
+    let start: Double = LabClock.now
     let reconnect = try homes.strike(.cut)
     try homes.awaitHome(among: survivors)
     Report.note("\(mesh.home.name) is home")
+    // After 30 s, the doors would give up their links to the old home by themselves.
+    try game.loop.wait(for: "the re-entry of its players", upTo: start + 27 - LabClock.now, every: 0.2) {
+      try stranded().isEmpty
+    }
+    Report.note("the players at other doors have left \(lost.name)")
     try rounds.awaitPlay(of: crowd, actionsPerCouple: 2)
     try reconnect()
     try homes.awaitWhole()

@@ -19,7 +19,14 @@ struct BridgeDoors {
     return doorHosts.remove(host) != nil
   }
 
-  mutating func notePlayer(at host: HostID) { doorHosts.insert(host) }
+  mutating func stopServing() {
+    spares.reset()
+    arrivals.stopServing()
+    doorHosts = []
+  }
+
+  /// True for the door's first player.
+  mutating func notePlayer(at host: HostID) -> Bool { doorHosts.insert(host).inserted }
 
   func tell(_ message: CharLinkMessage.FromBridge, _ effects: inout RathenaEffects) {
     for host in doorHosts.sorted() { effects.send(message, to: host) }
