@@ -5,9 +5,13 @@ package struct ShardMaps: Sendable {
   package let loaded: [String]
   package let elsewhere: [String]
 
-  package init(loaded: [String], among all: [WorldMap]) {
+  /// rAthena takes the map with id 0 for a missing source of an instance, so an ordinary map comes first.
+  package init(loaded: [String], among all: [WorldMap], instanceMaps: [MapName]) {
+    var ordered: [String] = loaded
+    let first: Int? = loaded.firstIndex { MapName($0).map { !$0.isTemplate && !instanceMaps.contains($0) } ?? false }
+    if let first { ordered.swapAt(0, first) }
     let own = Set(loaded)
-    (self.loaded, elsewhere) = (loaded, all.map(\.name.text).filter { !own.contains($0) })
+    (self.loaded, elsewhere) = (ordered, all.map(\.name.text).filter { !own.contains($0) })
   }
 
   /// For the map configuration. The extension reads the other shards' maps from comments.

@@ -26,7 +26,7 @@ struct SmallWorld {
   init(for contents: [SceneContent], shards: String?) {
     let named = (shards ?? "").split(separator: "\n").flatMap { $0.split(separator: ":").dropFirst() }
       .flatMap { $0.split(separator: " ").map(String.init) }
-    // Prontera stays first, because rAthena's `instance_list` takes the first map for a missing one.
+    // Prontera stays first on the single map-server, because rAthena's `instance_list` takes the first map for a missing one.
     var seen: Set<String> = []
     maps = (contents.flatMap(\.maps) + named).filter { seen.insert($0).inserted }
     scripts = contents.flatMap(\.stockScripts)

@@ -96,7 +96,9 @@ struct MapServerStart: Sendable {
       + (hasOtherShards ? [otherShards + "1"] : [])
   }
 
-  private var maps: ShardMaps { ShardMaps(loaded: wish.maps, among: worldMaps) }
+  private var maps: ShardMaps {
+    ShardMaps(loaded: wish.maps, among: worldMaps, instanceMaps: wantedTree?.instanceMaps ?? [])
+  }
 
   private static func checkProgram(_ path: String) throws(Fault) {
     var status = stat()

@@ -30,7 +30,10 @@ package struct Rehearsal {
   package init(of world: World, against reference: Trial, width: Int) {
     let shards = world.shards.sorted { $0.maps.count > $1.maps.count }.prefix(Rehearsal.shardLimit)
     if shards.count < world.shards.count { warnings.append("only the \(shards.count) largest shards are rehearsed") }
-    let plans = shards.map { ($0.name.text, ShardMaps(loaded: world.loadedMaps(of: $0), among: world.maps)) }
+    let sources: [MapName] = world.instanceTemplates
+    let plans = shards.map {
+      ($0.name.text, ShardMaps(loaded: world.loadedMaps(of: $0), among: world.maps, instanceMaps: sources))
+    }
     do throws(Fault) {
       let runs = try Rehearsal.play(plans[...], beside: reference.server, at: reference.site, width: width)
       compareWrites(of: runs, with: reference.server)
