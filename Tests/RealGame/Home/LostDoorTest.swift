@@ -33,11 +33,18 @@ struct LostDoorTest {
       // The replacement became a bridge after the login, and must know the player all the same.
       if fault == .destroy, mesh.home !== home { try homes.move(to: home) }
       try homes.awaitWhole()
+      if fault == .destroy { try showThatClientsFollow(on: shard) }
       try mesh.pin(shard, to: home)
       try awaitSteps(of: player, after: "the repair of \(fault.rawValue)")
     }
     try mesh.unpin(shard)
     _ = try player.leave()
+  }
+
+  /// A new bridge sends a player to a nearer door only after it has seen a client follow to another host.
+  private func showThatClientsFollow(on shard: String) throws {
+    if game.mesh.serving(shard) === game.mesh.home { try game.mesh.move(shard) }
+    try game.meshed.newPlayer(.poor(at: .prontera)).logOut()
   }
 
   private var hasSpare: Bool {
