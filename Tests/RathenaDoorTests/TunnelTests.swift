@@ -106,6 +106,16 @@ import Wire
     #expect(rig.tunnels[tunnel].endReason == 3 && !rig.tunnels[0].isClosed)
   }
 
+  @Test func aClientDoesNotWaitForTheLinkOfASilentBridge() {
+    var rig = TunnelRig()
+    rig.crashMapServer()
+    let tunnel = rig.resume(0, at: TunnelRig.second)
+    for _ in 1...8 { rig.pass(milliseconds: 1_000) }
+    #expect(!rig.tunnels[tunnel].isResumed)
+    for _ in 1...3 { rig.pass(milliseconds: 1_000) }
+    #expect(rig.tunnels[tunnel].isResumed && !rig.tunnels[tunnel].isClosed)
+  }
+
   @Test func withoutABridgeTheClientWaitsButGetsNoTicket() {
     var rig = TunnelRig()
     rig.crashMapServer()

@@ -388,7 +388,7 @@ package struct Door {
   /// like any other, and the claim is judged later.
   private mutating func confirmReEntry(of number: UInt64, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard sessions[number]?.tunnel?.resumption != nil, let session = sessions[number], session.stream == nil,
-      !session.door.isResuming || !isBridgeReached
+      !session.door.isResuming || !isBridgeReached || session.door.isClaimOverdue(now: mesh.now)
     else { return }
     confirm(number, delivered: nil, mesh, &effects)
   }
@@ -423,6 +423,7 @@ package struct Door {
     let now = mesh.now
     for client in tunnels.silent(now: now) { loseTunnel(of: tunnels.close(client, nil, &effects), mesh, &effects) }
     abandonTakeovers(mesh, &effects)
+    for number in sessions(where: { $0.door.isResuming }) { confirmReEntry(of: number, mesh, &effects) }
     let lost = sessions(where: { $0.tunnel?.lostAt != nil })
     for number in lost where sessions[number]?.tunnel?.isAbandoned(now: now) == true {
       run(.clientClosed, number, mesh, &effects)

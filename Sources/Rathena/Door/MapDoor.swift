@@ -133,6 +133,8 @@ package struct MapDoor {
   }
 
   var isResuming: Bool { entry.isResuming }
+
+  func isClaimOverdue(now: Now) -> Bool { entry.isClaimOverdue(now: now) }
   private var phase: ServerEntry.Phase { entry.phase }
 
   /// Nil while no other door could continue the session.

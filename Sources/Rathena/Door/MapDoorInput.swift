@@ -134,6 +134,9 @@ package struct MapDoorSettings: Sendable {
   package var redirectPatience: UInt64 = Nanoseconds.seconds(3)
   /// How long a resuming client waits for the bridge to notice the loss of its old door, before it tries anew.
   package var claimLimit: UInt64 = Nanoseconds.seconds(3)
+  /// After this time without an answer to a claim, no bridge serves. The link to a host without power stays open for longer
+  /// than the client waits.
+  package var claimSilence: UInt64 = Nanoseconds.seconds(10)
   /// First pause before the bridge is asked again; it doubles up to sixteen times that.
   package var pause = Nanoseconds.milliseconds(100)
   /// Map-servers that a player may lose in `lossSpan`. More: it is he who makes them close.

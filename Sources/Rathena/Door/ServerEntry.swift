@@ -141,6 +141,8 @@ struct ServerEntry {
     arm(.limit, at: now.monotonic &+ settings.redirectLimit, into: &effects)
   }
 
+  func isClaimOverdue(now: Now) -> Bool { limbo.map { now.monotonic &- $0.since >= settings.claimSilence } ?? false }
+
   mutating func retryClaim(now: Now, into effects: inout MapDoorEffects) {
     guard phase == .asking, let since = limbo?.since else { return }
     guard now.monotonic &- since < settings.claimLimit else { return end(.heldElsewhere, into: &effects) }
