@@ -176,7 +176,8 @@ struct BridgeRig {
         }
       }
     }
-    #expect(rig.effects.takeToHosts() == [CharLinkMessage.FromBridge.serving.encoded()])
+    #expect(
+      rig.effects.takeToHosts() == [CharLinkMessage.FromBridge.serving, .reign(BridgeRig.reign)].map { $0.encoded() })
   }
 
   @Test func quarantinedHostIsNoDoorUntilReleased() {
