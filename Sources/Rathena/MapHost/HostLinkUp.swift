@@ -113,7 +113,7 @@ extension HostLink {
       counters.saves &+= 1
       let message = effects.buffer.store(frame.bytes)
       effects.saves.append(HostLinkEffects.Save(message: message, sequence: sequence, isSent: isSent))
-      StorageReceipt.answer(to: frame)?.withUnsafeBytes { sendToMapServer($0, into: &effects) }
+      StorageReceipt.answer(to: frame, questions)?.withUnsafeBytes { sendToMapServer($0, into: &effects) }
       guard isSent else { return }
       counters.toBridge &+= 1
       effects.toBridge.append(HostLinkEffects.ToBridge(message: message, sequence: sequence))

@@ -9,10 +9,10 @@ enum StorageReceipt {
   /// Of 308b and 388b; the others are inventory and cart.
   private static let storageTable: UInt8 = 3
 
-  /// Nil for other saves.
-  static func answer(to save: Frame) -> [UInt8]? {
+  /// Nil for other saves, and while a load is open: rAthena ignores an outdated load only if the storage counts as changed.
+  static func answer(to save: Frame, _ questions: EntryQuestions<Void>) -> [UInt8]? {
     guard save.command == Command.saveStorage, (try? save.u8(at: 4)) == storageTable,
-      let account = try? save.u32(at: 5),
+      let account = try? save.u32(at: 5), !questions.isOpen(Command.askStorage, of: account),
       let number = try? save.u8(at: SaveKind.storageNumberOffset)
     else { return nil }
     return written(9) {

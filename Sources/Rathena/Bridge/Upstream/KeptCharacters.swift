@@ -8,6 +8,8 @@ struct KeptCharacters {
     var status: PackedStruct?
     /// `s_storage` by table and number.
     var storages: [UInt16: PackedStruct] = [:]
+    /// The keys of those that were saved since the char-server's last entry.
+    var savedStorages: Set<UInt16> = []
     /// By `CharacterList.kind`: what follows command and length.
     var lists: [UInt16: PackedStruct] = [:]
     /// Nil: more than is kept, or not as expected.
@@ -47,6 +49,7 @@ struct KeptCharacters {
   mutating func beginLoad(of player: PlayerKey) {
     characters[player]?.standing = .loading
     characters[player]?.reloadedVariables = ScriptVariables()
+    characters[player]?.savedStorages = []
   }
 
   mutating func forgetInventory(of character: UInt32) {
@@ -85,7 +88,18 @@ struct KeptCharacters {
     guard let bytes = try? frame.bytes(at: start, count: frame.count - start),
       bytes.count > KeptCharacters.storageNumber
     else { return }
-    update(player) { $0.storages[UInt16(table) << 8 | UInt16(bytes[KeptCharacters.storageNumber])] = PackedStruct(bytes) }
+    let number: UInt8 = bytes[KeptCharacters.storageNumber]
+    let key: UInt16 = UInt16(table) << 8 | UInt16(number)
+    update(player) {
+      if frame.command == Command.saveStorage {
+        $0.savedStorages.insert(key)
+      } else if $0.savedStorages.contains(key) {
+        // The load can be older than the save. That of a premium storage can also be newer, after an edit by SQL.
+        if number != 0 { $0.storages[key] = nil }
+        return
+      }
+      $0.storages[key] = PackedStruct(bytes)
+    }
   }
 
   /// 3804 and 3004.

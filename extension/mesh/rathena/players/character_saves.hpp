@@ -21,7 +21,7 @@ class CharacterSaves : public Module {
     // Later modules replace the socket's functions while this frame is handled.
     const map_session_data* entering = frame.command() == command::entry_accepted ? find_player(frame.u32(4)) : nullptr;
     if (entering != nullptr) watch_client(entering->fd);
-    keeps_cart_ = frame.command() == command::items && keep_newer_cart(frame);
+    keeps_items_ = frame.command() == command::items && keep_newer_items(frame);
     if (!is_receipt(frame)) return;
     if (const map_session_data* sd = map_id2sd(account_of_receipt(frame))) {
       unsaved_ = {sd->storage.dirty, sd->premiumStorage.dirty, sd->save_quest};
@@ -30,7 +30,7 @@ class CharacterSaves : public Module {
 
   void after_frame(const Frame& frame) override {
     if (frame.command() == command::items) {
-      if (!keeps_cart_) note_items(frame, 10, false);
+      if (!keeps_items_) note_items(frame, 10, false);
     } else if (frame.command() == command::attachment) {
       // The bridge mails an attachment again unless a save follows, so save even if the player drops it at once.
       const map_session_data* sd = map_charid2sd(frame.u32(4));
@@ -296,20 +296,29 @@ class CharacterSaves : public Module {
     }
   }
 
-  /// While a player prepares a shop, rAthena answers each receipt of a cart save by loading the cart again. This module's
-  /// saves add such loads, and one that arrived after a sale would bring the sold items back. An outdated load therefore
-  /// gets the present cart as its content. Returns whether this frame was one.
-  bool keep_newer_cart(Frame& frame) {
+  /// A load that arrives after its items have been sold or taken out would bring them back. An outdated load therefore
+  /// gets the present content. Returns whether this frame was one.
+  bool keep_newer_items(Frame& frame) {
     const std::size_t start = 10 + container_frame_shift;
-    if (frame.size() != start + sizeof(s_storage) || frame.u8(4 + container_frame_shift) != TABLE_CART) return false;
-    const std::uint32_t account = frame.u32(5 + container_frame_shift);
-    const map_session_data* sd = map_id2sd(account);
-    const Saved* saved = saved_.find(account);
-    if (sd == nullptr || saved == nullptr || !saved->has_cart) return false;
-    const auto* loaded = reinterpret_cast<const item*>(frame.data() + start + offsetof(s_storage, u));
-    if (sd->state.prevend && goods(loaded) == goods(sd->cart.u.items_cart)) return false;
-    std::memcpy(frame.data() + start, &sd->cart, sizeof(s_storage));
-    return true;
+    if (frame.size() != start + sizeof(s_storage)) return false;
+    const map_session_data* sd = map_id2sd(frame.u32(5 + container_frame_shift));
+    const s_storage* newer = sd != nullptr ? newer_than(frame, start, *sd) : nullptr;
+    if (newer != nullptr) std::memcpy(frame.data() + start, newer, sizeof(s_storage));
+    return newer != nullptr;
+  }
+
+  const s_storage* newer_than(Frame& load, std::size_t start, const map_session_data& sd) {
+    const int table = load.u8(4 + container_frame_shift);
+    if (table == TABLE_STORAGE) {
+      // rAthena does not ask for the premium storage that it has, so the player has asked twice before the first answer.
+      const std::uint8_t number = load.u8(start + offsetof(s_storage, stor_id));
+      return number != 0 && number == sd.premiumStorage.stor_id ? &sd.premiumStorage : nullptr;
+    }
+    // While a player prepares a shop, rAthena answers each receipt of a cart save by loading the cart again.
+    const Saved* saved = saved_.find(sd.status.account_id);
+    if (table != TABLE_CART || saved == nullptr || !saved->has_cart) return nullptr;
+    const auto* loaded = reinterpret_cast<const item*>(load.data() + start + offsetof(s_storage, u));
+    return sd.state.prevend && goods(loaded) == goods(sd.cart.u.items_cart) ? nullptr : &sd.cart;
   }
 
   /// Unlike `contents`, it ignores slots and row ids, which a load changes.
@@ -348,7 +357,7 @@ class CharacterSaves : public Module {
   std::tuple<bool, bool, bool> unsaved_;
   std::uint32_t turn_ = 0;
   bool omits_bonus_scripts_ = false;
-  bool keeps_cart_ = false;
+  bool keeps_items_ = false;
 };
 
 }  // namespace mesh
