@@ -155,6 +155,19 @@ import Wire
     #expect(rig.upstream.contains(Made.askStorage(player, table: 2)))
   }
 
+  /// Storage number 0 is the cart. A premium storage waits for the char-server instead, because SQL may have changed it.
+  @Test(arguments: [0, 1] as [UInt8]) mutating func aLateLoadDoesNotUndoASave(number: UInt8) {
+    let table: UInt8 = number == 0 ? 2 : 3
+    func numbered(_ frame: [UInt8], at offset: Int) -> [UInt8] { frame[..<offset] + [number] + frame[(offset + 1)...] }
+    let request = numbered(Made.askStorage(player, table: table), at: 11)
+    ask(request)
+    ask(numbered(Made.saveStorage(player, table: table, item: 601), at: 31))
+    rig.down(numbered(Made.storageAnswer(player, table: table, item: 500), at: 28))
+    crash()
+    rig.handle(.upstreamClosed)
+    #expect(ask(request) == (number == 0 ? [Made.storageAnswer(player, table: table, item: 601)] : []))
+  }
+
   @Test(arguments: [
     Made.save(last, final: true, size: CharStatus.usualSize), Made.askStorage(last, table: 2),
     emptyList(Command.saveCooldowns, last), emptyList(Command.saveStatusChanges, last),

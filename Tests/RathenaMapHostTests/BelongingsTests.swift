@@ -97,6 +97,17 @@ struct BelongingsTests {
     #expect(host.toMapServer == receipts + [ofCart])
   }
 
+  @Test("a storage counts as changed while a load is under way")
+  func receiptBesideLoad() {
+    var host = HostLinkRig.serving()
+    host.up(Made.askStorage(player, table: 3))
+    host.up(Made.saveStorage(player, table: 3, item: 501))
+    #expect(host.toMapServer.isEmpty)
+    host.down(Made.storageAnswer(player, table: 3, item: 500))
+    host.up(Made.saveStorage(player, table: 3, item: 501))
+    #expect(host.toMapServer.map(\.command) == [Command.storage, Command.storageSaved])
+  }
+
   @Test("the storage of a guild is saved also when he is elsewhere who has changed it")
   func guildStorage() {
     var rig = stage()

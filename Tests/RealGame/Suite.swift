@@ -184,10 +184,12 @@ struct Suite {
         try ParityRun.play(ParityRun.scenes(for: Disturbance.ofDoors), through: Disturbance.ofDoors, in: game)
       },
       Suite("races", .quick) { _ in
-        GamePlan(shards: ShardLayout.single, contents: [RaceTests.content, PaidRequestRaces.content])
+        GamePlan(
+          shards: ShardLayout.single, contents: [RaceTests.content, LateLoadTest.content, PaidRequestRaces.content])
       } play: { game in
         RaceTests(game: game).play()
         LateAnswerTests(game: game).play()
+        game.test("late.premium-storage", LateLoadTest(game: game).play)
         EditRaces(game: game).play()
         PaidRequestRaces(game: game).play()
       },

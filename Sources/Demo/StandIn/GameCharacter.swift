@@ -32,6 +32,7 @@ package struct GameCharacter: Hashable, Sendable {
   /// Pieces of the counted item in his inventory.
   package var items: UInt16 = 0
   package var boundItems: UInt16 = 0
+  package var cartItems: UInt16 = 0
   /// A script's variable of his.
   package var counter: UInt32 = 0
   /// When this status was saved, in tenths of a millisecond, or 0. It travels in the field for SP.
@@ -139,12 +140,22 @@ enum StorageKind: UInt8, CaseIterable {
 }
 
 extension Writer {
-  /// Only an inventory has items.
+  /// 308a.
+  mutating func request(for kind: StorageKind, of player: PlayerKey) {
+    command(Command.askStorage)
+    u8(kind.rawValue)
+    u32(player.account)
+    u32(player.character)
+    u8(0)
+    u8(3)
+  }
+
+  /// The account's storage is always empty.
   mutating func storage(_ kind: StorageKind, of player: PlayerKey, carrying character: GameCharacter?) {
     let carrier: GameCharacter? = kind == .inventory ? character : nil
     storage(
       of: kind == .storage ? player.account : player.character, table: UInt32(kind.rawValue), capacity: kind.capacity,
-      items: carrier?.items ?? 0, bound: carrier?.boundItems ?? 0)
+      items: (kind == .cart ? character?.cartItems : carrier?.items) ?? 0, bound: carrier?.boundItems ?? 0)
   }
 
   mutating func storage(of owner: UInt32, table: UInt32, capacity: UInt32, items: UInt16 = 0, bound: UInt16) {

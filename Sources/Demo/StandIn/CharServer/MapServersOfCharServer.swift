@@ -239,6 +239,7 @@ extension StockCharServer {
     var character = try GameCharacter(save.status)
     character.items = characters[save.player.character]?.items ?? 0
     character.boundItems = characters[save.player.character]?.boundItems ?? 0
+    character.cartItems = characters[save.player.character]?.cartItems ?? 0
     character.counter = characters[save.player.character]?.counter ?? 0
     keep(character, into: &effects)
     guard save.isFinal else { return }
@@ -254,6 +255,9 @@ extension StockCharServer {
     let account = try frame.u32(at: 5)
     if kind == StorageKind.inventory.rawValue, var character = characters[try frame.u32(at: 9)] {
       (character.items, character.boundItems) = try StorageKind.content(of: frame, at: 13)
+      keep(character, into: &effects)
+    } else if kind == StorageKind.cart.rawValue, var character = characters[try frame.u32(at: 9)] {
+      character.cartItems = try StorageKind.content(of: frame, at: 13).items
       keep(character, into: &effects)
     }
     effects.send(link, 9) {

@@ -167,6 +167,21 @@ extension StockMapServer {
       guard numbers[0] == Int64(GameCharacter.countedItem), let change = numbers[1] else { break }
       players[account]?.character.items = UInt16(clamping: Int64(player.character.items).addingSaturated(change))
       return showOwned(account, into: &effects)
+    case ("@cart", 2):
+      // Puts so many items into the cart, or takes them out.
+      var moved: MapPlayer = player
+      guard player.missingStorage.isEmpty, let count = Int16(words[1]),
+        let items = UInt16(exactly: Int(player.character.items) - Int(count)),
+        let cartItems = UInt16(exactly: Int(player.character.cartItems) + Int(count))
+      else { break }
+      (moved.character.items, moved.character.cartItems) = (items, cartItems)
+      players[account] = moved
+      save(moved, .autosave, into: &effects)
+      return showOwned(account, into: &effects)
+    case ("@vend", 1) where player.missingStorage.isEmpty:
+      // rAthena loads the cart again while a player prepares a shop.
+      players[account]?.shopLoads += 1
+      return effects.send(charServer, 13) { $0.request(for: .cart, of: player.character.player) }
     case ("@count", 2):
       guard let change = numbers[0], player.missingRegistry.isEmpty else { break }
       let counter = UInt32(clamping: Int64(player.character.counter).addingSaturated(change))

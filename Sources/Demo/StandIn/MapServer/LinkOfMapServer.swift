@@ -179,14 +179,7 @@ extension StockMapServer {
     guard player.missingRegistry.isEmpty else { return }
     let character = player.character.player.character
     effects.send(charServer, 3 * 13 + 10 + 6 + 8 + 6 + 6) {
-      for kind in StorageKind.allCases.reversed() {
-        $0.command(Command.askStorage)
-        $0.u8(kind.rawValue)
-        $0.u32(account)
-        $0.u32(character)
-        $0.u8(0)
-        $0.u8(3)
-      }
+      for kind in StorageKind.allCases.reversed() { $0.request(for: kind, of: player.character.player) }
       $0.command(Command.askCooldowns)
       $0.u32(account)
       $0.u32(character)
@@ -206,13 +199,19 @@ extension StockMapServer {
     let account = try frame.u32(at: 5)
     let kind = try frame.u8(at: 4)
     guard players[account]?.missingStorage.remove(kind) != nil else {
-      if players[account]?.state == .playing { effects.report("repeated storage", ["account": .number(account)]) }
+      if kind == StorageKind.cart.rawValue, players[account]?.shopLoads ?? 0 > 0 {
+        players[account]?.shopLoads -= 1
+      } else if players[account]?.state == .playing {
+        effects.report("repeated storage", ["account": .number(account)])
+      }
       return
     }
     if kind == StorageKind.inventory.rawValue {
       let content: (items: UInt16, bound: UInt16) = try StorageKind.content(of: frame, at: 10)
       players[account]?.character.items = content.items
       players[account]?.character.boundItems = content.bound
+    } else if kind == StorageKind.cart.rawValue {
+      players[account]?.character.cartItems = try StorageKind.content(of: frame, at: 10).items
     }
     showWorldWhenReady(account, into: &effects)
   }

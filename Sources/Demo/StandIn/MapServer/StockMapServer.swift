@@ -276,6 +276,8 @@ struct MapPlayer {
   /// Kinds of variables and storages that have not come yet.
   var missingRegistry: Set<UInt8> = [1, 2, 3]
   var missingStorage: Set<UInt8> = [1, 2, 3]
+  /// Loads of the cart for a shop. As with the extension, their answers change nothing.
+  var shopLoads: Int = 0
   var hasUnsavedCounter = false
   /// Asked for once, on his first map.
   var hasStatusChanges = false

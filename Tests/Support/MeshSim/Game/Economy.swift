@@ -96,7 +96,7 @@ extension Simulation {
       - characters.count * Int(Economy.startingZeny)
       - kills * Int(FakeField.bounty)
     let items =
-      characters.reduce(0) { $0 + Int($1.items) } + grounds.reduce(0) { $0 + Int($1.items) }
+      characters.reduce(0) { $0 + Int($1.items) + Int($1.cartItems) } + grounds.reduce(0) { $0 + Int($1.items) }
       + server.mail.mails.reduce(0) { $0 + Int($1.items) } - characters.count * Int(Economy.startingItems) - kills
     let bound =
       characters.reduce(Int(server.guild.storedItems)) { $0 + Int($1.boundItems) }
