@@ -165,6 +165,7 @@ import Wire
     rig.down(numbered(Made.storageAnswer(player, table: table, item: 500), at: 28))
     crash()
     rig.handle(.upstreamClosed)
+    reEnter(player)
     #expect(ask(request) == (number == 0 ? [Made.storageAnswer(player, table: table, item: 601)] : []))
   }
 

@@ -179,11 +179,13 @@ final class Rathena {
 
   /// Locks tables as a backup does, until the result is called.
   func lock(_ tables: String) throws -> () -> Void {
-    let words = client("LOCK TABLES \(tables); DO SLEEP(600)", in: Rathena.databaseName)
+    // The number tells several locks apart.
+    let sleep: String = "DO SLEEP(600), \(tables.hashValue)"
+    let words = client("LOCK TABLES \(tables); \(sleep)", in: Rathena.databaseName)
     try machine.launch(words, in: machine.folder, log: machine.folder + "/lock.log")
     var holder = ""
     try loop.wait(for: "the lock on \(tables)", every: 0.2) {
-      holder = try query("SELECT id FROM information_schema.processlist WHERE info = 'DO SLEEP(600)'").joined()
+      holder = try query("SELECT id FROM information_schema.processlist WHERE info = '\(sleep)'").joined()
       return !holder.isEmpty
     }
     return { [self] in _ = try? query("KILL \(holder)") }

@@ -6,14 +6,13 @@ struct LateLoadTest {
 
   static let content: SceneContent = SceneContent(
     verbs: [
-      // A lock on the table `mail` holds the char-server between the two loads.
-      "late_premium": """
-      openstorage2 1, STOR_MODE_GET;
-      mail getcharid(0), "Sender", "Note", "Text";
-      openstorage2 1, STOR_MODE_GET;
-      """
+      "late_premium": "openstorage2 1, STOR_MODE_GET;",
+      "late_mail": #"mail getcharid(0), "Sender", "Note", "Text";"#,
     ], items: [SceneContent.item(item)],
-    files: ["conf/import/inter_server.yml": "\nBody:\n  - {ID: 1, Name: Premium, Table: premium_storage, Max: 100}\n"])
+    files: [
+      "conf/import/inter_server.yml": "\nBody:\n  - {ID: 1, Name: Premium, Table: premium_storage, Max: 100}\n",
+      "sql-files/real-game.sql": "\nCREATE TABLE premium_storage LIKE storage;\n",
+    ])
 
   let game: Game
 
@@ -23,10 +22,7 @@ struct LateLoadTest {
     try game.mesh.settle()
     let player = try game.meshed.newPlayer(.init(place: .prontera))
     try rathena.query(
-      """
-      CREATE TABLE premium_storage LIKE storage;
-      INSERT INTO premium_storage SET account_id = \(player.account), nameid = \(item), amount = 5, identify = 1
-      """)
+      "INSERT INTO premium_storage SET account_id = \(player.account), nameid = \(item), amount = 5, identify = 1")
     func withdraw(_ amount: Int) throws {
       try player.receive(0x00f2)
       try player.withdraw(amount, of: item)
@@ -34,12 +30,19 @@ struct LateLoadTest {
       player.discardInbox()
     }
 
-    let unlock = try rathena.lock("mail WRITE")
-    defer { unlock() }
-    try player.ask("late_premium")
+    // One lock holds the char-server at the first load, and the other between the two loads.
+    let unlockStorage = try rathena.lock("premium_storage WRITE")
+    defer { unlockStorage() }
+    let unlockMail = try rathena.lock("mail WRITE")
+    defer { unlockMail() }
+    for verb in ["late_premium", "late_mail", "late_premium"] {
+      try player.ask(verb)
+      try game.loop.run(for: 0.5)
+    }
+    unlockStorage()
     try withdraw(2)
     try game.loop.run(for: 0.5)
-    unlock()
+    unlockMail()
     try withdraw(1)
     var amounts: [Substring] = []
     try game.loop.wait(for: "3 items in the inventory and 2 in the storage, not \(amounts)", every: 0.5) {

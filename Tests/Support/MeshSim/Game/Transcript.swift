@@ -69,7 +69,9 @@ package struct Transcript: Sendable {
     if matches("player _ warps to shard _"), let player, let goal = number(1, below: shards) {
       return .warp(player: player, toShard: goal)
     }
-    if matches("player _ says _"), let player { return .say(player: player, values[1]) }
+    if matches("player _ says _") || matches("player _ says _ _"), let player {
+      return .say(player: player, values.dropFirst().joined(separator: " "))
+    }
     if matches("player _ logs out"), let player { return .fault(.logOut(player: player)) }
     if matches("player _ is expelled"), let player { return .fault(.expel(player: player)) }
     if matches("reject saves of player _ for _ ms"), let player, let span = time(1) {
