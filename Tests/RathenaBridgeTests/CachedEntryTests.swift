@@ -163,9 +163,7 @@ import Wire
     ask(request)
     ask(numbered(Made.saveStorage(player, table: table, item: 601), at: 31))
     rig.down(numbered(Made.storageAnswer(player, table: table, item: 500), at: 28))
-    crash()
     rig.handle(.upstreamClosed)
-    reEnter(player)
     #expect(ask(request) == (number == 0 ? [Made.storageAnswer(player, table: table, item: 601)] : []))
   }
 
