@@ -311,7 +311,7 @@ let package = Package(
       "NodeCoreTests",
       [
         "NodeCore", "MapShard", "WorldData", "Gossip", "SecureChannel", "RathenaProtocol", "RathenaDoor",
-        "RathenaMapHost", "RathenaBridge", "Hashing", "Wire",
+        "RathenaMapHost", "RathenaBridge", "RathenaTestSupport", "Hashing", "Wire",
       ]),
     tests("ConfigurationTests", ["Configuration"]),
     tests(

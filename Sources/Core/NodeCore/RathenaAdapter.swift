@@ -229,7 +229,7 @@ extension Node {
   mutating func move(_ wish: MoveWish, now: Now, into effects: inout NodeEffects) {
     if wish.to == membership.host { waitingWrites.cancelMove(of: wish.shard) }
     let move = ShardMove(wish.shard, to: wish.to, cause: .planned(reason: wish.reason.rawValue, plan: wish.plan))
-    run(now, &effects) { $0.tell(.move(move), $1, &$2) }
+    run(now, &effects) { $0.move(move, $1, &$2) }
   }
 
   mutating func followForRathena(_ event: ShardEvent, now: Now, into effects: inout NodeEffects) {
@@ -494,7 +494,7 @@ extension Node {
     effects.rathena.barriers.clear()
     let released = waitingWrites.flush(in: &shards, now: now, into: &effects.shards)
     // Players may have come back in the meantime, so the map host decides again.
-    for move in released ?? [] { run(now, &effects) { $0.tell(.move(move), $1, &$2) } }
+    for move in released ?? [] { run(now, &effects) { $0.move(move, $1, &$2) } }
     let outcomes = waitingWrites.takeOutcomes(from: &effects.shards)
     for outcome in outcomes {
       switch outcome {

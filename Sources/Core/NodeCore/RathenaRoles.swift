@@ -35,7 +35,7 @@ package struct RathenaRoles {
   private var lostEntries: UInt64 = 0
   private var roleRefusals: UInt64 = 0
 
-  init(host: HostID) { mapHost = MapHost(host: host) }
+  package init(host: HostID) { mapHost = MapHost(host: host) }
 
   // MARK: Status
 
@@ -121,7 +121,7 @@ package struct RathenaRoles {
 
   // MARK: The shell
 
-  mutating func handle(_ input: RathenaInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+  package mutating func handle(_ input: RathenaInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     switch input {
     case .begin(let duties): begin(duties, mesh, &effects)
     case .accepted(let id, let guest, let peer):
@@ -320,6 +320,11 @@ package struct RathenaRoles {
 
   mutating func tell(_ input: MapHostInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     mapHost.handle(input, in: mesh, into: &effects)
+  }
+
+  /// A home that has closed the game keeps its shards. The other hosts take none, but cannot refuse a planned move.
+  package mutating func move(_ move: ShardMove, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if ownBridge?.isClosed != true { tell(.move(move), mesh, &effects) }
   }
 
   mutating func tellBridge(_ input: BridgeInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
