@@ -34,6 +34,8 @@ final class GameClient {
   var sourceAddress: (() -> UInt32)?
   /// Makes a client in a crowd cheap: most packets about units reach neither `view` nor any wait.
   var ignoresOthers: Bool = false
+  /// While this is set, a loading screen does not end.
+  var loadsSlowly: Bool = false { didSet { if oldValue, !loadsSlowly, isLoading { send(GamePacket(0x007d)) } } }
   var recordsMapOutput: ((UnsafeRawBufferPointer) -> Void)?
 
   private let server: GameServer
@@ -325,7 +327,7 @@ final class GameClient {
     case 0x02eb, 0x0091:
       if packet.id == 0x0091 { map = mapName(at: 2) }
       (isLoading, isEntering) = (true, true)
-      send(GamePacket(0x007d))
+      if !loadsSlowly { send(GamePacket(0x007d)) }
     case 0x0b0b where isLoading:
       (isLoading, isEntering) = (false, false)
       loads += 1

@@ -1,3 +1,4 @@
+import Glibc
 import MeshLab
 
 /// What rAthena keeps in a player through a warp is kept through a crossing. `SameMapScene` shares the scripts.
@@ -58,6 +59,7 @@ final class CarriedScene: ShardScene {
       "carriedgrant": "permission_add PC_PERM_VIEW_EQUIPMENT; permission_remove PC_PERM_PARTY;",
       "carriedrights": #"return permission_check(PC_PERM_VIEW_EQUIPMENT) + " " + permission_check(PC_PERM_PARTY);"#,
       "carriedcaptcha": #"macro_detector getcharid(3); if (getarg(0) != "") warp getarg(0), 0, 0;"#,
+      "carriedmute": #"setpcblock PCBLOCK_EMOTION, true; warp "geffen", 119, 59;"#,
       "carriedblocks": "return getpcblock();",
       "carriedgroup": #"if (getarg(0) != "") atcommand "@adjgroup " + getarg(0); return getgroupid();"#,
       "carriedcoin": "RouletteGold += 10;",
@@ -157,6 +159,20 @@ final class CarriedScene: ShardScene {
           try CarriedScene.answerCaptchaWrongly(as: ann)
           return try CarriedScene.solveCaptcha(as: ann)
         }.joined(separator: "; ")
+      },
+      ShardRow("blocks", "`setpcblock`, if the next map-server crashes during the loading screen") { cast in
+        let ann = try cast.player("Ann", at: .prontera)
+        try cast.arrive(ann, on: "geffen", upTo: Mesh.loadingLimit) {
+          ann.loadsSlowly = true
+          defer { ann.loadsSlowly = false }
+          ann.say("@parity none carriedmute")
+          try ann.wait(for: "the loading screen") { ann.map == "geffen" }
+          try cast.stage.loop.run(for: 2)
+          if let mesh = cast.mesh { kill(try mesh.mapServer(of: try mesh.shard(of: "geffen")), SIGKILL) }
+          try cast.stage.loop.run(for: 1)
+        }
+        try cast.mesh?.settle()
+        return try ann.insist("carriedblocks")
       },
     ]
   }

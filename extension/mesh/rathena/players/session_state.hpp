@@ -18,9 +18,11 @@ namespace mesh {
 class SessionState {
  public:
   /// `stated_group` is the group with which the player has entered. `stays` is false during a warp.
-  static Writer encode(map_session_data& sd, int32 stated_group, bool stays, const Writer& fights) {
+  /// `has_script`: a script may yet lift the player's blocks.
+  static Writer encode(map_session_data& sd, int32 stated_group, bool stays, bool has_script, const Writer& fights) {
     Writer value;
-    value.message(switches, SessionSwitches::encode(sd)).number(expiry, std::max<time_t>(sd.expiration_time, 0));
+    value.message(switches, SessionSwitches::encode(sd, has_script));
+    value.number(expiry, std::max<time_t>(sd.expiration_time, 0));
     for (int index = 0; index < sd.channel_count && index < int{most_channels}; ++index) {
       const Channel& joined = *sd.channels[index];
       Writer entry;

@@ -14,7 +14,7 @@ class SessionSwitches {
     return sd.npc_id != 0 || context.suspended_runs.holds(block(sd).id);
   }
 
-  static Writer encode(const map_session_data& sd) {
+  static Writer encode(const map_session_data& sd, bool has_script) {
     const auto& state = sd.state;
     Writer value;
     value.number(1, state.autoloot).number(2, state.autoloottype);
@@ -31,7 +31,7 @@ class SessionSwitches {
     value.number(15, SessionCaptcha::is_open(sd) ? 0 : state.block_action);
     value.number(17, state.permanent_speed ? sd.base_status.speed : 0).number(18, state.size);
     value.number(19, static_cast<uint16>(sd.disguise)).number(20, sd.guildspy).number(21, sd.partyspy);
-    value.number(22, sd.clanspy).flag(23, !is_in_script(sd)).flag(24, sd.ud.state.blockedmove);
+    value.number(22, sd.clanspy).flag(23, !has_script).flag(24, sd.ud.state.blockedmove);
     value.number(29, Followers::leader_of(sd));
 #ifdef VIP_ENABLE
     value.number(27, sd.vip.disableshowrate ? 1 : 2);

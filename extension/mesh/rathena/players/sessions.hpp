@@ -171,9 +171,11 @@ class Sessions : public Module {
     same_map_.cancel(sd);
     SessionState::schedule_queued_events(sd);
     Departure& departure = session.departure.emplace();
-    departure.session = session.arrival
-                            ? session.arrival->state.bytes()
-                            : SessionState::encode(sd, session.stated_group, stays, fights_.depart(sd, stays)).bytes();
+    // The player is in the logout gate's script, which lifts no block. The next map-server records these bytes.
+    departure.session =
+        session.arrival
+            ? session.arrival->state.bytes()
+            : SessionState::encode(sd, session.stated_group, stays, false, fights_.depart(sd, stays)).bytes();
     if (stays) departure.player = PlayerState::encode(sd);
     if (!stays) CompanionState::leave_map(sd);
     SessionState::stop_timers(sd);
@@ -336,7 +338,8 @@ class Sessions : public Module {
     const std::uint64_t signs = SessionState::signs(sd);
     const bool has_changed = std::exchange(session.signs, signs) != signs;
     if (std::exchange(session.is_due, false) || has_changed || changed_tables_.count(sd.regs.vars) > 0) {
-      std::string state = SessionState::encode(sd, session.stated_group, true, fights_.encode(sd)).bytes();
+      const bool has_script = SessionSwitches::is_in_script(sd);
+      std::string state = SessionState::encode(sd, session.stated_group, true, has_script, fights_.encode(sd)).bytes();
       if (const auto* to = Departures::destination_of(sd)) {
         state += SessionState::encode_warp(sd, to->map, to->x, to->y);
       }
