@@ -16,7 +16,7 @@ struct RollingUpgradeTests {
       let (lab, shards) = try start(release, in: bin)
       defer { lab.stop() }
       let play = try #require(lab.play)
-      if lab.options.hasExtension { try killBosses(3, expecting: 3, in: lab) }
+      try killBosses(3, expecting: 3, in: lab)
       try play.startPlayers(players, saying: ["@zeny 10"])
       let load = try LabLoad(lab, shards: shards)
 
@@ -35,7 +35,7 @@ struct RollingUpgradeTests {
         }
         try #require(allPlay, "after \(member.name): \(play.report) \(play.unready)")
         #expect(play.report.disconnected <= doorsClosed, "only players at a restarted door may be disconnected")
-        if lab.options.hasExtension { try expectKills(3, in: lab) }
+        try expectKills(3, in: lab)
         for command in ["members", "maps", "ring", "players"] {
           try lab.control([command, "--json", "--socket", member.socket])
         }
@@ -51,7 +51,7 @@ struct RollingUpgradeTests {
       let versions = lab.members(seenBy: lab.members[0])?.members.map(\.version)
       #expect(versions == lab.members.map { _ in ProductVersion.text })
       // The count goes on only if the running extension has got the old node's records.
-      if lab.options.hasExtension { try killBosses(2, expecting: 5, in: lab) }
+      try killBosses(2, expecting: 5, in: lab)
 
       try play.startPlayers(players)
       #expect(try play.killMapServer(of: LabPlay.maps[0]) != nil, "no failover on the old world")
@@ -125,7 +125,6 @@ struct RollingUpgradeTests {
       try install(["mesh-logs", "mesh-sandbox"], from: release.programs(), into: bin)
     case .third, .fourth: try install(["mesh-logs", "mesh-sql", "mesh-sandbox"], from: release.programs(), into: bin)
     }
-    options.hasExtension = release != .first
     options.plays = true
     options.hasFixedDoors = false
     var world = LabWorld.small

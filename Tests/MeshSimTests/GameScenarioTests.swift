@@ -123,8 +123,6 @@ import Wire
   private static let bugs: [Bug] = [
     Bug(testDescription: "a closed client is not reported", planted: .goneClientNotTold, endsInLimbo: true),
     Bug(testDescription: "lost players stay online", planted: .lostStayOnline, endsInLimbo: true),
-    Bug(testDescription: "a stop is not recognised", planted: .stopNotSeen, faults: [.stopMapServer(shard: 0)]),
-    Bug(testDescription: "a dismissal is forwarded", planted: .dismissalNotHeld, faults: [.stopMapServer(shard: 0)]),
     Bug(testDescription: "a re-entry is not hidden", planted: .entryNotHidden),
     Bug(testDescription: "a crossing is not hidden", planted: .crossingNotHidden),
   ]

@@ -58,7 +58,7 @@ import Wire
   }
 
   @Test(arguments: 1...tier(quick: 2, full: 12) as ClosedRange<UInt64>)
-  func withTheExtensionAChangeOfDoorsLogsNobodyOut(seed: UInt64) {
+  func aChangeOfDoorsLogsNobodyOut(seed: UInt64) {
     let span = Nanoseconds.seconds(20)
     let result = GameSoak.run(
       seed: seed, kind: .moves, faults: [seed.isMultiple(of: 2) ? .drain(2, for: span) : .stopHost(2, for: span)])

@@ -39,7 +39,7 @@ struct LoopbackTests {
       let stage = PartLoop(loop: loop)
       var ended = 0
       func note(_ news: PartNews) { if case .ended = news { ended += 1 } }
-      let charServer = try stage.start(StockCharServer(), listeningAt: [.loopback(port: 0)], told: note)
+      let charServer = try stage.start(DirectLinks(to: StockCharServer()), listeningAt: [.loopback(port: 0)], told: note)
       let port = try #require(charServer.listeners.first?.local?.port)
       var mapServers: [PartRunner<StockMapServer>] = []
       for maps in [["prontera"], ["geffen"]] {
@@ -65,11 +65,11 @@ struct LoopbackTests {
       players.stop()
       Self.run(stage) { mapServers[1].part.playing.isEmpty && ended == 1 }
       for server in mapServers { server.stop() }
-      Self.run(stage) { ended == 3 && charServer.part.mapServers.isEmpty }
-      for character in charServer.part.characters.values {
+      Self.run(stage) { ended == 3 && charServer.part.server.mapServers.isEmpty }
+      for character in charServer.part.server.characters.values {
         #expect(character.zeny == 5 && character.place.map.description == "geffen")
       }
-      #expect(charServer.part.characters.count == 5)
+      #expect(charServer.part.server.characters.count == 5)
       charServer.stop()
       Self.run(stage) { ended == 4 }
       try loop.close()

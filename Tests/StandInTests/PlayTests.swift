@@ -13,13 +13,13 @@ struct PlayTests {
     private(set) var mapServers: [Int] = []
     let players: Int
 
-    init(count: Int = 1, script: Players.Script = .walk, autosaveSeconds: UInt64 = 5) {
-      charServer = world.start(StockCharServer(), port: 6_121)
+    init(count: Int = 1, script: Players.Script = .walk) {
+      charServer = world.start(DirectLinks(to: StockCharServer()), port: 6_121)
       mapServers.append(
         world.start(
-          StockMapServer(settings: Stage.settings(["prontera", "izlude"], 5_121, autosaveSeconds)), port: 5_121))
+          StockMapServer(settings: Stage.settings(["prontera", "izlude"], 5_121)), port: 5_121))
       mapServers.append(
-        world.start(StockMapServer(settings: Stage.settings(["geffen"], 5_122, autosaveSeconds)), port: 5_122))
+        world.start(StockMapServer(settings: Stage.settings(["geffen"], 5_122)), port: 5_122))
       world.pass(seconds: 1)
       var settings = Players.Settings(charServer: PlayWorld.address(6_121), account: 2_000_000)
       settings.count = count
@@ -28,11 +28,10 @@ struct PlayTests {
       world.pass(seconds: 1)
     }
 
-    static func settings(_ maps: [String], _ port: UInt16, _ autosaveSeconds: UInt64) -> StockMapServer.Settings {
+    static func settings(_ maps: [String], _ port: UInt16) -> StockMapServer.Settings {
       var settings = StockMapServer.Settings()
       settings.maps = maps.compactMap { LinkMapName($0) }
       settings.address = PlayWorld.address(port)
-      settings.autosaveSeconds = autosaveSeconds
       return settings
     }
 
@@ -46,12 +45,12 @@ struct PlayTests {
     }
 
     var seen: Players { world.part(players) }
-    var saved: [UInt32: GameCharacter] { (world.part(charServer) as StockCharServer).characters }
+    var saved: [UInt32: GameCharacter] { (world.part(charServer) as DirectLinks).server.characters }
     func playing(_ server: Int) -> [UInt32: GameCharacter] {
       (world.part(mapServers[server]) as StockMapServer).playing
     }
     func events(_ part: Int) -> [String] { (world.reports[part] ?? []).compactMap { $0.text("event") } }
-    func isOnline(_ account: UInt32) -> Bool { (world.part(charServer) as StockCharServer).isPlaying(account: account) }
+    func isOnline(_ account: UInt32) -> Bool { (world.part(charServer) as DirectLinks).server.isPlaying(account: account) }
   }
 
   @Test(
@@ -99,7 +98,7 @@ struct PlayTests {
   func mapServerDies() {
     var stage = Stage()
     stage.say("@zeny 10")
-    stage.world.pass(seconds: 6)  // an autosave
+    stage.world.pass(milliseconds: 100)  // a checkpoint
     stage.say("@zeny 5")
     stage.world.kill(stage.mapServers[0])
     stage.world.pass(milliseconds: 10)
@@ -138,9 +137,9 @@ struct PlayTests {
     stage.world.pass(seconds: 1)
     #expect(stage.playing(0).isEmpty)
 
-    let later = stage.world.start(StockCharServer(characters: known), port: 6_121)
+    let later = stage.world.start(DirectLinks(to: StockCharServer(characters: known)), port: 6_121)
     stage.world.pass(seconds: 11)
-    let server: StockCharServer = stage.world.part(later)
+    let server: StockCharServer = (stage.world.part(later) as DirectLinks).server
     #expect(server.mapServers.count == 2)
     #expect(server.characters[150_000]?.zeny == 77)
     #expect(server.characters[150_001]?.zeny == 88 && server.characters[150_001]?.counter == 3)
@@ -172,27 +171,21 @@ struct PlayTests {
     #expect(stage.saved[150_000]?.zeny == 6)
   }
 
-  @Test("a clean stop saves everybody, and tells them")
+  @Test("a clean stop saves the last change, and logs nobody out")
   func cleanStop() {
     let stage = Stage(count: 2)
     stage.say("@zeny 4", player: 1)
+    #expect(stage.saved[150_001]?.zeny == 0)
     stage.world.stop(stage.mapServers[0])
     stage.world.pass(milliseconds: 10)
     #expect(stage.world.exitCodes[stage.mapServers[0]] == 0)
     #expect(stage.saved[150_001]?.zeny == 4)
-    #expect(!stage.isOnline(2_000_000) && !stage.isOnline(2_000_001))
-    let codes = (stage.world.reports[stage.players] ?? []).filter { $0.text("event") == "disconnected" }
-      .compactMap { $0.number("code", as: Int.self) }
-    #expect(codes == [15, 15])
-    // They are known to be offline: both get in at once, where another town is open.
-    stage.world.pass(seconds: 2)
-    #expect(stage.playing(1).count == 2)
-    #expect(!stage.events(stage.players).contains("refused"))
+    #expect(stage.playing(0).count == 2 && !stage.events(stage.mapServers[0]).contains("left"))
   }
 
   @Test("whose map nobody serves chooses a town, for good")
   func homeless() {
-    let stage = Stage(autosaveSeconds: 300)
+    let stage = Stage()
     stage.say("@warp geffen 30 40")
     stage.world.pass(seconds: 1)
     stage.say("@save")

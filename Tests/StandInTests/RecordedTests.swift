@@ -105,14 +105,14 @@ struct RecordedTests {
     settings.maps = ["prontera", "prt_in", "izlude"].compactMap { LinkMapName($0) }
     settings.address = PlayWorld.address(5_321)
     var server = StockMapServer(settings: settings)
-    var said: [UInt8] = []
+    var messages: [UInt8] = []
     var real: [UInt8] = []
     var now = Nanoseconds.seconds(1_000)
     func feed(_ input: PartInput) {
       var effects = PartEffects()
       now += 1_000
       server.handle(input, now: now, into: &effects)
-      for case .send(.own, let bytes) in effects.steps { said += bytes }
+      for case .send(.own, let bytes) in effects.steps { messages += bytes }
     }
     feed(.due)
     for record in try Capture().records where record.relay == 3 || (record.relay == 0 && record.connection == 0) {
@@ -120,7 +120,9 @@ struct RecordedTests {
       switch (record.relay, record.kind) {
       case (_, .opened): feed(.opened(connection))
       case (0, .fromClient): real += record.bytes
-      case (0, .fromServer), (3, .fromClient):
+      case (0, .fromServer):
+        DirectLinks.messages(carrying: record.bytes).withUnsafeBytes { feed(.received(connection, $0)) }
+      case (3, .fromClient):
         Self.translated(record.bytes).withUnsafeBytes { feed(.received(connection, $0)) }
       case (3, .closedByClient): feed(.closed(connection))
       default: break
@@ -129,7 +131,12 @@ struct RecordedTests {
       if record.relay == 0, record.kind == .closedByClient { break }
     }
     let names = try Self.names(real, .toCharServer)
-    Self.expectSame(try Self.names(said, .toCharServer), names, "to the char-server")
+    var said: [UInt8] = Array(messages.prefix(ExtensionState.loginSize))
+    var cutter: ExtensionCutter = ExtensionCutter()
+    try messages.dropFirst(said.count).withUnsafeBytes { bytes in
+      try cutter.cut(bytes) { if case .link(let frames) = $0 { said += frames } }
+    }
+    Self.expectSame(Self.withoutCheckpoints(try Self.names(said, .toCharServer)), names, "to the char-server")
     #expect(names.count == 45)
   }
 
@@ -181,6 +188,14 @@ struct RecordedTests {
         "map changed prontera 1234", "disconnected prontera 0",
       ])
     #expect(players.characters[0].zeny == 1_234 && players.characters[0].items == 3)
+  }
+
+  /// The recorded map-server had no extension. A checkpoint saves one container before the character, and other saves two.
+  private static func withoutCheckpoints(_ names: [String]) -> [String] {
+    names.reduce(into: []) { kept, name in
+      let containers: Int = kept.reversed().prefix { $0.hasPrefix("308b") }.count
+      if name.hasPrefix("2b01"), containers == 1 { kept.removeLast() } else { kept.append(name) }
+    }
   }
 
   /// The recorded server had commands of its own, made by a script.

@@ -37,8 +37,7 @@ struct ValueTests {
       map_port: 17003
       char_port:17002
       userid: us
-      autosave_time: 5
-      minsave_time: 25
+      prevent_logout: 25
       """,
       "conf/map_athena.conf":
         "userid: s1\npasswd: p9\nmap: prontera\nsave_settings: 4095\nstdout_with_ansisequence: no\n",
@@ -50,7 +49,7 @@ struct ValueTests {
     #expect(settings.bindAddress == 0x7f00_0001)
     #expect(settings.charServer == LinkAddress(ipv4: 0x7f00_0001, port: 17_002))
     #expect(settings.user == "us" && settings.password == "p9")
-    #expect(settings.autosaveSeconds == 5 && settings.shortestSaveMilliseconds == 25)
+    #expect(settings.preventLogoutMilliseconds == 25)
   }
 
   @Test(

@@ -28,8 +28,6 @@ package final class Lab {
     package var trustClass: Int?
     /// Round trips on one machine measure its load, so doors are not chosen by them. The last release lacks the setting.
     package var hasFixedDoors: Bool = true
-    /// The fake map-servers keep map state.
-    package var hasExtension: Bool = false
     /// The hosts of a lab are this machine, several times, and do not see each other for long: whatever it is, they are fit.
     package var waivedRequirements: [String] = [
       "min_cpu_cores", "min_memory_gb", "min_bandwidth_mbps", "min_uptime_percent",

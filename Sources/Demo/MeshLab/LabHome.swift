@@ -38,13 +38,14 @@ package final class StandInHome: LabHome {
   private var charServer: LabProcess?
 
   /// - Parameter port: of the char-server; the next one is the door's.
-  package init(folder: String, binaries: String, port: UInt16, hasExtension: Bool = false) throws(LabError) {
+  package init(folder: String, binaries: String, port: UInt16) throws(LabError) {
     self.folder = folder
     program = binaries + "/mesh-standin"
     root = folder + "/rathena"
     self.port = port
     doorPort = port + 1
-    let options = LabPlay.maps.flatMap { ["--map", $0] } + (hasExtension ? ["--with-extension"] : [])
+    // A test of an upgrade starts with the programs of 0.4.0, whose fake has the extension only on request.
+    let options = LabPlay.maps.flatMap { ["--map", $0] } + ["--with-extension"]
     try LabCommand.demand([program, "install", root] + options, folder: folder)
     try startCharServer()
   }

@@ -53,7 +53,7 @@ package final class LabPlay {
         try LabRathena(
           tree: tree, folder: folder, binaries: binaries, address: lab.options.address, port: port)
       } else {
-        try StandInHome(folder: folder, binaries: binaries, port: port, hasExtension: lab.options.hasExtension)
+        try StandInHome(folder: folder, binaries: binaries, port: port)
       }
   }
 

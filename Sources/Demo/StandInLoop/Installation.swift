@@ -9,17 +9,14 @@ package enum Installation {
   package static let usualMaps = ["prontera", "prt_in", "izlude", "geffen", "payon", "morocc", "alberta", "aldebaran"]
 
   /// - Parameter program: absolute path of the program whose commands `map-server` and `char-server` are the servers.
-  package static func make(at path: String, maps: [String] = usualMaps, program: String, withExtension: Bool = false)
-    throws
-  {
+  package static func make(at path: String, maps: [String] = usualMaps, program: String) throws {
     for folder in ["", "/conf", "/conf/import", "/db", "/db/import", "/db/re", "/db/pre-re", "/npc"] {
       try makeFolder(path + folder)
     }
     let quoted = "'" + program.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
     for server in ["map-server", "char-server"] {
-      let words = server + (withExtension && server == "map-server" ? " --with-extension" : "")
       // The process keeps its number, and signals reach it.
-      try write("#!/bin/sh\nexec \(quoted) \(words) \"$@\"\n", to: "\(path)/\(server)", mode: 0o755)
+      try write("#!/bin/sh\nexec \(quoted) \(server) \"$@\"\n", to: "\(path)/\(server)", mode: 0o755)
     }
     try write(
       """
@@ -30,8 +27,6 @@ package enum Installation {
       char_port: 6121
       map_ip: 127.0.0.1
       map_port: 5121
-      autosave_time: 300
-      minsave_time: 100
       import: conf/maps_athena.conf
       import: conf/import/map_conf.txt
 

@@ -32,7 +32,7 @@ struct CharServerCommand: ParsableCommand {
     let file = try data.map { try CharacterFile(path: $0) }
     defer { file?.close() }
     let server = StockCharServer(settings: settings, characters: file?.characters ?? [])
-    let code = try StandInProcess.run(server, listeningAt: [address], output: json ? .json : .text) { record in
+    let code = try StandInProcess.run(DirectLinks(to: server), listeningAt: [address], output: json ? .json : .text) { record in
       do { try file?.append(record) } catch {
         // What it cannot keep it must not acknowledge.
         complain("cannot keep characters: \(error)")

@@ -10,14 +10,14 @@ struct InstallCommand: ParsableCommand {
   @Option(name: .customLong("map"), help: "A map that it has; may be repeated. Without any, some towns.") var maps:
     [String] = []
 
-  @Flag(help: "Its map-server keeps map state, as one with the extension does.") var withExtension = false
+  /// Without effect. Scripts that were written for 0.4.0 pass it.
+  @Flag(help: .hidden) var withExtension: Bool = false
 
   func run() throws {
     guard maps.allSatisfy({ (1...11).contains($0.utf8.count) }) else {
       throw ValidationError("a map's name has 1 to 11 characters")
     }
     try Installation.make(
-      at: folder, maps: maps.isEmpty ? Installation.usualMaps : maps, program: Installation.ownProgram(),
-      withExtension: withExtension)
+      at: folder, maps: maps.isEmpty ? Installation.usualMaps : maps, program: Installation.ownProgram())
   }
 }

@@ -7,21 +7,21 @@ import Wire
 
 struct MapServerCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "map-server", abstract: "A map-server, started like stock's from the folder of rAthena.",
+    commandName: "map-server", abstract: "A map-server with the extension, started like stock's from the folder of rAthena.",
     discussion: """
-      Takes stock's options; of the files it reads maps, addresses, user, password and times of saves. Exit codes: 0 \
+      Takes stock's options; of the files it reads maps, addresses, user and password. Exit codes: 0 \
       stopped, 1 refused by the char-server.
       """)
 
   @Option(help: "Keys and imports as in conf/map_athena.conf.") var mapConfig = "conf/map_athena.conf"
-  @Option(help: "Read for autosave_time and minsave_time.") var battleConfig: String?
+  @Option(help: "Read for prevent_logout.") var battleConfig: String?
   @Flag(help: "Print what happens as JSON lines.") var json = false
-  @Flag(help: "Keep map state, as a map-server with the extension does.") var withExtension = false
+  /// Without effect. The trees that earlier releases have installed pass it.
+  @Flag(help: .hidden) var withExtension: Bool = false
   @Argument(parsing: .allUnrecognized, help: .hidden) var others: [String] = []
 
   func run() throws {
     var settings = StockMapServer.Settings()
-    settings.hasExtension = withExtension
     for path in [mapConfig, battleConfig].compactMap({ $0 }) {
       do throws(ConfigurationFault) {
         try settings.read(path) { path in

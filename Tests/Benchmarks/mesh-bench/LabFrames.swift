@@ -75,7 +75,7 @@ final class StockPlay {
     port = ports[0]
     home = try StandInHome(folder: folder, binaries: binaries, port: port)
     try LabFiles.write(
-      "char_port: \(port)\nmap_port: \(ports[1])\nautosave_time: 5\n", to: home.root + "/conf/import/map_conf.txt")
+      "char_port: \(port)\nmap_port: \(ports[1])\n", to: home.root + "/conf/import/map_conf.txt")
     mapServer = try LabProcess(
       name: "map-server", executable: "/bin/sh", arguments: ["-c", "cd '\(home.root)' && exec ./map-server"],
       logPath: folder + "/map-server.log")

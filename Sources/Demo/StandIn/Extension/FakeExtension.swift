@@ -4,8 +4,6 @@ import Wire
 /// The extension's side of the link protocol, for a fake map-server.
 struct FakeExtension {
   private static let checkpointPause: UInt64 = Nanoseconds.milliseconds(100)
-  /// Link bytes per message; rAthena's frames are cut anywhere.
-  private static let linkSlice: Int = 60_000
 
   var field: FakeField = FakeField()
   var answers: FollowingAnswers = FollowingAnswers()
@@ -84,10 +82,7 @@ struct FakeExtension {
 
   /// One batch: the stock bytes, which must include the saves of `changed`, and the field's changes.
   mutating func commit(_ stock: [UInt8]) -> [UInt8] {
-    var bytes = pending
-    for start in stride(from: 0, to: stock.count, by: FakeExtension.linkSlice) {
-      bytes += stock[start...].prefix(FakeExtension.linkSlice).withUnsafeBytes { ExtensionMessage.link($0).encoded() }
-    }
+    var bytes = pending + DirectLinks.messages(carrying: stock)
     if maySendRecords {
       for change in field.changes(since: replacesAll ? FakeField() : committed) {
         bytes += ExtensionMessage.change(change).encoded()

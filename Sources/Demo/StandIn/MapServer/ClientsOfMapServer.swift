@@ -161,11 +161,12 @@ extension StockMapServer {
       guard let change = numbers[0] else { break }
       let zeny = Int32(clamping: Int64(player.character.zeny).addingSaturated(change))
       players[account]?.character.zeny = UInt32(clamping: zeny)
-      meshExtension?.noteChange(of: [account], now: now)
+      meshExtension.noteChange(of: [account], now: now)
       return showOwned(account, into: &effects)
     case ("@item", 3):
       guard numbers[0] == Int64(GameCharacter.countedItem), let change = numbers[1] else { break }
       players[account]?.character.items = UInt16(clamping: Int64(player.character.items).addingSaturated(change))
+      meshExtension.noteChange(of: [account], now: now)
       return showOwned(account, into: &effects)
     case ("@cart", 2):
       // Puts so many items into the cart, or takes them out.
@@ -176,7 +177,7 @@ extension StockMapServer {
       else { break }
       (moved.character.items, moved.character.cartItems) = (items, cartItems)
       players[account] = moved
-      save(moved, .autosave, into: &effects)
+      save(moved, .requested, into: &effects)
       return showOwned(account, into: &effects)
     case ("@vend", 1) where player.missingStorage.isEmpty:
       // rAthena loads the cart again while a player prepares a shop.
@@ -192,7 +193,7 @@ extension StockMapServer {
     case ("@fight", 1):
       players[account]?.staysUntil = now + Nanoseconds.milliseconds(settings.preventLogoutMilliseconds)
       return say("You fight.", to: connection, into: &effects)
-    case ("@save", 1): return save(player, .autosave, into: &effects)
+    case ("@save", 1): return save(player, .requested, into: &effects)
     case ("@ask", 1):
       // A question that the char-server answers at once.
       return effects.send(charServer, 6) {
@@ -211,15 +212,16 @@ extension StockMapServer {
   }
 
   private mutating func carryOut(_ deed: Deed, by player: MapPlayer, _ now: UInt64, into effects: inout PartEffects) -> Bool {
-    guard player.missingStorage.isEmpty, var ground = meshExtension?.field[player.character.place.map] else { return false }
+    guard player.missingStorage.isEmpty else { return false }
+    var ground: FakeField.Ground = meshExtension.field[player.character.place.map]
     let others = players.values.filter { $0.account != player.account && $0.state == .playing && $0.missingStorage.isEmpty }
     var actor = player.character
     var partner = deed == .trade ? others.min { $0.account &- player.account < $1.account &- player.account }?.character : nil
     guard deed.carryOut(by: &actor, with: &partner, on: &ground) else { return false }
-    meshExtension?.field[actor.place.map] = ground
+    meshExtension.field[actor.place.map] = ground
     for case let character? in [actor, partner] {
       players[character.player.account]?.character = character
-      meshExtension?.noteChange(of: [character.player.account], now: now)
+      meshExtension.noteChange(of: [character.player.account], now: now)
       showOwned(character.player.account, into: &effects)
     }
     effects.report("deed", ["account": .number(player.account), "kind": .text(deed.rawValue)])
@@ -232,7 +234,7 @@ extension StockMapServer {
     if settings.maps.contains(place.map) {
       players[player.account]?.character.place = place
       players[player.account]?.isChangingMap = true
-      meshExtension?.noteChange(of: [player.account], now: now)
+      meshExtension.noteChange(of: [player.account], now: now)
       return showMap(place, to: connection, into: &effects)
     }
     guard let address = routes[place.map] else { return say("Map not found.", to: connection, into: &effects) }

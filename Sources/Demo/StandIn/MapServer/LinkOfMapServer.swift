@@ -6,7 +6,7 @@ extension StockMapServer {
   mutating func receive(_ frame: Frame, _ now: UInt64, into effects: inout PartEffects) throws(WireError) {
     switch frame.command {
     case Command.loginAnswer: try loggedIn(frame, into: &effects)
-    case Command.welcome: try begin(frame, now, into: &effects)
+    case Command.welcome: try begin(frame, into: &effects)
     case Command.worldCount: effects.send(charServer, 2) { $0.command(Command.keepalive) }
     case Command.askAddress:
       effects.send(charServer, 6) {
@@ -74,7 +74,7 @@ extension StockMapServer {
   }
 
   /// 2afb. It comes again when somebody in between lists maps anew.
-  private mutating func begin(_ frame: Frame, _ now: UInt64, into effects: inout PartEffects) throws(WireError) {
+  private mutating func begin(_ frame: Frame, into effects: inout PartEffects) throws(WireError) {
     guard try frame.u8(at: 4) == 0 else {
       effects.report("maps refused by the char-server")
       return effects.steps.append(.end(1))
@@ -85,7 +85,6 @@ extension StockMapServer {
     let sorted = players.values.sorted { $0.account < $1.account }
     let users = sorted.filter { $0.state == .playing }.map(\.character.player)
     effects.send(charServer, 6 + users.count * 8) { $0.userListFrame(users.prefix(UserListFrame.capacity)) }
-    if nextAutosave == .max, meshExtension == nil { scheduleAutosave(now) }
     for player in sorted {
       switch player.state {
       case .saving: save(player, .final, into: &effects)
@@ -116,7 +115,7 @@ extension StockMapServer {
       return effects.report("character of another build", ["bytes": .number(accepted.status.size)])
     }
     let account = accepted.player.account
-    meshExtension?.answers.forgetWaiting(of: account)
+    meshExtension.answers.forgetWaiting(of: account)
     guard var player = players[account], player.state == .entering, let connection = player.connection else { return }
     player.character = try GameCharacter(accepted.status)
     player.loginID2 = accepted.loginID2
@@ -232,7 +231,7 @@ extension StockMapServer {
 
   // MARK: Going
 
-  enum SaveReason { case autosave, checkpoint, crossing, final }
+  enum SaveReason { case requested, checkpoint, crossing, final }
 
   /// As stock does it each time, changed or not.
   func save(_ player: MapPlayer, _ reason: SaveReason, into effects: inout PartEffects) {
@@ -302,21 +301,6 @@ extension StockMapServer {
     guard link == .online, let player = players[account] else { return }
     saveCounter(of: player, into: &effects)
     players[account]?.hasUnsavedCounter = false
-  }
-
-  /// One player at a time, each about once in the interval, and never two within `minsave_time`.
-  mutating func autosave(_ now: UInt64, into effects: inout PartEffects) {
-    scheduleAutosave(now)
-    // Stock skips players who are still loading.
-    let accounts = players.compactMap { $0.value.state == .playing && $0.value.missingStorage.isEmpty ? $0.key : nil }
-    guard let account = accounts.filter({ $0 > lastAutosaved }).min() ?? accounts.min() else { return }
-    lastAutosaved = account
-    if let player = players[account] { save(player, .autosave, into: &effects) }
-  }
-
-  private mutating func scheduleAutosave(_ now: UInt64) {
-    let share = Nanoseconds.seconds(settings.autosaveSeconds) / UInt64(playingCount + 1)
-    nextAutosave = now + max(share, Nanoseconds.milliseconds(settings.shortestSaveMilliseconds))
   }
 
   /// 2b05.

@@ -21,8 +21,8 @@ extension StockMapServer {
     let command: UInt16 = request.withUnsafeBytes(Command.of)
     guard PaidRequest(command) != nil else { return true }
     effects.report("request", ["account": .number(account), "command": .text(String(command, radix: 16))])
-    meshExtension?.announce(command, of: character)
-    if command == Command.sendMail { meshExtension?.noteChange(of: [account], now: now) }
+    meshExtension.announce(command, of: character)
+    if command == Command.sendMail { meshExtension.noteChange(of: [account], now: now) }
     return true
   }
 
@@ -36,7 +36,7 @@ extension StockMapServer {
       try player.mailbox.load(frame)
     } else if try player.mailbox.receive(frame, isKept: isKept, by: &player.character) {
       effects.report("gain", ["account": .number(player.account), "command": .text(String(frame.command, radix: 16))])
-      meshExtension?.noteChange(of: [player.account], now: now)
+      meshExtension.noteChange(of: [player.account], now: now)
     }
     players[player.account] = player
     if player.connection == nil { leave(player.account, now, into: &effects) }
@@ -44,10 +44,10 @@ extension StockMapServer {
 
   mutating func giveKeptAnswers(_ now: UInt64, into effects: inout PartEffects) {
     guard link == .online else { return }
-    let ready: [KeptAnswer]? = meshExtension?.answers.take { [players] in
+    let ready: [KeptAnswer] = meshExtension.answers.take { [players] in
       players[$0.account].map { $0.state == .playing && $0.missingStorage.isEmpty } ?? false
     }
-    for answer in ready ?? [] {
+    for answer in ready {
       effects.steps.append(.send(charServer, FollowingAnswers.receipt(for: answer)))
       answer.frame.withUnsafeBytes {
         do throws(WireError) {

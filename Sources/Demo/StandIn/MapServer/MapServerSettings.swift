@@ -14,13 +14,9 @@ extension StockMapServer {
     package var charServer = LinkAddress(ipv4: 0x7f00_0001, port: 6_121)
     package var user = "s1"
     package var password = "p1"
-    package var autosaveSeconds: UInt64 = 300
-    package var shortestSaveMilliseconds: UInt64 = 100
     /// For so long who has fought cannot leave the game.
     package var preventLogoutMilliseconds: UInt64 = 10_000
 
-    /// Whether the map-server has the extension, and with it a `FakeField`.
-    package var hasExtension: Bool = false
     /// Whether saves carry a `GameCharacter.stamp`, and entries report it.
     package var stampsSaves: Bool = false
 
@@ -79,9 +75,7 @@ extension StockMapServer.Settings {
     case "char_port": return set(value) { $0.charServer.port = $1 }
     case "userid": user = value
     case "passwd": password = value
-    case "autosave_time": return set(value) { $0.autosaveSeconds = max(1, $1) }
     case "prevent_logout": return set(value) { $0.preventLogoutMilliseconds = min($1, 3_600_000) }
-    case "minsave_time": return set(value) { $0.shortestSaveMilliseconds = max(1, $1) }
     default: break
     }
     return true

@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// A map-server as stock rAthena (PACKETVER 20211103) behaves towards its char-server and its players, without a world in
+/// A map-server as rAthena (PACKETVER 20211103) with the extension behaves towards its node and its players, without a world in
 /// it: players stand on cells, walk, talk, own zeny and an item.
 package struct StockMapServer: Part {
   static let secondTry = Nanoseconds.seconds(1)
@@ -36,8 +36,6 @@ package struct StockMapServer: Part {
   private var nextTry: UInt64 = 0
   private var nextCount: UInt64 = .max
   private var nextLook: UInt64 = 0
-  var nextAutosave: UInt64 = .max
-  var lastAutosaved: UInt32 = 0
   /// For the saves of the input at hand.
   private(set) var stamp: UInt32 = 0
 
@@ -48,14 +46,13 @@ package struct StockMapServer: Part {
   /// Up with each 2b04, down with each 2b20. Below one nobody may leave.
   var others = 0
 
-  var meshExtension: FakeExtension?
+  var meshExtension: FakeExtension = FakeExtension()
 
   package init(settings: Settings) {
     self.settings = settings
-    meshExtension = settings.hasExtension ? FakeExtension() : nil
   }
 
-  package var field: FakeField? { meshExtension?.field }
+  package var field: FakeField { meshExtension.field }
 
   var playingCount: Int { players.values.count { $0.state == .playing } }
 
@@ -77,33 +74,30 @@ package struct StockMapServer: Part {
   var charServer: ConnectionID { .own(linkNumber) }
 
   package var deadline: UInt64? {
-    min(link == .away ? nextTry : nextCount, nextAutosave, players.isEmpty && link == .away ? .max : nextLook, meshExtension?.nextCheckpoint ?? .max)
+    min(link == .away ? nextTry : nextCount, players.isEmpty && link == .away ? .max : nextLook, meshExtension.nextCheckpoint)
   }
 
   package mutating func handle(_ input: PartInput, now: UInt64, into effects: inout PartEffects) {
     if settings.stampsSaves { stamp = GameCharacter.stamp(at: now) }
-    guard meshExtension != nil else { return handleAsStock(input, now, into: &effects) }
     var stock = PartEffects()
-    var isDue = now >= meshExtension?.nextCheckpoint ?? .max
+    let isDue: Bool = if case .stop = input { true } else { now >= meshExtension.nextCheckpoint }
     switch input {
     case .opened(.own):
       handleAsStock(input, now, into: &stock)
-      guard case .send(_, let login)? = stock.steps.first, let login = meshExtension?.beginLink(login: login) else {
+      guard case .send(_, let login)? = stock.steps.first else {
         preconditionFailure("a link starts with its login frame")
       }
-      return effects.steps.append(.send(charServer, login))
+      return effects.steps.append(.send(charServer, meshExtension.beginLink(login: login)))
     case .received(charServer, let bytes):
-      guard let pieces = try? meshExtension?.receive(bytes) else { return effects.report("bad frame") }
+      guard let pieces = try? meshExtension.receive(bytes) else { return effects.report("bad frame") }
       for (frames, answer) in pieces {
         frames.withUnsafeBytes { handleAsStock(.received(charServer, $0), now, into: &stock) }
-        if let answer { meshExtension?.answers.hold(answer) }
+        if let answer { meshExtension.answers.hold(answer) }
         giveKeptAnswers(now, into: &stock)
       }
-      for change in meshExtension?.takeDoorChanges() ?? [] {
+      for change in meshExtension.takeDoorChanges() {
         crossInPlace(change.character, atOnce: change.atOnce, now, into: &stock)
       }
-    // The players stay where they are, and their doors take them to the next map-server.
-    case .stop: (stock.steps, isDue) = ([.end(0)], true)
     default: handleAsStock(input, now, into: &stock)
     }
     checkpoint(stock, isDue: isDue, into: &effects)
@@ -111,10 +105,11 @@ package struct StockMapServer: Part {
 
   /// Sends the stock frames among `stock` as one batch with all changed characters and records.
   private mutating func checkpoint(_ stock: PartEffects, isDue: Bool, into effects: inout PartEffects) {
-    guard link != .away, link != .connecting, let state = meshExtension else {
-      meshExtension?.postponeCheckpoint()
+    guard link != .away, link != .connecting else {
+      meshExtension.postponeCheckpoint()
       return effects.steps += stock.steps
     }
+    let state: FakeExtension = meshExtension
     var saves = PartEffects()
     let isSaving = isDue || state.replacesAll || stock.sends(to: charServer)
     for account in (!isSaving ? [] : state.replacesAll ? Array(players.keys) : Array(state.changed)).sorted() {
@@ -126,7 +121,7 @@ package struct StockMapServer: Part {
     for step in stock.steps + saves.steps {
       if case .send(charServer, let bytes) = step { frames += bytes } else { others.append(step) }
     }
-    if isDue || !frames.isEmpty, let batch = meshExtension?.commit(frames) { effects.steps.append(.send(charServer, batch)) }
+    if isDue || !frames.isEmpty { effects.steps.append(.send(charServer, meshExtension.commit(frames))) }
     effects.steps += others
   }
 
@@ -146,7 +141,8 @@ package struct StockMapServer: Part {
     case .closed(let connection): left(connection, now, into: &effects)
     case .received(let connection, let bytes): receive(bytes, from: connection, now, into: &effects)
     case .due: passTime(now, into: &effects)
-    case .stop: stop(now, into: &effects)
+    // The players stay where they are, and their doors take them to the next map-server.
+    case .stop: effects.steps.append(.end(0))
     }
   }
 
@@ -157,7 +153,6 @@ package struct StockMapServer: Part {
       let users = UInt16(clamping: playingCount)
       if link == .online { effects.send(charServer, 4) { $0.userCountFrame(users) } }
     }
-    if now >= nextAutosave { autosave(now, into: &effects) }
     guard now >= nextLook else { return }
     nextLook = now + Nanoseconds.seconds(1)
     watchLink(now, into: &effects)
@@ -226,26 +221,6 @@ package struct StockMapServer: Part {
     }
     linkCutter = cutter
   }
-
-  /// Clean: all are kicked and saved.
-  private mutating func stop(_ now: UInt64, into effects: inout PartEffects) {
-    effects.report("stopping", ["players": .number(players.count)])
-    // rAthena only closes the socket of a player whom the char-server has not confirmed.
-    for account in players.keys.sorted() where players[account]?.state != .entering {
-      players[account]?.staysUntil = 0
-      disconnect(account, code: ClientPacket.Refusal.byOperator, now, into: &effects)
-    }
-    for connection in clients.keys.sorted() { effects.steps.append(.close(connection)) }
-    clients = [:]
-    if link != .away {
-      if link == .online { effects.send(charServer, 2) { $0.command(Command.allOffline) } }
-      effects.steps.append(.close(charServer))
-      link = .away
-    }
-    nextTry = .max
-    nextAutosave = .max
-    effects.steps.append(.end(0))
-  }
 }
 
 /// One whom a map-server knows.
@@ -276,7 +251,7 @@ struct MapPlayer {
   /// Kinds of variables and storages that have not come yet.
   var missingRegistry: Set<UInt8> = [1, 2, 3]
   var missingStorage: Set<UInt8> = [1, 2, 3]
-  /// Loads of the cart for a shop. As with the extension, their answers change nothing.
+  /// Loads of the cart for a shop. Their answers change nothing.
   var shopLoads: Int = 0
   var hasUnsavedCounter = false
   /// Asked for once, on his first map.

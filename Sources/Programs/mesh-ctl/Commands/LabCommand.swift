@@ -116,7 +116,6 @@ struct LabRunCommand: ParsableCommand {
     if play { options.profile = "lan" }
     // All hosts are this machine, and are doors.
     options.trustClass = 0
-    options.hasExtension = true
     options.ports = 7_000...7_999
     options.keep = keep
     var lab = LabRun(nodes: nodes ?? LabRunCommand.usualNodes, options: options, world: world, say: say)

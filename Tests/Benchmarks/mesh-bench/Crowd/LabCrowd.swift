@@ -39,9 +39,7 @@ final class StockTowns {
         + ["--max-map-servers", "\(mapPorts.count)"])
     try waitUntilListening(port)
     for (town, mapPort) in zip(LabPlay.maps, mapPorts) {
-      // Saves are as frequent as a node sets them.
-      let settings =
-        "char_port: \(port)\nbind_ip: \(address)\nmap_port: \(mapPort)\nautosave_time: 5\nminsave_time: 25\n"
+      let settings = "char_port: \(port)\nbind_ip: \(address)\nmap_port: \(mapPort)\n"
       let file = try write("map: \(town)\n" + settings, named: town + ".conf")
       let server = try start(town, [program, "map-server", "--map-config", file])
       guard LabClock.wait(upTo: 15, for: { LabFiles.text(server.logPath).contains("online") }) else {

@@ -30,7 +30,7 @@ package struct GameSettings: Sendable {
 
   var players: Int { scenario?.players ?? (isTranscribed ? Transcript.players : kind.players) }
 
-  /// Map-servers have the extension, and players move value around instead of gaining it.
+  /// Players move value around instead of gaining it.
   var isEconomy: Bool { kind == .economy || kind == .moves || hasMail }
   var hasMail: Bool { kind == .mail || kind == .stalls || addsMail }
 

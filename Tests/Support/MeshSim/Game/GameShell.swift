@@ -322,12 +322,8 @@ extension Simulation {
     var settings = StockMapServer.Settings()
     settings.maps = wish.maps.compactMap { LinkMapName($0) }
     settings.noSaveMaps = game.noSaveMaps
-    settings.hasExtension = game.settings.isEconomy
     settings.stampsSaves = true
     settings.address.port = server.port
-    // As `MapServerConfiguration` has them.
-    settings.autosaveSeconds = 5
-    settings.shortestSaveMilliseconds = 25
     let part = game.add(
       StockMapServer(settings: settings), .mapServer(server, machine: machine, life: process.life))
     part.edition = wish.edition

@@ -59,7 +59,7 @@ package enum GameSoak {
     case breaks
     /// Stops and moves with 300 players on shard 0, whose saves are more than a link or a log takes at once.
     case crowd
-    /// Map-servers with the extension; drops, pick-ups, trades and boss kills under all faults. Nothing may be duplicated.
+    /// Drops, pick-ups, trades and boss kills under all faults. Nothing may be duplicated.
     case economy
     /// The same play under stops and moves only. Nothing may be lost.
     case moves
