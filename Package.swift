@@ -344,7 +344,7 @@ let package = Package(
         "MapShard", "Gossip", "Wire", "SimKernel", "mesh-sim",
       ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
-    tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "three-homes"]),
+    tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "Scripts"]),
     tests("NodeTests", ["MeshLab", "Control", "Summary", "SimulatedInternet"]),
     tests(
       "MeshNodeTests",

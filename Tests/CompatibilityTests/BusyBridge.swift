@@ -3,8 +3,6 @@ import MeshLab
 import Testing
 
 /// The part of a fixture in which the node dies while a player is in the game, and is owed the refund of a mail.
-///
-/// All fakes are the current ones, because earlier ones have no mail.
 struct BusyBridge {
   /// The file of the fake char-server.
   static let characters: String = "characters"

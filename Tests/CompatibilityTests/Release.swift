@@ -1,47 +1,54 @@
 import Foundation
 import Testing
 
-/// An earlier release, by its commit. The first two call themselves 0.1.0, the third is 0.2.0 and the fourth 0.3.0.
+/// A release, by its commit. The first two call themselves 0.1.0, and the others are 0.2.0, 0.3.0 and 0.4.0.
+///
+/// The stored data of each must open. Only `previous` is promised to programs and peers.
 enum Release: String, CaseIterable, Comparable {
   case first = "7882977"
   case second = "96750f4d"
   case third = "12a24ce8"
   case fourth = "d03167f9"
+  case fifth = "8f9959b1"
+
+  static let previous: Release = .fifth
 
   /// Those with backups and failover of home.
   static let withHomeFailover: [Release] = allCases.filter { $0 >= .third }
 
-  static let currentPrograms = URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent()
-    .path
+  static let currentPrograms: String =
+    URL(filePath: "/proc/self/exe").resolvingSymlinksInPath().deletingLastPathComponent().path
+
+  private static let programsVariable: String = "MESH_RELEASED_PROGRAMS"
+
+  static var hasPreviousPrograms: Bool { ProcessInfo.processInfo.environment[programsVariable] != nil }
+
+  static func previousPrograms() throws -> String {
+    try #require(
+      ProcessInfo.processInfo.environment[programsVariable],
+      "\(programsVariable) must name the folder with the programs of \(previous.rawValue)")
+  }
 
   /// What that release's programs wrote.
   var fixtures: String { URL(filePath: #filePath).deletingLastPathComponent().path + "/Released/" + rawValue }
-  var isRecording: Bool { ProcessInfo.processInfo.environment["MESH_RECORD_RELEASE"] == rawValue }
 
   static func < (left: Release, right: Release) -> Bool { allCases.prefix { $0 != right }.contains(left) }
 
-  func programs() throws -> String {
-    let variable =
-      switch self {
-      case .first: "MESH_RELEASED_PROGRAMS"
-      case .second: "MESH_SECOND_RELEASE_PROGRAMS"
-      case .third: "MESH_THIRD_RELEASE_PROGRAMS"
-      case .fourth: "MESH_FOURTH_RELEASE_PROGRAMS"
-      }
-    return try #require(
-      ProcessInfo.processInfo.environment[variable],
-      "\(variable) is not set; bootstrap/test --stage upgrade builds the released programs")
+  /// The programs that are to write this release's fixtures in this run, if any.
+  func recordingPrograms() throws -> String? {
+    guard ProcessInfo.processInfo.environment["MESH_RECORD_RELEASE"] == rawValue else { return nil }
+    try #require(self == .previous, "only the fixtures of \(Release.previous.rawValue) can be recorded")
+    return try Release.previousPrograms()
   }
 
   func record(_ facts: Set<String>, as name: String) throws {
     try Data(facts.sorted().map { $0 + "\n" }.joined().utf8).write(to: URL(filePath: "\(fixtures)/\(name)"))
   }
 
-  /// Every recorded fact must still hold. New facts are allowed.
-  func expect(_ facts: Set<String>, include name: String) throws {
+  /// The lines of a recording that are not among the facts. New facts are allowed.
+  func lines(of name: String, missingFrom facts: Set<String>) throws -> [String] {
     let recorded = try String(contentsOfFile: "\(fixtures)/\(name)", encoding: .utf8).split(separator: "\n")
-    let missing = recorded.filter { !facts.contains(String($0)) }
-    #expect(!recorded.isEmpty)
-    #expect(missing == [], "lines of Released/\(rawValue)/\(name) that no longer hold")
+    try #require(!recorded.isEmpty)
+    return recorded.map(String.init).filter { !facts.contains($0) }
   }
 }

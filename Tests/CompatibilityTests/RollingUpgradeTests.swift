@@ -3,17 +3,19 @@ import Foundation
 import MeshLab
 import Testing
 
-/// Run by `bootstrap/test --stage upgrade`, which provides the released programs.
-@Suite("Upgrade from the earlier releases", .serialized)
+@Suite(
+  "Upgrade from the previous release", .serialized,
+  .enabled(if: Release.hasPreviousPrograms, "MESH_RELEASED_PROGRAMS does not name that release's programs"))
 struct RollingUpgradeTests {
-  private let players = 12
+  private let players: Int = 12
+  private let nodePrograms: [String] = ["mesh-node", "mesh-summary", "mesh-logs", "mesh-sql", "mesh-sandbox"]
 
-  @Test("three nodes are upgraded one at a time under players and writes", arguments: Release.allCases, [false, true])
-  func oneNodeAtATime(from release: Release, bridgeFirst: Bool) async throws {
+  @Test("three nodes are upgraded one at a time under players and writes", arguments: [false, true])
+  func oneNodeAtATime(bridgeFirst: Bool) async throws {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      let (lab, shards) = try start(release, in: bin)
+      let (lab, shards) = try start(in: bin)
       defer { lab.stop() }
       let play = try #require(lab.play)
       try killBosses(3, expecting: 3, in: lab)
@@ -59,14 +61,12 @@ struct RollingUpgradeTests {
     }
   }
 
-  @Test(
-    "after a drain, the upgrade of the only home takes no player's map-server or door away",
-    arguments: Release.withHomeFailover)
-  func drainedHome(from release: Release) async throws {
+  @Test("after a drain, the upgrade of the only home takes no player's map-server or door away")
+  func drainedHome() async throws {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      let lab = try start(release, in: bin).lab
+      let lab = try start(in: bin).lab
       defer { lab.stop() }
       let play = try #require(lab.play)
       let (home, town) = (lab.members[0], LabPlay.maps[0])
@@ -95,36 +95,18 @@ struct RollingUpgradeTests {
   }
 
   @Test(
-    "backups restore, and three home candidates start with their databases and survive the loss of home",
-    arguments: Release.withHomeFailover)
-  func threeHomes(of release: Release) async throws {
+    "three home candidates are upgraded one at a time",
+    .enabled("needs root on x86-64") { try FixtureScript.canRun() })
+  func homeCandidates() async throws {
     try await onOwnThread {
-      guard try ThreeHomes.canRun() else { return }
-      if release.isRecording { try ThreeHomes.run("record", of: release, with: release.programs()) }
-      try ThreeHomes.run("restore", of: release, with: Release.currentPrograms)
-      try ThreeHomes.run("open", of: release, with: Release.currentPrograms)
+      try FixtureScript.threeHomes.run(
+        "upgrade", of: .previous, with: Release.currentPrograms, Release.previousPrograms())
     }
   }
 
-  @Test("three home candidates are upgraded one at a time", arguments: Release.withHomeFailover)
-  func homeCandidates(of release: Release) async throws {
-    try await onOwnThread {
-      guard try ThreeHomes.canRun() else { return }
-      try ThreeHomes.run("upgrade", of: release, with: Release.currentPrograms, release.programs())
-    }
-  }
-
-  private func start(_ release: Release, in bin: String) throws -> (lab: Lab, shards: [MapsReply.Shard]) {
-    try install(["mesh-node", "mesh-ctl", "mesh-summary", "mesh-standin"], from: release.programs(), into: bin)
+  private func start(in bin: String) throws -> (lab: Lab, shards: [MapsReply.Shard]) {
+    try install(nodePrograms + ["mesh-ctl", "mesh-standin"], from: Release.previousPrograms(), into: bin)
     var options = Lab.Options(binaries: bin)
-    switch release {
-    case .first: break
-    case .second:
-      // The released fake map-server has no switch for its extension.
-      try install(["mesh-standin"], from: Release.currentPrograms, into: bin)
-      try install(["mesh-logs", "mesh-sandbox"], from: release.programs(), into: bin)
-    case .third, .fourth: try install(["mesh-logs", "mesh-sql", "mesh-sandbox"], from: release.programs(), into: bin)
-    }
     options.plays = true
     options.hasFixedDoors = false
     var world = LabWorld.small
@@ -135,8 +117,7 @@ struct RollingUpgradeTests {
 
   /// The game servers and mesh-ctl stay old, as an operator's rAthena and scripts do.
   private func installCurrentNode(into bin: String) throws {
-    try install(
-      ["mesh-node", "mesh-summary", "mesh-logs", "mesh-sql", "mesh-sandbox"], from: Release.currentPrograms, into: bin)
+    try install(nodePrograms, from: Release.currentPrograms, into: bin)
   }
 
   private func killBosses(_ count: Int, expecting total: UInt64, in lab: Lab) throws {

@@ -3,7 +3,7 @@ import Foundation
 import MeshLab
 import Testing
 
-@Suite("Data written by the earlier releases")
+@Suite("Data written by the releases")
 struct StoredDataTests {
   @Test(
     "keys, world, log, snapshots, audit log, summaries, map state and histories open whole and stay usable",
@@ -11,11 +11,11 @@ struct StoredDataTests {
   func opensWhole(release: Release) async throws {
     try await onOwnThread {
       let data = StoredData(release: release)
-      if release.isRecording {
-        try data.record()
-        try release.record(data.open(with: release.programs()), as: "data.txt")
+      if let programs = try release.recordingPrograms() {
+        try data.record(with: programs)
+        try release.record(data.open(with: programs), as: "data.txt")
       }
-      try release.expect(data.open(with: Release.currentPrograms), include: "data.txt")
+      #expect(try release.lines(of: "data.txt", missingFrom: data.open(with: Release.currentPrograms)) == [])
     }
   }
 }
@@ -130,15 +130,15 @@ private struct StoredData {
       "bridge.char_door=127.0.0.1:\(ports[5])",
     ]
     if plays {
-      // Only the current fake map-server has the extension. Map-servers get no PATH, and the archive has no absolute paths.
+      // Map-servers get no PATH, and the archive has no absolute paths.
       try space.run("ln -sf \(Release.currentPrograms)/mesh-standin fake")
       settings += ["supervisor.rathena_dir=\(space.folder)/rathena", "supervisor.sandbox=off"]
     }
     return try space.start("setpriv --pdeathsig KILL mesh-node", settings.flatMap { ["--set", $0] })
   }
 
-  func record() throws {
-    let space = try Workspace(programs: release.programs())
+  func record(with programs: String) throws {
+    let space = try Workspace(programs: programs)
     try space.write("a passphrase for tests only\n", to: "passphrase")
     try space.run("chmod 600 passphrase")
     try space.run("mesh-ctl network create fixture --name home --address 127.0.0.1:7000 --passphrase-file passphrase")
@@ -151,13 +151,9 @@ private struct StoredData {
     try space.write(settings.map { "p2p_settings.\($0)\n" }.joined(), to: "mesh/p2p_athena.conf")
     try space.run("mesh-standin install rathena", shards.flatMap { ["--map", $0] })
     // The installed scripts contain an absolute path.
-    for server in ["map-server", "char-server"] {
-      try space.write("#!/bin/sh\nexec mesh-standin \(server) \"$@\"\n", to: "rathena/\(server)")
-    }
-    if plays {
-      try space.write(
-        "#!/bin/sh\nexec \"${0%/*}/../fake\" map-server --with-extension \"$@\"\n", to: "rathena/map-server")
-    }
+    try space.write("#!/bin/sh\nexec mesh-standin char-server \"$@\"\n", to: "rathena/char-server")
+    try space.write(
+      "#!/bin/sh\nexec \"${0%/*}/../fake\" map-server --with-extension \"$@\"\n", to: "rathena/map-server")
     try space.write("prontera,5,5,0\twarp\tgate\t1,1,geffen,5,5\n", to: "rathena/npc/gate.txt")
     try space.write("base_exp_rate: 200\n", to: "rathena/conf/import/battle_conf.txt")
 
@@ -168,7 +164,7 @@ private struct StoredData {
     try space.run("mesh-ctl world build --rathena rathena --shards per-map --output 1.world")
     try space.run("mesh-ctl world sign 1.world --passphrase-file passphrase")
     try space.run("mesh-ctl world publish 1.world")
-    if plays { try play(space, node, ports: ports) }
+    try play(space, node, ports: ports)
     for shard in shards {
       for key in ["kept", "changed", "deleted"] { try space.waitFor("state put \(shard) \(key) first", at: node) }
       try space.run("mesh-ctl state put \(shard) 00ff 80000a --hex")
@@ -179,11 +175,11 @@ private struct StoredData {
       try space.run("mesh-ctl state delete \(shard) deleted")
       for key in ["changed", "logged"] { try space.run("mesh-ctl state put \(shard) \(key) second") }
     }
-    if hasBusyBridge { try BusyBridge(space, node, charServer: ports[4], door: ports[5]).interrupt() }
+    try BusyBridge(space, node, charServer: ports[4], door: ports[5]).interrupt()
     node.kill()
     // `place` ties a data folder to its machine; it is removed whenever a folder moves.
     try space.run(
       "tar --exclude=place --exclude=control.sock --exclude=map-servers --numeric-owner -czf",
-      [archive, "mesh", "rathena", "1.world", "passphrase"] + (hasBusyBridge ? [BusyBridge.characters] : []))
+      [archive, "mesh", "rathena", "1.world", "passphrase", BusyBridge.characters])
   }
 }

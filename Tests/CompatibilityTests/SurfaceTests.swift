@@ -2,19 +2,26 @@ import Foundation
 import MeshLab
 import Testing
 
-@Suite("The interface of the earlier releases")
+@Suite("The interface of the previous release")
 struct SurfaceTests {
   private typealias Object = [String: Any]
 
-  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist", arguments: Release.allCases)
-  func nothingIsRemoved(release: Release) async throws {
+  @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist, except for the listed removals")
+  func nothingIsRemoved() async throws {
     try await onOwnThread {
-      if release.isRecording { try release.record(surface(of: release, in: release.programs()), as: "surface.txt") }
-      try release.expect(surface(of: release, in: Release.currentPrograms), include: "surface.txt")
+      let (release, name) = (Release.previous, "surface.txt")
+      if let programs = try release.recordingPrograms() { try release.record(surface(of: programs), as: name) }
+      let gone: [String] = try release.lines(of: name, missingFrom: surface(of: Release.currentPrograms))
+      let starts: [String] = Removal.all.flatMap(\.starts)
+      #expect(gone.filter { !starts.contains(where: $0.hasPrefix) } == [], "lines of \(name) that no longer hold")
+      for removal in Removal.all {
+        let unused: [String] = removal.starts.filter { start in !gone.contains { $0.hasPrefix(start) } }
+        #expect(unused == [], "listed as removed because \(removal.reason), but nothing like this is gone")
+      }
     }
   }
 
-  @Test("the configuration file that it shipped is accepted", arguments: Release.allCases)
+  @Test("the configuration file that each release shipped is accepted", arguments: Release.allCases)
   func shippedConfiguration(release: Release) async throws {
     try await onOwnThread {
       let space = try Workspace(programs: Release.currentPrograms)
@@ -22,12 +29,10 @@ struct SurfaceTests {
     }
   }
 
-  private func surface(of release: Release, in programs: String) throws -> Set<String> {
+  private func surface(of programs: String) throws -> Set<String> {
     let space = try Workspace(programs: programs)
     var facts: [String] = []
-    // From 0.2.0 on, a fixture covers the programs of the packages, which have no simulator.
-    let others: [String] = release >= .third ? ["mesh-logs", "mesh-sql", "mesh-home"] : ["mesh-sim"]
-    for program in ["mesh-ctl", "mesh-node", "mesh-summary", "mesh-standin"] + others {
+    for program in ["mesh-ctl", "mesh-node", "mesh-summary", "mesh-standin", "mesh-logs", "mesh-sql", "mesh-home"] {
       let help = try space.json("\(program) --experimental-dump-help")
       facts += try commands(#require(help["command"] as? Object), under: "command")
     }

@@ -1,26 +1,22 @@
 #!/usr/bin/env bash
-# Records and opens Released/COMMIT/three-homes.tar.xz. It holds three home candidates with their private and replicated
-# databases, a fake rAthena tree, and backups from before and after `home enable`. `Workspace` runs this script, as root.
-#   three-homes COMMIT record RELEASED            makes the archive with these programs of that release
-#   three-homes COMMIT restore CURRENT            restores each backup on an empty machine
-#   three-homes COMMIT open CURRENT               starts the three hosts, and destroys home
-#   three-homes COMMIT upgrade CURRENT RELEASED   starts them on that release, and upgrades one at a time as the manual says
+# What the scripts of this folder share: three machines, a fake rAthena tree, and the programs of two releases.
+# Each script is called with COMMIT STEP PROGRAMS, where COMMIT names the fixture. `Workspace` runs them, as root.
 set -euo pipefail
 umask 022
 PATH=/usr/sbin:/usr/bin:/sbin:/bin
 # Private namespaces give each run the recorded paths and addresses, and end all its processes.
 [ $$ -eq 1 ] || exec unshare --net --pid --fork --mount-proc --kill-child "$0" "$@"
-sources=$(realpath "$(dirname "$0")/../..")
-commit=$1 root=/run/fixture logins=0
-shift
-fixture=$sources/Tests/CompatibilityTests/Released/$commit/three-homes.tar.xz
+sources=$(realpath "$(dirname "$0")/../../..")
+commit=$1 step=$2 programs=$3 root=/run/fixture logins=0
+fixture=$sources/Tests/CompatibilityTests/Released/$commit/${0##*/}.tar.xz
 signed=(--passphrase-file "$root/passphrase")
+# The sandbox cannot know which program the fake map-server starts, and a fake cannot be a template.
+host_options=(--yes --set supervisor.sandbox=off --set supervisor.template=no)
 
 on() { ip netns exec "host$1" "${@:2}"; }
 ctl() { on "$1" "$root/release$1/bin/mesh-ctl" "${@:2}" --dir "$root/host$1"; }
 own_sql() { mariadb --no-defaults --socket="$root/sql/socket" -Ne "$1"; }
 private_sql() { mariadb --no-defaults --socket="$root/host$1/data/database/data/socket" -Ne "$2" ragnarok; }
-primary_sql() { on "$1" mariadb --defaults-file="$root/host$1/data/home/admin.cnf" -Ne "$2" ragnarok; }
 
 # prints TEXT COMMAND...: the command succeeds, and its output contains the text.
 prints() {
@@ -61,8 +57,6 @@ make_machines() {
     ip -n host$host address add 10.77.0.$host/24 dev cable
     ip -n host$host link set cable up
     ip -n host$host link set lo up
-    # 0.2.0 finds its own address by this route.
-    ip -n host$host route add default dev cable
   done
 }
 
@@ -94,14 +88,16 @@ END
   chmod 755 char-server
 }
 
-# start_database HOST: an empty server of the operator's own.
+# start_database HOST: the operator's own server, which is empty unless the folder sql exists.
 start_database() {
   local options=(
     --no-defaults --user=root "--datadir=$root/sql/data" "--tmpdir=$root/sql" --skip-name-resolve
     --innodb-log-file-size=4M --innodb-buffer-pool-size=32M
   )
-  mkdir sql
-  mariadb-install-db "${options[@]}" --skip-test-db >sql/server.log
+  if [ ! -d sql ]; then
+    mkdir sql
+    mariadb-install-db "${options[@]}" --skip-test-db >sql/server.log
+  fi
   on "$1" mariadbd "${options[@]}" --bind-address=127.0.0.1 --socket=$root/sql/socket >>sql/server.log 2>&1 &
   await own_sql 'DO 1'
 }
@@ -150,16 +146,39 @@ unset LD_PRELOAD
 exec /run/fixture/char-server char-server --password="$(sed -n 's/^passwd: //p' conf/import/char_conf.txt)"
 END
   chmod 755 tree/{login,char}-server
-  # `home enable` looks for the extension's marker, and accepts no script.
-  gcc -s -o tree/map-server -xc - <<'END'
+}
+
+# make_map_server MARKER [OPTION]: the mesh looks for the extension's marker in the program, and cannot do so in a script.
+make_map_server() {
+  rm -f tree/map-server
+  gcc -s -o tree/map-server -xc - <<END
 #include <unistd.h>
-const char marker[] = "athena-mesh-extension/1";
+const char marker[] = "$1";
 int main(int count, char **given) {
-  char *words[64] = {"/run/fixture/map-server", "map-server", "--with-extension"};
-  for (int index = 1; index < count && index < 61; index++) words[index + 2] = given[index];
+  char *words[64] = {"/run/fixture/map-server", "map-server", ${2:+\"$2\"}};
+  for (int index = 1, next = words[2] ? 3 : 2; index < count && next < 63; index++) words[next++] = given[index];
   return execv(words[0], words);
 }
 END
+}
+
+add_extension() { make_map_server 'athena-mesh-extension/1\0template' --with-extension; }
+
+# set_up HOST...: host1 becomes home, with the tree's tables in its own database, and these hosts join it.
+set_up() {
+  local host
+  echo 'a passphrase for tests only' >passphrase
+  chmod 600 passphrase
+  start_database 1
+  own_sql "CREATE DATABASE ragnarok; USE ragnarok; $(cat tree/sql-files/*.sql) INSERT INTO login VALUES (1, 's1', 'p1', 'S');
+    GRANT ALL ON ragnarok.* TO ragnarok@'127.0.0.1' IDENTIFIED BY 'for-tests'"
+  # The fake tree has no scripts to rehearse.
+  ctl 1 setup $root/tree --name host1 --no-trial "${host_options[@]}" "${signed[@]}"
+  for host in "$@"; do ctl 1 invite --class 0 "${signed[@]}" >"token$host"; done
+  for host in "$@"; do ctl "$host" join "$(<"token$host")" --name "host$host" "${host_options[@]}"; done
+  await grep 'the operator key is locked' host1/invitations.log
+  # The inviter would run until the tokens expire.
+  kill "$(on 1 ss -Hltnp 'sport = 7002' | grep -Pom1 'pid=\K[0-9]+')"
 }
 
 # log_in HOME [OPTION...]: a new player enters the game through that host.
@@ -168,145 +187,31 @@ log_in() {
   on "$1" ./player player --char "10.77.0.$1:6121" --account $((first_account + logins)) --seconds 5 "${@:2}"
 }
 
-# Sets `home` to the one of these hosts that serves.
-find_home() {
-  for home in "$@"; do if [[ $(ctl "$home" home status --json) == *'"is_serving":true'* ]]; then return 0; fi; done
-  return 1
-}
-
-# `home status` fails while a candidate could not take over.
-await_candidates() {
-  local host
-  for host in 1 2 3; do await ctl $host home status; done
-  await find_home 1 2 3
-}
-
-add_note() { "${@:2}" "INSERT INTO ragnarok.notes (note) VALUES ('$1')"; }
-has_notes() { prints "[$1]" "${@:2}" "SELECT CONCAT('[', GROUP_CONCAT(note ORDER BY id), ']') FROM ragnarok.notes"; }
-
-# expect_game HOME: a player gets in, and the map state has the recorded kill, which the fake counts as a boss's HP.
-expect_game() {
-  await log_in "$1"
-  await prints '"hp":1' ctl "$1" map prontera --json
-}
-
-expect_private_databases() {
-  local host
-  for host in 1 2 3; do
-    await grep 'the private database is ready' host$host/node.log
-    await has_notes host$host private_sql $host
-  done
-}
-
-record() {
-  # The sandbox cannot know which program the fake map-server starts.
-  local options=(--yes --set supervisor.sandbox=off) rehearsal=() host
-  make_tree
-  make_servers
-  echo 'a passphrase for tests only' >passphrase
-  chmod 600 passphrase
-  start_database 1
-  own_sql "CREATE DATABASE ragnarok; USE ragnarok; $(cat tree/sql-files/*.sql) INSERT INTO login VALUES (1, 's1', 'p1', 'S');
-    GRANT ALL ON ragnarok.* TO ragnarok@'127.0.0.1' IDENTIFIED BY 'for-tests'"
-  add_note single own_sql
-  # The fake tree has no scripts to rehearse, and 0.2.0 has no rehearsal.
-  [ "$commit" = 12a24ce8 ] || rehearsal=(--no-trial)
-  ctl 1 setup $root/tree --name host1 "${rehearsal[@]}" "${options[@]}" "${signed[@]}"
-  for host in 2 3; do ctl 1 invite --class 0 "${signed[@]}" >token$host; done
-  for host in 2 3; do ctl $host join "$(<token$host)" --name host$host "${options[@]}"; done
-  await grep 'the operator key is locked' host1/invitations.log
-  # The inviter would run until the tokens expire.
-  kill "$(on 1 ss -Hltnp 'sport = 7002' | grep -Pom1 'pid=\K[0-9]+')"
-  await log_in 1
-  log_in 1 --say @boss
-  expect_game 1
-
-  ctl 1 home enable host2 host3 --yes --backup $root/backup-single "${signed[@]}"
-  own_sql SHUTDOWN
-  await_candidates
-  await ctl "$home" home move host1 --yes
-  await_candidates
-  add_note failover primary_sql 1
-  expect_game 1
-  ctl 1 backup $root/backup-failover
-  for host in 1 2 3; do
-    await private_sql $host 'SELECT * FROM notes'
-    add_note host$host private_sql $host
-  done
-  for host in 3 2 1; do stop_node $host; done
-
-  # MariaDB's large files are mostly zeros. Without those, xz finds what the six databases have in common.
-  find host{1,2,3} -type f -size +1M -exec fallocate --dig-holes {} \;
-  # `place` ties a data folder to its machine.
-  tar --exclude={place,map-servers,node.log,home/previous} --sparse --sort=name --numeric-owner -I 'xz -8 -T1' \
-    -cf "$fixture" host{1,2,3} backup-{single,failover} tree passphrase
-}
-
-# restore BACKUPS NOTES
-restore() {
+# restore_backup BACKUPS: on the second machine, with an empty database.
+restore_backup() {
   rm -rf host{1,2,3} tree sql restored
   start_database 2
   printf '%s\n' '[client]' host=localhost protocol=socket "socket=$root/sql/socket" user=root 'password=""' >sql/admin.cnf
   ctl 2 backup verify "$root/$1"/*Z
   ctl 2 restore "$root/$1"/*Z $root/restored --yes --address 10.77.0.2 --client-options $root/sql/admin.cnf "${signed[@]}"
-  has_notes "$2" own_sql
-  expect_game 2
-  await power_off 2
 }
 
-start_mesh() {
-  local host
-  for host in 1 2 3; do start_node $host; done
-  await_candidates
-  expect_private_databases
-  await has_notes single,failover primary_sql "$home"
-  expect_game "$home"
-}
-
-lose_home() {
-  add_note last primary_sql "$home"
-  await power_off "$home"
-  await find_home $((home % 3 + 1)) $(((home + 1) % 3 + 1))
-  await has_notes "$1,last" primary_sql "$home"
-  expect_game "$home"
-}
-
-upgrade_host() {
-  ctl "$1" drain --yes --for 240s
-  stop_node "$1"
-  ln -sfn current "release$1"
-  rm "host$1/node.log"
-  start_node "$1"
-  await ctl "$1" undrain
-  await_candidates
-  await log_in "$home"
-}
-
-upgrade() {
-  local first=$((home % 3 + 1)) host
-  upgrade_host $first
-  await ctl "$home" home move host$first --yes
-  await_candidates
-  add_note mixed primary_sql "$home"
-  for host in 1 2 3; do [ $host -eq $first ] || upgrade_host $host; done
-  expect_private_databases
-  lose_home single,failover,mixed
+# archive FILE...
+archive() {
+  # MariaDB's large files are mostly zeros. Without those, xz finds what the databases have in common.
+  find "$@" -type f -size +1M -exec fallocate --dig-holes {} \;
+  # `place` ties a data folder to its machine.
+  tar --exclude={place,map-servers,node.log,home/previous} --sparse --sort=name --numeric-owner -I 'xz -8 -T1' \
+    -cf "$fixture" "$@"
 }
 
 make_machines
 trap '[ $? -eq 0 ] || tail -n 25 host*/node.log >&2' EXIT
-if [ "$1" = record ]; then
+if [ "$step" = record ]; then
   first_account=2000000
-  lay_out_released "$2"
+  lay_out_released "$programs"
 else
   first_account=2001000
   tar --warning=no-timestamp -xpJf "$fixture"
-  lay_out "$sources" "$2" current
+  lay_out "$sources" "$programs" current
 fi
-case $1 in
-  record) use_release released; record ;;
-  restore) use_release current; restore backup-single single; restore backup-failover single,failover ;;
-  open) use_release current; start_mesh; lose_home single,failover ;;
-  upgrade) lay_out_released "$3"; use_release released; start_mesh; upgrade ;;
-  *) echo "error: unknown step '$1'" >&2; exit 64 ;;
-esac

@@ -1,0 +1,8 @@
+/// Something that the previous release had, and that was removed on purpose. The changelog names each for users.
+struct Removal {
+  /// Each line of `surface.txt` that is gone starts like one of these.
+  let starts: [String]
+  let reason: String
+
+  static let all: [Removal] = []
+}
