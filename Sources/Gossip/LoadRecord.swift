@@ -20,9 +20,8 @@ package struct LoadRecord: Hashable, Sendable {
     package static let impaired = Flags(rawValue: 2)
     package static let bridge = Flags(rawValue: 4)
     package static let full = Flags(rawValue: 8)
-    /// The host reads world format 2. Older nodes forward the bit and never set it.
+    /// Every host sets these two, because a node of 0.4.0 may refuse to publish a world while a host lacks one.
     package static let readsWorldFormat2: Flags = Flags(rawValue: 16)
-    /// The host reads worlds with maps above 512 by 512 cells.
     package static let readsLargeMaps: Flags = Flags(rawValue: 32)
   }
 

@@ -65,8 +65,6 @@ struct CatalogueCommandsTests {
   @Test func everyTreeHasACatalogueWithItsPortals() async throws {
     let neighbours = try await catalogue().neighbours.map { "\($0.key) \($0.value.map(\.text).joined())" }
     #expect(neighbours.sorted() == ["geffen prt_in", "prontera prt_in"])
-    #expect(try await build(["--world-format", "1"]).code == 0)
-    #expect(try WorldBundle(content("w")).document.clientCatalogue == nil)
   }
 
   @Test func laterWorldsKeepTheListAndTheContact() async throws {
@@ -117,7 +115,7 @@ struct CatalogueCommandsTests {
     for words in [
       ["--client-files", "client", "--client-exclude", "../a"], ["--client-exclude", "a"],
       ["--support-contact", "a\nb"], ["--support-contact", String(repeating: "é", count: 128)],
-      ["--support-contact", "a", "--world-format", "1"], ["--client-files", "client", "--no-client-files"],
+      ["--client-files", "client", "--no-client-files"],
     ] { #expect(try await build(words).code == 64, "\(words)") }
   }
 

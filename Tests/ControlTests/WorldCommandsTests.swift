@@ -57,7 +57,7 @@ struct WorldCommandsTests {
   }
 
   @Test func aWorldIsBuiltSignedAndVerified() async throws {
-    let built = try await build("--shards", "per-map", "--world-format", "1")
+    let built = try await build("--shards", "per-map")
     #expect(built.code == 0 && built.lastLine == "izlude-1.world", "\(built.errors)")
     let unsigned = try await run("world", "verify", "izlude-1.world")
     #expect(unsigned.code == 4 && unsigned.errors.contains("M074"))
@@ -69,9 +69,8 @@ struct WorldCommandsTests {
     #expect(world.shards.map(\.name.text) == ["geffen", "prontera", "prt_in"])
     #expect(world.voters.map(\.description) == [WorldCommandsTests.voter])
     #expect(
-      world.tree?.listing.files.map(\.path) == [
-        "conf/map_athena.conf", "conf/maps_athena.conf", "db/import/map_cache.dat", "db/map_cache.dat",
-        "db/re/map_cache.dat", "npc/a.txt",
+      world.tree?.rules?.files.map(\.path) == [
+        "db/import/map_cache.dat", "db/map_cache.dat", "db/re/map_cache.dat", "npc/a.txt",
       ])
     #expect(world.expiry - world.notBefore == 90 * 86_400)
     let verified = try await run("world", "verify", "izlude-1.world", "--rathena", "ra")
@@ -84,7 +83,7 @@ struct WorldCommandsTests {
     let shown = try await run("--json", "world", "show", "izlude-1.world")
     let reply = try #require(JSONLine.decode(WorldFileReply.self, from: Array(shown.output.utf8)))
     #expect(reply.signed && reply.maps == 3 && reply.shardMaps?.map(\.name) == ["geffen", "prontera", "prt_in"])
-    #expect(reply.root == bundle.document.mark.root.hex && reply.treeFiles == 6)
+    #expect(reply.root == bundle.document.mark.root.hex && reply.treeFiles == 4)
   }
 
   @Test func format2HasRulesAndTheBuildProfile() async throws {
@@ -229,15 +228,11 @@ struct WorldCommandsTests {
       ],
       download: WorldReply.Download(
         version: 2, maps: 3, mapsHere: 1, bytes: 2_400_000, bytesPerSecond: 600_000, secondsLeft: 4))
-    let newestFormat = Mutex<Int?>(nil)
     let node = try FakeNode(
       .answer { request in
         asked.withLock { $0.append(request) }
         switch request {
-        case .world(.show):
-          var shown = reply
-          shown.newestFormat = newestFormat.withLock { $0 }
-          return [shown.line()]
+        case .world(.show): return [reply.line()]
         case .world(.document(let version)) where version == 1:
           return [WorldDocumentReply(version: version, document: document.bytes).line()]
         case .world(.document(let version)):
@@ -266,9 +261,6 @@ struct WorldCommandsTests {
     #expect(try await ask("world", "diff", "1", "izlude-1.world").output == "no difference\n")
     let unknown = try await ask("world", "diff", "9", "izlude-1.world")
     #expect(unknown.code == 65 && unknown.errors.contains("M077"))
-    let refused = try await ask("world", "publish", "izlude-1.world")
-    #expect(refused.code == 5 && refused.errors.contains("--world-format 1"))
-    newestFormat.withLock { $0 = 2 }
     let published = try await ask("world", "publish", "izlude-1.world")
     #expect(published.code == 0, "\(published.errors)")
     let real = URL(filePath: folder.path + "/izlude-1.world").resolvingSymlinksInPath().path
@@ -277,11 +269,6 @@ struct WorldCommandsTests {
     #expect(activated.code == 3 && activated.errors.contains("M079"))
     let second = try await ask("world", "build", "--rathena", "ra", "-o", "mine.world")
     #expect(second.code == 65 && second.errors.contains("version 1 is active"), "\(second.errors)")
-    try put("ra/db/import/map_cache.dat", MapCache.bytes(of: [try map("geffen", 600, 600)]))
-    _ = try await build("-o", "large.world")
-    _ = try await sign("large.world")
-    let large = try await ask("world", "publish", "large.world")
-    #expect(large.code == 5 && large.errors.contains("geffen"), "\(large.errors)")
     // The first voter of a first world is this machine's node.
     let built = try await ask("world", "build", "--rathena", "ra", "-o", "mine.world", "--number", "2")
     #expect(built.code == 0, "\(built.errors)")

@@ -58,7 +58,7 @@ struct DatabaseReloadTests {
     #expect(obstacle("db/import/item_group_db.yml", entry, "") == nil)
   }
 
-  @Test func aReleaseWithDatabasesHidesItsBaseFromOlderNodes() throws {
+  @Test func aReleaseWithDatabasesStoresAMaskedBase() throws {
     let (home, host): (Site, Site) = (try Site.home(), try Site.host())
     try home.write("db/import/mob_db.yml", "  - Id: 1002\n")
     let first: Release = try home.deploy()

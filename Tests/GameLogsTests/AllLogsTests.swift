@@ -4,23 +4,16 @@ import Testing
 import Wire
 
 extension ForwardingTests {
-  @Test("the other seven logs wait for a newer bridge, which extends the older one's tables")
-  func upgradedBridge() throws {
+  @Test("the bridge extends stored tables that name only three logs")
+  func storedTablesOfThreeLogs() throws {
     let (bench, tables) = (try LogBench(), LogTable.allCases.dropFirst(3))
+    for table in tables { try bench.create(table, in: "home", "volunteer") }
+    try bench.logZeny([1])
+    try bench.forward()
     for table in tables {
-      try bench.create(table, in: "home", "volunteer")
       let values = table.columns.enumerated().map { "\($1.name) = '\($0)\($1.defaultValue.isEmpty ? "勇" : "")'" }
       for _ in 0..<2 { try bench.run("INSERT INTO volunteer.\(table.rawValue) SET " + values.joined(separator: ", ")) }
     }
-    try bench.logZeny([1])
-    for _ in 0..<5 {
-      // An older bridge ignores the offer, and an older host makes none.
-      var upload = try bench.nextUpload()
-      upload.reason = ""
-      try bench.store(upload)
-      #expect(upload.bytes.first == 1 && bench.receipt?.bytes.first == 1)
-    }
-    #expect(try bench.amounts() == [1] && bench.text("SELECT * FROM home.chatlog") == [])
     for name in ["origins", "hosts", "pending"] {
       try bench.run(
         "ALTER TABLE home.p2p_log_\(name) MODIFY log_table ENUM('picklog', 'zenylog', 'atcommandlog') NOT NULL")

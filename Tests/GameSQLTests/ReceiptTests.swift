@@ -230,16 +230,6 @@ struct ReceiptTests {
     #expect(rig.count(write) == 2)
   }
 
-  @Test("an older home gets no marks")
-  func olderHome() {
-    rig.isHomeOlder = true
-    rig.run(2_000)
-    let first = Server(rig, host: 1)
-    first.run(write)
-    first.crash(to: 2).run(write)
-    #expect(rig.count(write) == 2)
-  }
-
   private func moveToOtherShard(_ server: Server) {
     var user = ProxyUser(number: 1, shard: ShardID(rawValue: 2), token: "secret")
     (user.isLoading, user.hasOwnedShard) = (false, true)

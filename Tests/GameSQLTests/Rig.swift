@@ -21,8 +21,6 @@ final class Rig {
   /// What home's node builds from each text of the volunteer that it accepts.
   var approved = ["SELECT n FROM counter": "SELECT rebuilt FROM counter"]
   var isDatabaseDown = false
-  /// Home's packets lack what the last release did not send.
-  var isHomeOlder = false
   var loss = 0.0
   var counter = 0
   var sessions = 0
@@ -233,8 +231,7 @@ final class RigHost: SQLMachine {
       guard let home = rig.home, home != number else { return }
       carry(.fromHost(HostID(rawValue: UInt64(number)), isTrusted: number != 3, packet), to: rig.hosts[home])
     case .toHost(let host, let bytes):
-      guard var packet = try? StreamPacket(bytes) else { preconditionFailure("home has sent an invalid packet") }
-      if rig.isHomeOlder { packet.readsMarks = false }
+      guard let packet = try? StreamPacket(bytes) else { preconditionFailure("home has sent an invalid packet") }
       carry(.fromBridge(packet.bytes), to: rig.hosts[Int(host.rawValue)])
     case .check(let id, _, _, _, let text):
       let verdict: Result<SQLStatement, SQLRefusal> =

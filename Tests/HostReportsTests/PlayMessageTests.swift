@@ -5,7 +5,7 @@ import Wire
 
 @Suite struct PlayMessageTests {
   private let door: HostID = HostID(rawValue: 1)
-  private let olderDoor: HostID = HostID(rawValue: 2)
+  private let silentDoor: HostID = HostID(rawValue: 2)
 
   private func report(_ milliseconds: [UInt32: UInt32]) throws -> DrillAnswers.Report {
     var report = DrillAnswers.Report()
@@ -15,7 +15,7 @@ import Wire
 
   @Test func aCensusSurvivesTheLink() {
     let census = ShardCensus([
-      ShardID(rawValue: 1): .init(players: 70_000, standbys: [door, olderDoor]),
+      ShardID(rawValue: 1): .init(players: 70_000, standbys: [door, silentDoor]),
       ShardID(rawValue: 2): .init(players: 0, standbys: []),
     ])
     #expect(ShardCensus(bytes: census.bytes) == census)
@@ -30,8 +30,8 @@ import Wire
   }
 
   @Test func aDrillWaitsOnlyForPlayersWhoseDoorReports() throws {
-    // Player 4 is at an older door, player 5 has left, and player 6 is on another shard.
-    let doors: [UInt32: HostID] = [1: door, 2: door, 3: door, 4: olderDoor, 6: door]
+    // Player 4 is at a door that does not report, player 5 has left, and player 6 is on another shard.
+    let doors: [UInt32: HostID] = [1: door, 2: door, 3: door, 4: silentDoor, 6: door]
     var answers = DrillAnswers(accounts: 1...5)
     answers.note(try report([:]), from: door) { doors[$0] }
     #expect(answers.silence { doors[$0] } == DrillReport.Silence(seconds: [], unanswered: 3))

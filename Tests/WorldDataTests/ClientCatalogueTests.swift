@@ -57,7 +57,6 @@ import WorldData
     let (without, with) = (try Made.signed(plain), try Made.signed(world))
     #expect(without.clientCatalogue == nil && with.bytes.starts(with: without.bytes.dropLast(SignedWorld.trailerSize)))
     #expect(with.bytes.ranges(of: bytes(world.maps[0].address)).count == 1)
-    #expect(world.inFormat1 == plain.inFormat1 && world.inFormat1.format == 1)
     var treeless = world
     treeless.tree = nil
     #expect(try treeless.format == 2 && SignedWorld(Made.signed(treeless).bytes).world == treeless)

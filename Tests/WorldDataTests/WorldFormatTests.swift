@@ -25,10 +25,11 @@ import WorldData
     world.shards[0].needsOperatorDatabase = true
   }
 
-  @Test func roundTripsAndFallsBackToFormat1() throws {
+  @Test func bothFormatsRoundTrip() throws {
     let bytes = try Made.signed(world).bytes
     #expect(try bytes.starts(with: "MW2".utf8) && SignedWorld(bytes).world == world)
-    #expect(try world.inFormat1 == old && Made.signed(old).bytes.starts(with: "MW1".utf8))
+    let oldBytes = try Made.signed(old).bytes
+    #expect(try oldBytes.starts(with: "MW1".utf8) && SignedWorld(oldBytes).world == old)
     #expect(
       WorldDifference(from: old, to: world).changes.map(\.what) == [
         "tree", "format", "rules", "instance_maps", "game_facts", "operator_database", "build",

@@ -9,9 +9,8 @@ enum MessageType: UInt8 {
   case data = 4
 
   static let version: UInt8 = 1
-  /// Peers that both state this version in the handshake may use the frames of NAT traversal, which an older host
-  /// would count as malformed. The header keeps `version`.
-  static let traversalVersion: UInt16 = 2
+  /// What both peers state in the handshake. The header keeps `version`.
+  static let channelVersion: UInt16 = 2
 
   /// The first four bytes of a datagram, read little-endian: type, version, network tag.
   func word(tag: UInt16) -> UInt32 { UInt32(rawValue) | UInt32(MessageType.version) << 8 | UInt32(tag) << 16 }
@@ -77,7 +76,7 @@ struct HelloPayload {
   ) {
     label.write(into: &writer)
     writer.u64(bootID)
-    writer.u16(MessageType.traversalVersion)
+    writer.u16(MessageType.channelVersion)
     writer.u16(0)
     writer.zeros(8)
     writer.append(certificate)
@@ -101,17 +100,18 @@ struct ResponsePayload {
   var bootID: UInt64
   /// Low half of the responder's certificate serial: an initiator sees whether the certificate it knows is current.
   var certificateSerial: UInt32
-  /// Both sides know `MessageType.traversalVersion`.
-  var knowsTraversal: Bool
+  /// `MessageType.channelVersion`, or 0 if one side knows only version 1. That node is too old to take part, but only
+  /// a session can show which host it is.
+  var agreedVersion: UInt32
 
   func write(into writer: inout Writer) {
     writer.u64(bootID)
-    writer.u32(knowsTraversal ? UInt32(MessageType.traversalVersion) : 0)
+    writer.u32(agreedVersion)
     writer.u32(certificateSerial)
   }
 
-  init(bootID: UInt64, certificateSerial: UInt32, knowsTraversal: Bool) {
-    self.knowsTraversal = knowsTraversal
+  init(bootID: UInt64, certificateSerial: UInt32, offeredVersion: UInt16) {
+    agreedVersion = offeredVersion >= MessageType.channelVersion ? UInt32(MessageType.channelVersion) : 0
     self.bootID = bootID
     self.certificateSerial = certificateSerial
   }
@@ -119,9 +119,8 @@ struct ResponsePayload {
   init(_ bytes: UnsafeRawBufferPointer) throws(WireError) {
     var reader = Reader(bytes)
     bootID = try reader.u64()
-    let version = try reader.u32()
-    knowsTraversal = version == MessageType.traversalVersion
-    guard knowsTraversal || version == 0 else { throw .invalid }
+    agreedVersion = try reader.u32()
+    guard agreedVersion == MessageType.channelVersion || agreedVersion == 0 else { throw .invalid }
     certificateSerial = try reader.u32()
     try reader.expectEnd()
   }

@@ -286,7 +286,6 @@ extension Channel {
     session.receiveKey = keys.responderToInitiator
     session.exporter = keys.exporter
     session.bootID = payload.bootID
-    session.knowsTraversal = payload.knowsTraversal
     session.createdAt = now.monotonic
     session.establishedAt = now.monotonic
     session.origin = target

@@ -77,7 +77,7 @@ extension Channel {
 
   private mutating func declareReachability(on stream: Stream, now: Now, into effects: inout ChannelEffects) {
     let isUnreachable = acceptsConnections == false
-    guard peers[stream.peer].knowsTraversal, stream.link?.isDeclaredUnreachable != isUnreachable else { return }
+    guard stream.link?.isDeclaredUnreachable != isUnreachable else { return }
     stream.link?.isDeclaredUnreachable = isUnreachable
     say(.unreachable(isUnreachable), on: stream, now: now, into: &effects)
   }

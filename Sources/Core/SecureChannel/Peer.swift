@@ -70,11 +70,9 @@ struct Peer {
   var challenges = TokenBucket(rate: 1, burst: 1)
   var excess = 0
 
-  /// Its current session has `MessageType.traversalVersion`.
-  var knowsTraversal: Bool = false
   /// It has said that some hosts cannot connect to it.
   var isUnreachable: Bool = false
-  var mayRelay: Bool { knowsTraversal && !isUnreachable }
+  var mayRelay: Bool { !isUnreachable }
   /// While its path is relayed.
   var directPathDueAt: UInt64 = 0
 

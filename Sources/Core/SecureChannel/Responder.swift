@@ -7,7 +7,7 @@ extension Channel {
   /// A HELLO of one key is looked at so often at most.
   private static let helloInterval = Nanoseconds.milliseconds(20)
 
-  private typealias Sender = (peer: Int, bootID: UInt64, knowsTraversal: Bool)
+  private typealias Sender = (peer: Int, bootID: UInt64, highestVersion: UInt16)
 
   private struct HelloParts {
     var senderIndex: UInt32
@@ -166,7 +166,7 @@ extension Channel {
       }
       guard let peer = peer(making: certificate.hostID, now: now) else { return nil }
       admit(certificate, peer, payload.label, handshake, now: now)
-      return (peer, payload.bootID, payload.highestVersion >= MessageType.traversalVersion)
+      return (peer, payload.bootID, payload.highestVersion)
     }
   }
 
@@ -201,7 +201,6 @@ extension Channel {
     session.receiveKey = keys.initiatorToResponder
     session.exporter = keys.exporter
     session.bootID = sender.bootID
-    session.knowsTraversal = sender.knowsTraversal
     session.createdAt = now.monotonic
     session.origin = from
     if let replaced = peers[sender.peer].next { sessions.remove(replaced) }
@@ -228,7 +227,7 @@ extension Channel {
         var body = Writer(payload)
         ResponsePayload(
           bootID: bootID, certificateSerial: UInt32(truncatingIfNeeded: certificate.serial),
-          knowsTraversal: sender.knowsTraversal
+          offeredVersion: sender.highestVersion
         ).write(into: &body)
         return (try? handshake.write(payload: body.written, into: &writer)) != nil
       }

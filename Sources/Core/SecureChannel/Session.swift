@@ -62,7 +62,6 @@ struct Session {
   var exporter: Secret?
   /// The peer's life.
   var bootID: UInt64 = 0
-  var knowsTraversal: Bool = false
   /// Where the HELLO came from, or went to.
   var origin = Endpoint(high: 0, low: 0, port: 0)
 

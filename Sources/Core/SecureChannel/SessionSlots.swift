@@ -66,7 +66,6 @@ extension Channel {
     _ slot: Int, of peer: Int, at endpoint: Endpoint, now: Now, into effects: inout ChannelEffects
   ) {
     followLife(of: peer, by: slot, from: endpoint, now: now, into: &effects)
-    peers[peer].knowsTraversal = sessions[slot].knowsTraversal
     // Whoever answers is there: what failed while he was away says nothing any more.
     peers[peer].linkFailures = 0
     peers[peer].linkRetryAt = 0

@@ -106,7 +106,7 @@ extension Channel {
   }
 
   private func acceptance(of id: StreamID, _ peer: Int) -> StreamControlFrame {
-    .accept(id, isReachable: !peers[peer].knowsTraversal || mayBeReached(by: peer))
+    .accept(id, isReachable: mayBeReached(by: peer))
   }
 
   private mutating func answer(

@@ -5,7 +5,7 @@ package import Wire
 package struct MapSize: Hashable, Sendable, CustomStringConvertible {
   /// Cells of one map, whatever its shape. The client's packets have 10 bits for a coordinate.
   package static let cellLimit: Int = 1_024 * 1_024
-  /// Stock rAthena's MAX_MAP_SIZE, and the most that releases up to 0.2.0 read.
+  /// Stock rAthena's MAX_MAP_SIZE.
   private static let stockCellLimit: Int = 512 * 512
 
   package let width: UInt16
@@ -22,7 +22,7 @@ package struct MapSize: Hashable, Sendable, CustomStringConvertible {
 
   package var cells: Int { Int(width) * Int(height) }
   package var isLarge: Bool { cells > MapSize.stockCellLimit }
-  /// Bytes of the compressed cells. Older releases read 64,000, and the largest stock map has 12,990.
+  /// Bytes of the compressed cells. The largest stock map has 12,990.
   package var streamLimit: Int { isLarge ? MapObject.streamLimit : 64_000 }
   package var description: String { "\(width) x \(height)" }
 }

@@ -174,7 +174,6 @@ package struct World: Hashable, Sendable {
 
   package func cells(of shard: WorldShard) -> Int { shard.maps.reduce(0) { $0 + maps[$1].size.cells } }
 
-  /// Releases up to 0.2.0 cannot read a world that has one.
   package var largeMaps: [MapName] { maps.filter(\.size.isLarge).map(\.name) }
 
   /// Where the document's time of use stands.

@@ -34,17 +34,6 @@ extension World {
     return treeNeeds2 || catalogue != nil || shards.contains(where: \.needsOperatorDatabase) ? 2 : 1
   }
 
-  /// This world without the fields that format 1 lacks.
-  package var inFormat1: World {
-    var world = self
-    world.tree = tree.map { WorldTree(listing: $0.listing, charStatusSize: $0.charStatusSize) }
-    world.shards = shards.map { WorldShard(name: $0.name, maps: $0.maps) }
-    world.catalogue = nil
-    world.callSites = []
-    world.permits = nil
-    return world
-  }
-
   package var encodedSize: Int {
     var size = 52 + 30 + 1 + voters.count * 16 + 1
     if let tree {

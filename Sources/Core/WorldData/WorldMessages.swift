@@ -80,7 +80,7 @@ extension WorldMark {
 /// (varint), object}}, indices ascending.
 package struct ObjectBatch: Sendable {
   package static let sizeLimit: Int = 256 << 10
-  /// The most that older releases accept. Only the object of a large map can exceed it, and then travels alone.
+  /// Only the object of a large map can exceed it, and then travels alone.
   private static let fillLimit: Int = 64 << 10
   private static let overhead = 40 + 1
 

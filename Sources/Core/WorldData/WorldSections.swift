@@ -1,6 +1,6 @@
 import Wire
 
-// Released nodes refuse a world with a new field, but ignore the exact listing of a tree that has rules. So newer
+// Format 2 has no fields for call sites and permits, and a tree that has rules needs no exact listing. So these
 // sections travel in that listing, as the paths "SECTION/NUMBER/BASE64URL".
 extension World {
   private static let bytesPerPath: Int = 180

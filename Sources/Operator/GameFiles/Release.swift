@@ -46,9 +46,8 @@ package struct Release: Hashable, Sendable {
   /// The names of the databases that read the other files.
   package var reloadedDatabases: [String] { ReloadableDatabase.names(reading: reloads) }
 
-  /// Turns `base` into its stored form, and back. Up to version 0.3.0, a node takes every path in `reloads` for a
-  /// script. Such a node, or any that assigns the paths to other databases, finds a base that no map-server has, and
-  /// replaces its map-servers.
+  /// Turns `base` into its stored form, and back. A node that assigns the paths in `reloads` to other databases finds a
+  /// base that no map-server has, and replaces its map-servers.
   private func masked(_ digest: Digest) -> Digest {
     let lines: [String] = reloads.compactMap { path in ReloadableDatabase(path: path).map { "\($0.rawValue) \(path)\n" }
     }

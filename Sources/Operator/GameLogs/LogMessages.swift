@@ -2,15 +2,6 @@ package import Database
 import Hashing
 package import Wire
 
-/// A host sends the format of the last receipt, and begins with the one that every bridge reads.
-package enum LogFormat: UInt8, Sendable {
-  case threeTables = 1
-  /// Also has `LogRow.exact`.
-  case allTables
-
-  package var tables: [LogTable] { self == .allTables ? LogTable.allCases : [.picklog, .zenylog, .atcommandlog] }
-}
-
 /// One row of a host's log table.
 package struct LogRow: Hashable, Sendable {
   static let digestSize: Int = 16
@@ -54,8 +45,6 @@ package struct LogUpload: Hashable, Sendable {
   package static let sizeLimit: Int = 128 << 10
   /// Of each table.
   package static let rowLimit: Int = 500
-  /// As a reason, this asks for the newer format. Older bridges ignore it.
-  static let formatOffer: String = "all tables"
 
   package enum State: UInt8, Sendable {
     case forwarding
@@ -66,7 +55,6 @@ package struct LogUpload: Hashable, Sendable {
     case failed
   }
 
-  package var format: LogFormat = .threeTables
   package var state: State
   /// Why the state is `off` or `failed`.
   package var reason: String
@@ -84,20 +72,24 @@ package struct LogUpload: Hashable, Sendable {
   /// - Parameter readsRows: false leaves the rows unread and unchecked.
   package init(_ bytes: [UInt8], readsRows: Bool = true) throws(WireError) {
     guard bytes.count <= LogUpload.sizeLimit else { throw .tooLarge }
-    self = try decode(bytes) { format, reader throws(WireError) in
+    self = try decode(bytes) { isShort, reader throws(WireError) in
       guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
       var upload = LogUpload(state, reason: try reader.text(atMost: reasonLimit))
       (upload.session, upload.waitingRows, upload.lagSeconds) = try (reader.u64(), reader.varint(), reader.varint())
-      upload.format = format
-      if format == .allTables { upload.codePage = try reader.codePage() }
+      if isShort {
+        // The row counts of three tables.
+        guard try reader.take(3).allSatisfy({ $0 == 0 }) else { throw .invalid }
+        return upload
+      }
+      upload.codePage = try reader.codePage()
       if !readsRows { _ = try reader.take(reader.remaining) }
-      for table in format.tables where readsRows {
+      for table in LogTable.allCases where readsRows {
         for _ in 0..<(try reader.count(atMost: LogUpload.rowLimit)) {
           var row = try LogRow(
             id: reader.varint(), localTime: reader.text(atMost: 32), unixTime: reader.u32(), values: [])
           guard row.id > upload.rows[table]?.last?.id ?? 0 else { throw .invalid }
           for column in table.columns { row.values.append(try reader.text(atMost: 4 * column.readLimit)) }
-          for name in format == .allTables ? try reader.columnNames(atMost: 2 * LogLayout.extraLimit) : [] {
+          for name in try reader.columnNames(atMost: 2 * LogLayout.extraLimit) {
             row.exact[name] = try reader.sizedBytes(atMost: Cell.sizeLimit)
           }
           upload.rows[table, default: []].append(row)
@@ -109,21 +101,20 @@ package struct LogUpload: Hashable, Sendable {
 
   package var bytes: [UInt8] {
     written(rows.values.joined().reduce(reasonLimit + 128) { $0 + $1.size }) { writer in
-      writer.u8(format.rawValue)
+      writer.u8(format)
       writer.u8(state.rawValue)
       writer.reason(reason)
       writer.u64(session)
       writer.varint(waitingRows)
       writer.varint(lagSeconds)
-      if format == .allTables { writer.text(codePage.rawValue) }
-      for table in format.tables {
+      writer.text(codePage.rawValue)
+      for table in LogTable.allCases {
         writer.varint(UInt64(rows[table]?.count ?? 0))
         for row in rows[table] ?? [] {
           writer.varint(row.id)
           writer.text(row.localTime)
           writer.u32(row.unixTime)
           for value in row.values { writer.text(value) }
-          guard format == .allTables else { continue }
           writer.columnNames(Array(row.exact.keys))
           for value in row.exact.values { writer.sizedBytes(value) }
         }
@@ -158,7 +149,6 @@ package struct LogReceipt: Hashable, Sendable {
     package init() {}
   }
 
-  package var format: LogFormat = .threeTables
   package var state: State
   /// While collecting: why one table's rows were not stored.
   package var reason: String
@@ -169,16 +159,16 @@ package struct LogReceipt: Hashable, Sendable {
   package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try decode(bytes) { format, reader throws(WireError) in
-      guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
+    self = try decode(bytes) { isShort, reader throws(WireError) in
+      guard let state = State(rawValue: try reader.u8()), !isShort || state != .collecting else { throw .invalid }
       var receipt = LogReceipt(state, reason: try reader.text(atMost: reasonLimit))
-      (receipt.format, receipt.session) = (format, try reader.u64())
-      for table in format.tables where state == .collecting {
+      receipt.session = try reader.u64()
+      for table in LogTable.allCases where state == .collecting {
         var position = Position()
         (position.id, position.digest) = try (reader.varint(), reader.text(atMost: 2 * LogRow.digestSize))
         (position.stored, position.rejected) = try (reader.varint(), reader.varint())
         (position.altered, position.allowance) = try (reader.varint(), reader.varint())
-        if format == .allTables { position.extras = try reader.columnNames(atMost: LogLayout.extraLimit) }
+        position.extras = try reader.columnNames(atMost: LogLayout.extraLimit)
         receipt.positions[table] = position
       }
       return receipt
@@ -187,16 +177,16 @@ package struct LogReceipt: Hashable, Sendable {
 
   package var bytes: [UInt8] {
     written(positions.values.flatMap(\.extras).reduce(reasonLimit + 1_024) { $0 + 2 + $1.utf8.count }) { writer in
-      writer.u8(format.rawValue)
+      writer.u8(format)
       writer.u8(state.rawValue)
       writer.reason(reason)
       writer.u64(session)
-      for table in format.tables where state == .collecting {
+      for table in LogTable.allCases where state == .collecting {
         let position = positions[table] ?? Position()
         writer.varint(position.id)
         writer.text(position.digest)
         for count in [position.stored, position.rejected, position.altered, position.allowance] { writer.varint(count) }
-        if format == .allTables { writer.columnNames(position.extras) }
+        writer.columnNames(position.extras)
       }
     }
   }
@@ -204,13 +194,17 @@ package struct LogReceipt: Hashable, Sendable {
 
 /// In bytes.
 private let reasonLimit: Int = 1_200
+private let format: UInt8 = 2
+/// A node of 0.4.0 uses it for messages without rows or positions, such as its first upload.
+private let shortFormat: UInt8 = 1
 
 private func decode<Message>(
-  _ bytes: [UInt8], _ body: (LogFormat, inout Reader) throws(WireError) -> Message
+  _ bytes: [UInt8], _ body: (_ isShort: Bool, inout Reader) throws(WireError) -> Message
 ) throws(WireError) -> Message {
   try readAll(bytes) { reader throws(WireError) in
-    guard let format = LogFormat(rawValue: try reader.u8()) else { throw .invalid }
-    return try body(format, &reader)
+    let found: UInt8 = try reader.u8()
+    guard found == format || found == shortFormat else { throw .invalid }
+    return try body(found == shortFormat, &reader)
   }
 }
 

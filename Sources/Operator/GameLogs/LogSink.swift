@@ -33,7 +33,6 @@ package final class LogSink {
       open?.connection.forgetLayouts()
     }
     var receipt = LogReceipt(.collecting)
-    receipt.format = upload.reason == LogUpload.formatOffer ? .allTables : upload.format
     let isIdle = upload.rows.isEmpty && upload.waitingRows == 0 && upload.session == open?.session
     do throws(DatabaseFailure) {
       if !isIdle || positions[host] == nil || now &- usedAt >= LogSink.quietTime {
@@ -104,7 +103,7 @@ package final class LogSink {
     return problem
   }
 
-  /// Fails if the table is missing, or the user lacks a privilege that version 0.1.0 did not need.
+  /// Fails if the table is missing, or the user lacks a privilege for it.
   private func prepare(_ table: LogTable, _ connection: LogConnection) throws(DatabaseFailure) {
     guard connection.tables.contains(table) else {
       needsConnection = true

@@ -38,22 +38,20 @@ package final class LogSource {
       (connection, connectedAt) = (opened, now)
       return upload
     } catch {
-      // The answer has the older format, in which no rows should follow.
-      horizons = [:]
       return LogUpload(.failed, reason: error.description)
     }
   }
 
   private func read(_ connection: LogConnection, sendsRows: Bool, now: UInt64) throws(DatabaseFailure) -> LogUpload {
-    var upload = LogUpload(.forwarding, reason: LogUpload.formatOffer)
+    var upload = LogUpload(.forwarding)
     guard let receipt = lastReceipt else { return upload }
     if sendsRows {
       isShared = try isOperators(connection, session: receipt.session)
-      (upload.session, upload.format, upload.codePage) = (receipt.session, receipt.format, connection.codePage)
+      (upload.session, upload.codePage) = (receipt.session, connection.codePage)
     }
     if isShared { upload.state = .shared }
     var ready: [(table: LogTable, rows: [LogRow])] = []
-    for table in receipt.format.tables where !isShared && connection.tables.contains(table) {
+    for table in LogTable.allCases where !isShared && connection.tables.contains(table) {
       let (position, holder) = (receipt.positions[table] ?? LogReceipt.Position(), connection.holder(of: table))
       if table == .guildStorage,
         try holder.database.integer("SELECT IS_USED_LOCK(\(holder.gameLock(receipt.session)))") != 0

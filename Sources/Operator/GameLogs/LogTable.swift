@@ -5,7 +5,7 @@ package enum LogTable: String, CaseIterable, Sendable {
   case guildStorage = "guild_storage_log"
 
   /// A database may lack the others.
-  var isRequired: Bool { LogFormat.threeTables.tables.contains(self) }
+  var isRequired: Bool { [.picklog, .zenylog, .atcommandlog].contains(self) }
 
   /// The key of rAthena's configuration that can rename the table.
   package var setting: String {

@@ -35,7 +35,7 @@ package struct DrillAnswers {
   }
 
   private var waiting: Set<UInt32>
-  /// Doors of older releases never report, so the drill does not wait for their players.
+  /// Doors without the role `host` cannot report, so the drill does not wait for their players.
   private var reportingDoors: Set<HostID> = []
   private var seconds: [Double] = []
 

@@ -3,7 +3,7 @@ package import Control
 /// A host's reports until the bridge has them. A crash never waits behind text.
 package struct UploadQueue {
   package static let (lineLimit, eventLimit, crashLimit): (Int, Int, Int) = (2_000, 500, 20)
-  /// In ticks. An older bridge never answers.
+  /// In ticks.
   private static let pauses: ClosedRange<Int> = 2...30
   /// More than the JSON around a line or an event.
   private static let overhead: Int = 400

@@ -18,7 +18,6 @@ enum GameLogsFuzz {
     var answer = VariableAnswer(.more, problem: "é")
     answer.buckets[5] = bucket.encoded.bytes
     var (newer, receipt, report, changes) = (upload, LogReceipt(.collecting), ShopReport(), ShopChanges(step: 1))
-    (newer.format, receipt.format) = (.allTables, .allTables)
     newer.rows[.chatlog]?[0].exact["message"] = [0xb0, 0xa1]
     receipt.positions[.cashlog, default: LogReceipt.Position()].extras = ["itemid"]
     let shop: [UInt8] = [3, 0x67, 0x62, 0x6b, 1, 1, 0x78, 1, 2, 0x31, 1, 1, 0x79, 2, 0, 1]

@@ -65,7 +65,7 @@ extension Channel {
     reachability.expire(at: now.monotonic)
     for side in [Reachability.Side.internet, .local] where reachability.wantsCheck(from: side, at: now.monotonic) {
       let witnesses = peers.indices.filter { peer in
-        guard peers[peer].isUp, peers[peer].knowsTraversal, let path = peers[peer].path else { return false }
+        guard peers[peer].isUp, let path = peers[peer].path else { return false }
         return !path.isRelayed && Reachability.Side(path) == side
       }
       guard !witnesses.isEmpty else { continue }

@@ -30,7 +30,7 @@ extension Channel {
 
   /// Tunnels are not nested.
   private func relayLink(to peer: Int) -> Stream? {
-    guard peers.indices.contains(peer), peers[peer].knowsTraversal, let link = peers[peer].link,
+    guard peers.indices.contains(peer), let link = peers[peer].link,
       link.link?.isUp == true, let connection = link.connection, tunnels.key(of: connection) == nil
     else { return nil }
     return link

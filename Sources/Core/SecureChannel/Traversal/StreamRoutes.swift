@@ -6,10 +6,6 @@ extension Channel {
   mutating func route(_ stream: Stream, isAcceptorReachable: Bool, now: Now, into effects: inout ChannelEffects) {
     stream.phase = .connecting
     stream.progressAt = now.monotonic
-    guard peers[stream.peer].knowsTraversal else {
-      if !dial(stream, into: &effects) { fail(stream, .refused, now: now, into: &effects) }
-      return
-    }
     if !isAcceptorReachable { peers[stream.peer].isUnreachable = true }
     stream.plan = RoutePlan(
       isOpenerReachable: mayBeReached(by: stream.peer), isAcceptorReachable: isAcceptorReachable,

@@ -75,7 +75,7 @@ package struct NetworkEvidence: Equatable {
   package var advertised: Endpoint?
   /// `network.advertise` is set, so the operator expects that peers get in.
   package var expectsForwarding: Bool = false
-  /// What peers found when they dialled back. Nil until one has; older hosts cannot.
+  /// What peers found when they dialled back. Nil until one has.
   package var isReachable: Bool?
   /// Names of the linked hosts that can relay for this one.
   package var relays: [String] = []

@@ -41,7 +41,7 @@ struct LogProgress {
   private func state(at now: Timestamp) -> (GameLogsReply.State, reason: String?) {
     guard let upload, let uploadedAt, now.seconds(since: uploadedAt) < 3 * Double(LogUploader.longestPauseSeconds)
     else {
-      return (.silent, "no recent report; the host is down, has just started or runs an older version")
+      return (.silent, "no recent report; the host is down or has just started")
     }
     if upload.state == .off { return (.off, upload.reason) }
     if let receipt, receipt.state == .off { return (.off, receipt.reason) }

@@ -64,7 +64,7 @@ final class LogUploader {
     pause(LogUploader.receiptLimitSeconds)
     guard !send(upload.bytes) else { return }
     unanswered = nil
-    progress.note(LogReceipt(.failed, reason: "the bridge is unreachable or busy, or runs an older version"))
+    progress.note(LogReceipt(.failed, reason: "the bridge is unreachable or busy"))
     pause(LogUploader.idlePauseSeconds)
   }
 

@@ -2,7 +2,7 @@ package import Wire
 
 /// Decides when the serving bridge repeats home's settings to a host.
 ///
-/// Nothing is acknowledged, so older hosts and doors that may not send requests need no new message. A host ignores the
+/// Nothing is acknowledged, because a door may not send requests. A host ignores the
 /// bridge until it knows which one serves, so the first repeats come quickly.
 package struct HomeRepeater {
   private static let pauses: ClosedRange<UInt64> = Nanoseconds.milliseconds(500)...Nanoseconds.seconds(60)

@@ -20,7 +20,7 @@ package struct ReloadPlan: Sendable {
 
 /// Keeps track of the editions that running map-servers reach by reloading files instead of being replaced.
 struct ScriptReloads {
-  /// The extension of version 0.1.0 never answers, and up to 0.3.0 it does not answer a request with databases.
+  /// A request or its answer can be lost with the link.
   static let answerTime: UInt64 = Nanoseconds.seconds(10)
   /// Added once the extension has begun with databases. A map-server that hangs is killed much earlier, so this only
   /// ends the wait for an answer that was lost with its link.

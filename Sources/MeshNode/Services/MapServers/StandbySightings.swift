@@ -7,7 +7,7 @@ package struct StandbySightings {
   package static let patience: UInt64 = Nanoseconds.seconds(300)
 
   private var ready: Set<ShardID> = []
-  /// A standby counts as coming until its host says otherwise, because hosts of 0.3.0 never answer.
+  /// A standby counts as coming until its host says otherwise, because an answer can be late or lost.
   private var sightings: [ShardID: [HostID: (at: UInt64, isComing: Bool)]] = [:]
 
   package init() {}

@@ -21,7 +21,7 @@ final class CensusService: Service {
 
   init(_ shell: Shell) { self.shell = shell }
 
-  /// Nil while no bridge reports, for example one of an earlier release.
+  /// Nil while no bridge reports.
   func entry(of shard: ShardID) -> ShardCensus.Entry? { loop.now.monotonic < validUntil ? entries[shard] : nil }
 
   func tick(_ count: UInt64) {

@@ -1,6 +1,5 @@
 import Control
 import EventLoop
-import Gossip
 import Hashing
 import MapShard
 import NodeCore
@@ -38,8 +37,6 @@ final class WorldService: Service {
       // `deploy` gives up on a world that waits, but this one's files are on their way.
       if deploy.isCopying, !reply.versions.isEmpty { reply.versions[0].waits = nil }
       if reply.active == nil { reply.suggestedVoters = voters.suggestedVoters }
-      let outdated = hosts(unableToRead: shell.worlds.store.newest?.world)
-      reply.outdatedHosts = outdated.isEmpty ? nil : outdated
       return .line(reply.line())
     case .document(let version):
       guard let document = shell.worlds.store[version: version] else {
@@ -67,32 +64,8 @@ final class WorldService: Service {
 
   private var busy: Fault { Fault(.badRequest, ["reason": "this node is busy with other worlds; ask again"]) }
 
-  /// Among the hosts with a current load report.
-  private func hosts(unableToRead world: World?) -> [String] {
-    guard let world else { return [] }
-    var needed: LoadRecord.Flags = []
-    if world.format > 1 { needed.insert(.readsWorldFormat2) }
-    if !world.largeMaps.isEmpty { needed.insert(.readsLargeMaps) }
-    return memberViews.compactMap { member in
-      guard member.status == .alive || member.status == .suspect, let load = member.load,
-        !load.flags.isSuperset(of: needed)
-      else { return nil }
-      return hostName(member.host).name ?? member.host.description
-    }
-  }
-
   private func prepare(_ bundle: WorldBundle, for connection: ControlConnection) {
     let version = bundle.document.mark.version
-    let world = bundle.document.world
-    // Such a host would stay on the previous world and penalise the peers that offer this one.
-    let outdated = hosts(unableToRead: world)
-    guard outdated.isEmpty else {
-      let fault =
-        world.largeMaps.isEmpty
-        ? Fault.worldFormat(world.format, version: version, hosts: outdated)
-        : Fault.largeMaps(world.largeMaps.map(\.text), version: version, hosts: outdated)
-      return connection.send(fault.line())
-    }
     let asked = askWorlds(.prepare(bundle.document.bytes)) { [weak self] reply in
       guard let self else { return }
       guard case .prepared = reply else { return self.send(reply, version: version, to: connection) }

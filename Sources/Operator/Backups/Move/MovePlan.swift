@@ -162,7 +162,7 @@ struct MovePlan {
     for name in ReplicaServer.copiedVariables {
       var value = try session.value("SELECT @@GLOBAL.\(name.trimmingPrefix("default_"))")
       if name == "sql_mode" { value = MovePlan.portable(sqlMode: value) }
-      // Hosts of 0.3.0 refuse a charter with this option.
+      // Empty is the default.
       if name == "init_connect", value.isEmpty { continue }
       // The new server gets the game's zone instead of the system's.
       if name != "default_time_zone" || value != "SYSTEM" { survey.serverOptions.append("--\(name)=\(value)") }

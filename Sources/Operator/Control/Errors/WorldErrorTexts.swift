@@ -1,23 +1,3 @@
-extension Fault {
-  /// Refuses a world that running hosts cannot read.
-  package static func worldFormat(_ format: Int, version: UInt64, hosts: [String]) -> Fault {
-    Fault(
-      .worldRefused,
-      ["version": "\(version)", "reason": "\(Plural.of(hosts.count, "host")) cannot read world format \(format)"],
-      evidence: hosts.prefix(20).map { "\($0) runs an older mesh-node" },
-      notes: ["Upgrade or stop these hosts, or build the world with `mesh-ctl world build --world-format 1`."])
-  }
-
-  /// Refuses a world with maps that are too large for running hosts.
-  package static func largeMaps(_ maps: [String], version: UInt64, hosts: [String]) -> Fault {
-    let reason = "\(Plural.of(hosts.count, "host")) cannot read maps above 512 x 512 cells"
-    return Fault(
-      .worldRefused, ["version": "\(version)", "reason": reason],
-      evidence: hosts.prefix(20).map { "\($0) runs an older mesh-node" },
-      notes: ["Upgrade or stop these hosts, or leave out these maps: \(maps.joined(separator: ", "))"])
-  }
-}
-
 /// Worlds: building, signing, publishing, activating.
 extension ErrorCode {
   static let worldErrors: [ErrorCode] = [

@@ -40,16 +40,8 @@ package struct WorldScreen {
       text += "build: \(build.printable(limit: 200))\n"
     }
     for (title, value) in reply.catalogue?.rows ?? [] { text += "\(title): \(value)\n" }
-    if let warning = WorldScreen.outdatedHosts(reply) { text += warning + "\n" }
     if !reply.versions.isEmpty { text += "\n" + history(reply) }
     return text + "\nas a voter this node is \(reply.voter.printable(limit: 40))\n" + (reply.catalogue?.fileList ?? "")
-  }
-
-  package static func outdatedHosts(_ reply: WorldReply) -> String? {
-    reply.outdatedHosts.map {
-      "warning: upgrade mesh-node on the hosts that cannot read the newest world: "
-        + $0.joined(separator: ", ").printable(limit: 400)
-    }
   }
 
   package func history(_ reply: WorldReply) -> String {

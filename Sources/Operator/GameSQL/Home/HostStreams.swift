@@ -8,7 +8,6 @@ final class HostStreams {
     var stream: ReliableStream
     var heardAt: UInt64 = 0
     var wantsCopies: Bool = false
-    var isOlder: Bool = false
     var hasStopped: Bool = false
     /// Requests whose verdict is due, by the number of the check.
     var unchecked: [UInt64: HomeRequest] = [:]
@@ -32,9 +31,9 @@ final class HostStreams {
 
   init(_ machine: any SQLMachine, _ scheduler: TurnScheduler) { (self.machine, self.scheduler) = (machine, scheduler) }
 
-  /// Whether no host that could confirm it has a statement or an answer on its way.
+  /// Whether no host has a statement or an answer on its way.
   var haveStopped: Bool {
-    peers.values.allSatisfy { $0.stream.peer == 0 || ($0.hasStopped || $0.isOlder) && $0.unchecked.isEmpty }
+    peers.values.allSatisfy { $0.stream.peer == 0 || $0.hasStopped && $0.unchecked.isEmpty }
   }
 
   func admit(_ new: Admission) {
@@ -59,7 +58,7 @@ final class HostStreams {
     let peer = peer(id, sender: packet.sender, isTrusted: isTrusted)
     (peer.heardAt, peer.host.isSuspect) = (machine.now, false)
     let isCurrent = packet.receiver == peer.stream.own
-    (peer.isOlder, peer.hasStopped) = (!packet.readsMarks, isCurrent && packet.admission == .closed)
+    peer.hasStopped = isCurrent && packet.admission == .closed
     if packet.wantsCopies, isTrusted { peer.wantsCopies = true }
     do throws(WireError) {
       for message in isCurrent ? try peer.stream.receive(packet) : [] { handle(try ToHome(message), of: peer, id) }

@@ -13,8 +13,6 @@ package struct StreamPacket: Equatable {
   package var stamp: UInt64 = 0
   /// The receiver is to continue from `acknowledged`.
   package var hasGap: Bool = false
-  /// False from an older sender, which cannot read a `RunMark` and ignores `admission`.
-  package var readsMarks: Bool = true
   /// A host answers `closed` in kind once it has no open turn and no open statement.
   package var admission: Admission = .open
   /// The sender may become home, and asks for each `ReceiptCopy`.
@@ -29,7 +27,7 @@ package struct StreamPacket: Equatable {
       (packet.sender, packet.receiver, packet.offset) = try (reader.u64(), reader.u64(), reader.u64())
       (packet.acknowledged, packet.stamp) = try (reader.u64(), reader.u64())
       let flags = try reader.flags()
-      (packet.hasGap, packet.readsMarks, packet.payload) = (flags[0], flags[1], try reader.restAsBytes())
+      (packet.hasGap, packet.payload) = (flags[0], try reader.restAsBytes())
       packet.admission = flags[3] ? .closed : flags[2] ? .blockingOnly : .open
       packet.wantsCopies = flags[4]
       return packet
@@ -39,7 +37,8 @@ package struct StreamPacket: Equatable {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     bytes.put(sender, receiver, offset, acknowledged, stamp)
-    bytes.put(flags: hasGap, readsMarks, admission == .blockingOnly, admission == .closed, wantsCopies)
+    // Without the second flag, a node of 0.4.0 sends no `RunMark` and awaits no answer to `closed`.
+    bytes.put(flags: hasGap, true, admission == .blockingOnly, admission == .closed, wantsCopies)
     return bytes + payload
   }
 }

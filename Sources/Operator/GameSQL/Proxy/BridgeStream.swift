@@ -12,7 +12,6 @@ final class BridgeStream {
   /// Nothing that was sent before will be answered.
   var broke: () -> Void = {}
   private(set) var hasAnswered: Bool = false
-  private(set) var readsMarks: Bool = false
   private(set) var admission: Admission = .open
   private unowned let machine: any SQLMachine
   private var stream: ReliableStream
@@ -25,7 +24,7 @@ final class BridgeStream {
     ReliableStream(own: machine.randomNumber(), peer: 0, messageLimit: SQLResult.sizeLimit + (1 << 20))
   }
 
-  /// Never true with a bridge that is older, or that has no access to the operator's database.
+  /// Never true with a bridge that has no access to the operator's database.
   var isUp: Bool { stream.peer != 0 && machine.now - heardAt < BridgeStream.quietLimit }
   var isDistant: Bool { roundTrips.min() ?? .max > BridgeStream.nearRoundTrip }
 
@@ -56,7 +55,7 @@ final class BridgeStream {
     guard packet.sender == stream.peer, let messages = try? stream.receive(packet),
       let answers = try? messages.compactMap(read)
     else { return reset() }
-    (heardAt, hasAnswered, readsMarks) = (machine.now, true, packet.readsMarks)
+    (heardAt, hasAnswered) = (machine.now, true)
     admission = packet.admission
     if admission != .closed { stream.admission = .open }
     if packet.stamp != 0 { roundTrips = roundTrips.suffix(29) + [heardAt &- packet.stamp] }

@@ -17,7 +17,7 @@ final class HomeClient {
     var route: Route?
   }
 
-  static let noRoute: String = "no bridge with the operator's database answers; home is down or has an older version"
+  static let noRoute: String = "no bridge with the operator's database answers; home may be down"
 
   /// The tree names a database on another machine. That counts as the operator's until a bridge offers its own.
   var hasRemoteDatabase: Bool = false
@@ -110,7 +110,7 @@ final class HomeClient {
     guard let best = route else { return unsent.removeAll { calls[$0] == nil } }
     let requests = unsent.compactMap { calls[$0]?.request }
     unsent = []
-    for var request in requests {
+    for request in requests {
       guard isAdmitted(request) else {
         unsent.append(request.id)
         continue
@@ -119,7 +119,6 @@ final class HomeClient {
       calls[request.id]?.route = route
       // A last statement cannot be cancelled, so a final write lands even if its script has stopped waiting.
       turnRoutes[request.turn] = request.isLast ? nil : route
-      if route == .bridge, !bridge.readsMarks { request.mark = nil }
       send(.run(request), by: route)
     }
   }

@@ -101,7 +101,7 @@ struct SetupCommand: ParsableCommand {
   }
 
   private func wishes(_ console: Console) -> HomeSetup.Wishes {
-    // Scripts for earlier releases expect a first host named `home`.
+    // The manual promises the name `home` to scripts.
     let hostName: String = name?.text ?? (order.yes ? "home" : "host1")
     let asks: Bool = console.mayAsk && !order.yes && !order.dryRun
     return HomeSetup.Wishes(

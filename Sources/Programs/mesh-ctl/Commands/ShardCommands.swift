@@ -94,12 +94,7 @@ struct MapCommand: ParsableCommand {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
         var reply: PlacementReply = try console.connect().ask(.shards(.explain(map: map)))
-        do throws(Fault) {
-          reply.mapState = try console.connect().ask(.shards(.mapState(map: map))) as MapStateReply
-        } catch {
-          // A node of an earlier release does not know the request.
-          guard error.code == ErrorCode.badRequest.rawValue else { throw error }
-        }
+        reply.mapState = try console.connect().ask(.shards(.mapState(map: map))) as MapStateReply
         let screen = PlacementScreen(for: console.terminal)
         console.show(
           reply, text: screen.facts(reply), plain: PlacementScreen.plainFacts(reply), verdict: screen.verdict(reply))

@@ -13,22 +13,21 @@ struct DeployForecast {
   func cost(forcesReplacement: Bool, _ console: Console) throws(Fault) -> DeployCost {
     let bridge: BridgeReply = try console.connect().ask(.bridge(.status))
     let members: MembersReply = try console.connect().ask(.members)
-    // A node of version 0.1.0 does not know this request, and its extension reloads fewer kinds of scripts safely.
-    let game: DeployCostReply? = try? console.connect().ask(.service(DeployCostRequest()))
+    let game: DeployCostReply = try console.connect().ask(.service(DeployCostRequest()))
     let serving = bridge.servers.filter { $0.state == .serving }
     let hosts = Set(bridge.servers.map(\.host.id))
     let isMixed = members.members.contains { hosts.contains($0.id) && $0.version != ProductVersion.text }
     let reasons: [String?] = [
       obstacle, forcesReplacement ? "--replace is given" : nil,
-      game?.hostsWithoutExtension.first { host in serving.contains { $0.host.id == host.id } }
+      game.hostsWithoutExtension.first { host in serving.contains { $0.host.id == host.id } }
         .map { "\($0.shown) lacks the extension" },
-      game == nil || isMixed ? "the hosts run different versions of athena-mesh" : nil,
+      isMixed ? "the hosts run different versions of athena-mesh" : nil,
     ]
     var (method, reason): (DeployCost.Method, String) = (.reload, "all changes can be reloaded")
     if let first = reasons.compactMap(\.self).first { (method, reason) = (.replace, first.printable(limit: 400)) }
     if !changesGame { (method, reason) = (.keep, "their files stay the same") }
     return DeployCost(
-      method, reason: reason, mapServers: serving.count, players: bridge.players, isAtWar: game?.isAtWar)
+      method, reason: reason, mapServers: serving.count, players: bridge.players, isAtWar: game.isAtWar)
   }
 }
 

@@ -116,9 +116,9 @@ struct GameGuarantees {
 
   private func usesExtension() throws(Fault) -> Bool {
     if let program = deployedProgram, !ExtensionSources.isWrapper(program) { return try flaw(of: program) == nil }
-    // A node of version 0.1.0 does not know this request. Only the extension tells whether there is a war.
-    let game: DeployCostReply? = try? console.connect().ask(.service(DeployCostRequest()))
-    return game?.isAtWar != nil
+    // Only the extension tells whether there is a war.
+    let game: DeployCostReply = try console.connect().ask(.service(DeployCostRequest()))
+    return game.isAtWar != nil
   }
 
   private func extensionLost(_ reason: String, repair: String? = nil) -> Fault {

@@ -49,7 +49,7 @@ struct HomeEnabling: SetupPlan {
     conversion = isFirst ? HomeConversion(node, home, console, &obstacles) : nil
     // InnoDB needs more room than MyISAM, and a clone exists beside the files that it replaces.
     let bytes = isFirst ? 6 * (conversion?.survey.bytes ?? 0) : try 2 * home.folder.databaseSize()
-    HomeEnabling.checkMachines(others, space: bytes + (1 << 30), isFirst: isFirst, home.folder, peers, &obstacles)
+    HomeEnabling.checkMachines(others, space: bytes + (1 << 30), home.folder, peers, &obstacles)
     try obstacles.requireNone()
     self.others = others
     replaced = try peers.holders().map(\.certificate).filter { host in !others.contains { $0.hostID == host.hostID } }
@@ -92,17 +92,13 @@ struct HomeEnabling: SetupPlan {
   }
 
   private static func checkMachines(
-    _ others: [Certificate], space: UInt64, isFirst: Bool, _ folder: HomeFolder, _ peers: HomePeers,
+    _ others: [Certificate], space: UInt64, _ folder: HomeFolder, _ peers: HomePeers,
     _ obstacles: inout Obstacles
   ) {
     let own = ReplicaServer.survey(dataFolder: folder.dataFolder)
     var surveys = [("this machine", own)]
     for host in others {
-      obstacles.check { () throws(Fault) in
-        let survey = try peers.survey(host.shown)
-        surveys.append((host.name, survey))
-        if isFirst { try HomePeers.requireDatabaseOnlyMode(survey, of: host.name) }
-      }
+      obstacles.check { () throws(Fault) in surveys.append((host.name, try peers.survey(host.shown))) }
     }
     for (name, survey) in surveys {
       var problems = survey.problems.map { $0.printable(limit: 300) }

@@ -169,12 +169,6 @@ struct HomePeers {
     if let problem = reply.problems.first { throw blocked("\(host.shown) \(problem.printable(limit: 300))") }
   }
 
-  /// A node of release 0.2.0 replicates only while it can take over.
-  static func requireDatabaseOnlyMode(_ survey: HomeSurveyReply, of name: String) throws(Fault) {
-    guard survey.hasDatabaseOnlyMode != true else { return }
-    throw blocked("\(name) runs an older release", notes: ["Upgrade \(name) first."])
-  }
-
   /// Returns when the host's node runs with the offered charter of this stamp, or with none for nil.
   func awaitCharter(at host: HostName, stamp: UInt64?) throws(Fault) {
     console.say("waiting for the node of \(host.shown) ...")

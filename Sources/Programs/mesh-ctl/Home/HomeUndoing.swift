@@ -47,9 +47,7 @@ struct HomeUndoing: SetupPlan {
     var obstacles = Obstacles()
     obstacles.check { () throws(Fault) in try HomeUndoing.requirePrimary(node, console) }
     for (host, isAlive) in others where isAlive {
-      obstacles.check { () throws(Fault) in
-        try HomePeers.requireDatabaseOnlyMode(peers.survey(host.shown), of: host.name)
-      }
+      obstacles.check { () throws(Fault) in _ = try peers.survey(host.shown) }
     }
     let survey = obstacles.check { () throws(Fault) in try home.move.surveyReturn(from: server) }
     for fault in survey?.obstacles ?? [] { obstacles.add(fault) }

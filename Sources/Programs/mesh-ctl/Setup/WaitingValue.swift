@@ -20,8 +20,6 @@ struct WaitingValue {
         cure: "after these characters have logged in with enough room")
     } catch {
       if error.code == ErrorCode.noNode.rawValue { return nil }
-      // A node of an earlier release neither knows the request nor keeps anything.
-      if error.code == ErrorCode.badRequest.rawValue { return waiting }
       var fault = error
       fault.notes.append("The node may keep saves or items for players. --discard-waiting skips this check.")
       throw fault

@@ -89,13 +89,6 @@ struct WorldBuildCommand: ParsableCommand {
   var charStatusSize: UInt32 = 0
 
   @Option(
-    name: .long,
-    help: ArgumentHelp(
-      "The newest format to use. Format 1 is for meshes with older nodes; it omits the build profile, the game rules, "
-        + "instance maps, database placement and the client catalogue.", valueName: "1|2"))
-  var worldFormat: Int = World.newestFormat
-
-  @Option(
     name: [.short, .long], help: ArgumentHelp("The output file (default: NETWORK-VERSION.world).", valueName: "file"))
   var output: String?
 
@@ -103,10 +96,6 @@ struct WorldBuildCommand: ParsableCommand {
     guard !mapCache.isEmpty || rathena != nil else { throw ValidationError("give --rathena or --map-cache.") }
     guard previous != nil || !(regroup || newSalt) else {
       throw ValidationError("--regroup and --new-salt go with --previous.")
-    }
-    guard (1...World.newestFormat).contains(worldFormat) else { throw ValidationError("--world-format is 1 or 2.") }
-    guard worldFormat > 1 || !catalogueOptions.isGiven else {
-      throw ValidationError("--world-format 1 has no client files and no support contact.")
     }
     guard number != 0 else { throw ValidationError("--number begins with 1.") }
     guard voter.isEmpty || World.voterCounts.contains(voter.count) else { throw ValidationError("1, 3 or 5 --voter.") }
@@ -131,7 +120,7 @@ struct WorldBuildCommand: ParsableCommand {
     WorldRecipe(
       rathena: rathena, shards: shards?.rule, mapCache: mapCache, preRenewal: preRenewal, maps: maps, regroup: regroup,
       newSalt: newSalt, number: number, voters: voter.map(\.voter), charStatusSize: charStatusSize,
-      worldFormat: worldFormat, ignoresScriptSQL: scriptOptions.ignoreScriptSql, catalogueOptions: catalogueOptions,
+      ignoresScriptSQL: scriptOptions.ignoreScriptSql, catalogueOptions: catalogueOptions,
       approvedSQL: approvals.approveSql, revokedSQL: approvals.revokeSql)
   }
 

@@ -44,11 +44,6 @@ struct WorldPublishCommand: ParsableCommand {
       console.showIfSlow("publishing the world")
       let reply = try WorldPublishCommand.publish(file, console)
       let sentence = "version \(reply.version) is published; this host is \(reply.state.rawValue)\n"
-      if let after: WorldReply = try? console.connect().ask(.world(.show)),
-        let warning = WorldScreen.outdatedHosts(after)
-      {
-        console.say(warning)
-      }
       console.say("next: mesh-ctl world show")
       console.show(reply, text: sentence, plain: "\(reply.version)\t\(reply.state.rawValue)\n", verdict: sentence)
       return .ok
@@ -68,14 +63,6 @@ struct WorldPublishCommand: ParsableCommand {
         at: file)
     }
     let path = try PrivateFile.whole(file)
-    let before: WorldReply = try console.connect().ask(.world(.show))
-    let largeMaps: [String] = document.world.largeMaps.map(\.text)
-    guard largeMaps.isEmpty || before.readsLargeMaps == true else {
-      throw Fault.largeMaps(largeMaps, version: document.world.version, hosts: ["this host"])
-    }
-    guard document.world.format <= before.newestFormat ?? 1 else {
-      throw Fault.worldFormat(document.world.format, version: document.world.version, hosts: ["this host"])
-    }
     let client = try console.connect(timeout: max(WorldPublishCommand.shortestWait, console.options.timeout.duration))
     return try client.ask(.world(.publish(file: path)))
   }
@@ -132,7 +119,7 @@ struct WorldShowCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       guard let file else {
         var reply: WorldReply = try console.connect().ask(.world(.show))
-        if let active = reply.active, reply.newestFormat != nil {
+        if let active = reply.active {
           reply.catalogue = try console.storedWorld(active).catalogue?.summary(listsFiles: clientFiles)
         }
         let screen = WorldScreen(for: console.terminal)

@@ -20,7 +20,6 @@ struct WorldRecipe {
   var number: UInt64?
   var voters: [WorldVoter] = []
   var charStatusSize: UInt32 = 0
-  var worldFormat: Int = World.newestFormat
   var ignoresScriptSQL: Bool = false
   /// `nil` keeps the previous world's catalogue.
   var catalogueOptions: CatalogueOptions?
@@ -83,7 +82,7 @@ struct WorldRecipe {
       maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
       shards: shards)
     if rathena != nil { console.say("listing what each shard's scripts may do ...") }
-    try scripts?.complete(&world, listsCallSites: worldFormat > 1, marksDatabaseShards: !ignoresScriptSQL, saved: saved)
+    try scripts?.complete(&world, marksDatabaseShards: !ignoresScriptSQL, saved: saved)
     world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
       .subtracting(world.templates(revokedSQL))
     let report = scripts?.report(on: world)
@@ -92,23 +91,18 @@ struct WorldRecipe {
       // Hosts need not agree on a limit that no map reaches.
       world.tree?.profile?.layout[BuildProfile.mapSizeKey] = nil
     } else if before?.largeMaps.isEmpty != false {
-      console.say("note: maps above 512 x 512 cells need mesh-node and mesh-connect newer than release 0.2.0")
+      console.say("note: with maps above 512 x 512 cells, players who use mesh-connect need 0.3.0 or later")
     }
     world.catalogue = catalogue
     world.catalogue?.neighbours = scripts?.neighbours ?? [:]
-    if world.format > worldFormat {
-      console.say(
-        "note: format 1 omits the build profile, the game rules, instance maps, database placement and the client "
-          + "catalogue; doors use bridge.client_date")
-    }
-    return (worldFormat == 1 ? world.inFormat1 : world, objects, report)
+    return (world, objects, report)
   }
 
   private func published(_ files: WorldTree) -> WorldTree {
     var tree = files
     tree.charStatusSize = charStatusSize
-    // The exact listing hashes files with passwords, and only format 1 needs it.
-    if worldFormat > 1, let empty = TreeListing([]) { tree.listing = empty }
+    // The exact listing hashes files with passwords, and serves only to check a stored world of format 1.
+    if let empty = TreeListing([]) { tree.listing = empty }
     return tree
   }
 

@@ -112,12 +112,9 @@ struct WorldScripts {
   var neighbours: [MapName: Set<MapName>] { ties.neighbours }
 
   /// Records the instance maps, the permits, the call sites and the shards that have any.
-  func complete(_ world: inout World, listsCallSites: Bool, marksDatabaseShards: Bool, saved: AnalysisFolder)
-    throws(Fault)
-  {
+  func complete(_ world: inout World, marksDatabaseShards: Bool, saved: AnalysisFolder) throws(Fault) {
     world.tree?.instanceMaps = ties.instanceMaps
     world.tree?.facts = facts
-    guard listsCallSites else { return }
     if fileCount > 0, world.tree?.rules != nil {
       let shards: [ShardName: [MapName]] = Self.groups(of: world)
       let table: PermitTable = saved.withCache("permits") { (cache: AnalysisCache) -> PermitTable in

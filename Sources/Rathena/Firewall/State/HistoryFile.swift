@@ -8,7 +8,7 @@ import Wire
 /// | header | format 4, name 24 |
 /// | record | length 4, version 4, kind 1, time 8, host 8 (0: none), state's size 4, state in LZ4, checksum 8 |
 ///
-/// If the variables are known, the byte 1 and their log follow the state. Earlier releases ignore them.
+/// If the variables are known, the byte 1 and their log follow the state.
 package struct HistoryFile: Sendable {
   package struct Record: Sendable {
     package let number: UInt32

@@ -12,7 +12,7 @@ enum UnitFiles {
     var files: [String: [UInt8]] = [:]
     for header in sources.files.keys where header.hasPrefix(headerPrefix) && header.hasSuffix(".hpp") {
       let name = String(header.dropFirst(headerPrefix.count).dropLast(".hpp".count))
-      // An earlier release would remove the header, but not this file.
+      // Another text would make every installed extension outdated.
       let text: String = """
         \(mark) written by `mesh-ctl rathena write --extension`. Do not edit.
         #if __has_include(<custom/mesh/\(header)>)
