@@ -59,7 +59,7 @@ let folders: [String: [String]] = [
   ],
   "Tests/Support": [
     "MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames",
-    "SimKernel", "SimulatedInternet",
+    "SimKernel", "SimulatedInternet", "SeededDraws",
   ],
   "Tests/Benchmarks": ["mesh-bench"],
 ]
@@ -221,6 +221,7 @@ let package = Package(
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
     shell("MeshLab", ["Control", "WorldData", "ProcessLaunch", "RathenaTree"]),
     shell("SimulatedInternet", ["MeshLab"]),
+    .target(name: "SeededDraws", dependencies: ["MeshLab"], exclude: ["seeded_draws.c"], swiftSettings: strict),
 
     // What the mesh talks to when it serves rAthena: players and stock servers, for tests and for a first look. Pure; the
     // second runs them over sockets.
@@ -268,7 +269,7 @@ let package = Package(
     bulk("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
     program(
       "mesh-bench",
-      ["MeshLab", "Wire", "EventLoop", "Control", "RathenaProtocol", "StandIn", "StandInLoop", "GeneratedFrames"],
+      ["MeshLab", "Wire", "EventLoop", "Control", "RathenaProtocol", "StandIn", "StandInLoop", "GeneratedFrames", "SeededDraws"],
       isBulk: true),
     // The stage of bootstrap/test that plays on a real rAthena.
     program(
@@ -345,7 +346,12 @@ let package = Package(
       ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
     tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "Scripts"]),
-    tests("NodeTests", ["MeshLab", "Control", "Summary", "SimulatedInternet"]),
+    tests(
+      "NodeTests",
+      [
+        "MeshLab", "Control", "Summary", "SimulatedInternet", "SeededDraws", "KeyStore",
+        "SecureChannel", "Wire", "WorldData",
+      ]),
     tests(
       "MeshNodeTests",
       [

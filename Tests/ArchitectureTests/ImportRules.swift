@@ -104,10 +104,11 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "RathenaTree", "Glibc", "Synchronization"],
   "SimulatedInternet": ["MeshLab", "Glibc", "Synchronization"],
+  "SeededDraws": ["MeshLab"],
   "GeneratedFrames": ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"],
   "mesh-bench": [
     "ArgumentParser", "GeneratedFrames", "MeshLab", "Wire", "EventLoop", "Control", "FoundationEssentials", "Glibc",
-    "RathenaProtocol", "StandIn", "StandInLoop",
+    "RathenaProtocol", "SeededDraws", "StandIn", "StandInLoop",
   ],
   "mesh-standin": ["ArgumentParser", "StandInLoop", "StandIn", "Wire", "EventLoop", "RathenaProtocol", "Glibc"],
   "mesh-sim": ["ArgumentParser", "MeshSim", "ShardSim", "RathenaBridge", "Wire", "Gossip", "Glibc", "FoundationEssentials"],

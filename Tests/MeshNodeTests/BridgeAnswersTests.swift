@@ -83,7 +83,7 @@ extension ShellTests {
     private func bridge(in scratch: ScratchFolder, port: UInt16, _ setting: String, trustClass: UInt8 = 0) throws
       -> LabProcess
     {
-      try TestNetwork().admit(
+      try TestNetwork(seed: 5).admit(
         "home", into: scratch.path + "/n1", from: SystemClock.now.wallSeconds - 60, roles: [.host, .bridge, .door],
         trustClass: trustClass)
       return try LabProcess(

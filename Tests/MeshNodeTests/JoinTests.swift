@@ -47,7 +47,7 @@ extension ShellTests {
       }
 
       init(_ count: Int) throws {
-        network = try TestNetwork()
+        network = try TestNetwork(seed: 1)
         binaries = try StartupTests.binaries()
         for index in 1...count { try admit("n\(index)") }
       }
@@ -322,7 +322,7 @@ extension ShellTests {
         #expect(mesh.hosts[1].process?.waitForEnding(within: 20) == .exited(0), mesh.tails)
         #expect(LabClock.wait(upTo: 10) { mesh.hosts[0].member("n2")?.state == .left }, mesh.tails)
 
-        let stranger = try TestNetwork()
+        let stranger = try TestNetwork(seed: 2)
         let folder = mesh.scratch.path + "/stranger"
         let home = mesh.hosts[0]
         try stranger.admit(

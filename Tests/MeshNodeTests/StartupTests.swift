@@ -43,7 +43,7 @@ extension ShellTests {
       /// `peers` are the bootstrap list; `age` is how long ago its certificate began.
       init(age: UInt64 = 60, lifetime: UInt64 = 7 * 86_400, peers: [BootstrapPeer] = []) throws {
         binaries = try StartupTests.binaries()
-        network = try TestNetwork()
+        network = try TestNetwork(seed: 3)
         port = try StartupTests.freePort()
         key = try network.admit(
           "n1", into: scratch.path + "/n1", from: SystemClock.now.wallSeconds - age, lifetime: lifetime, peers: peers)
@@ -267,7 +267,7 @@ extension ShellTests {
     func joinTimeout() async throws {
       try await onOwnThread {
         let away = try StartupTests.freePort()
-        let stranger = try TestNetwork()
+        let stranger = try TestNetwork(seed: 4)
         let key = try stranger.admit("home", into: ScratchFolder().path, from: SystemClock.now.wallSeconds)
         let host = try Host(peers: [
           BootstrapPeer(name: "home", host: "127.0.0.1", port: away, publicKey: key.exchange + key.signing)

@@ -64,7 +64,7 @@ final class SupervisorBench: LoopClient, SupervisorClient {
     settings.network.ports = PortRange(first: firstPort, last: firstPort + 99)
     // The script leaves its notes in the tree.
     settings.supervisor.sandboxWritable = [folder.path + "/ra"]
-    let entropy = try #require(SodiumEntropy())
+    let entropy = SeededEntropy(seed: 1)
     supervisor = try #require(
       try Supervisor(
         loop, settings, dataFolder: folder.path, charLinkPort: listener?.local?.port ?? 6_121,

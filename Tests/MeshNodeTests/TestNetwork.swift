@@ -8,12 +8,14 @@ import Wire
 /// A network made without its operator's passphrase, whose key derivation would take a second each time.
 final class TestNetwork {
   let arena: SecretArena
-  let entropy: SodiumEntropy
+  let entropy: SeededEntropy
   let signer: OperatorSigner
   let network: Network
 
-  init() throws {
-    guard let arena = SecretArena(), let entropy = SodiumEntropy(),
+  /// Networks that exist at the same time need different seeds.
+  init(seed: UInt64) throws {
+    let entropy: SeededEntropy = SeededEntropy(seed: seed)
+    guard Sodium.isReady, let arena = SecretArena(),
       let signer = OperatorSigner(arena: arena, entropy: entropy),
       let secret = Network.newSecret(arena: arena, entropy: entropy),
       let network = Network(name: "test", operators: [signer.key], secret: secret)

@@ -1,5 +1,6 @@
 import Control
 import MeshLab
+import SeededDraws
 import Testing
 
 extension NodeTests {
@@ -8,7 +9,7 @@ extension NodeTests {
     @Test("a flooding client is blocked until the operator lifts the block, and other players stay")
     func blockAndLift() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         let (lab, _, _) = try LabRun(nodes: 3, options: options, say: { _ in }).start()
         defer { lab.stop() }

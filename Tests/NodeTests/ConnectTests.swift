@@ -1,6 +1,7 @@
 import Control
 import Foundation
 import MeshLab
+import SeededDraws
 import Testing
 
 extension NodeTests {
@@ -12,7 +13,7 @@ extension NodeTests {
     @Test("each host but home dies in turn, doors and owners alike: nobody behind mesh-connect is disconnected")
     func hostsDie() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         let (lab, _, _) = try LabRun(nodes: 4, options: options, say: { _ in }).start()
         defer { lab.stop() }

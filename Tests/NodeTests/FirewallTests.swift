@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import SeededDraws
 import Testing
 
 extension NodeTests {
@@ -37,7 +38,7 @@ extension NodeTests {
 
       /// Starts a mesh in which a host of class 1 serves the first town.
       static func start(_ settings: [String] = []) throws -> (Operator, LabPlay, cheat: Lab.Member) {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         (options.plays, options.hasDoorsEverywhere) = (true, false)
         let (lab, _, _) = try LabRun(nodes: 3, options: options, say: { _ in }).start { $1.settings = settings }
         let (play, cheat) = (try #require(lab.play), lab.members[2])

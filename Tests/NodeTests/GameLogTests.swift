@@ -1,6 +1,7 @@
 import Control
 import Foundation
 import MeshLab
+import SeededDraws
 import Testing
 
 extension NodeTests {
@@ -31,7 +32,7 @@ extension NodeTests {
           "log_db_ip: 127.0.0.1\nlog_db_port: \(sql.port)\nlog_db_id: \(LabDatabase.user)\n"
             + "log_db_pw: \(LabDatabase.password)\nlog_db_db: \(database)\n"
         }
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         let (lab, _, _) = try LabRun(nodes: 3, options: options, say: { _ in }).start { index, member in
           if index == 0 {

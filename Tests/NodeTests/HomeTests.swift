@@ -1,6 +1,7 @@
 import Control
 import Foundation
 import MeshLab
+import SeededDraws
 import TestTier
 import Testing
 
@@ -10,7 +11,7 @@ extension NodeTests {
     private let players: Int = 9
 
     private func start(voters: Int) throws -> (lab: Lab, play: LabPlay) {
-      var options = Lab.Options(binaries: try binaries())
+      var options = Lab.Options.seeded(binaries: try binaries())
       (options.plays, options.trustClass) = (true, 0)
       var world = LabWorld.small
       world.voters = voters

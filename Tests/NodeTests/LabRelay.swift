@@ -1,6 +1,7 @@
 import Glibc
 import MeshLab
 import Synchronization
+import Wire
 
 /// A switch for the datagrams of a lab's nodes, which loses some of them. Each node advertises a port of it, so that all
 /// that nodes send to each other comes through here; TCP does not, and a mesh that owns nothing needs none.
@@ -65,6 +66,7 @@ final class LabRelay {
 
   private static func run(_ shared: Shared) {
     var datagram = [UInt8](repeating: 0, count: 64 << 10)
+    var chance: Chance = Chance(seed: 1)
     while !shared.isOver.load(ordering: .relaxed) {
       let ports = shared.ports.withLock { $0 }
       var waiting = ports.map { pollfd(fd: $0.socket, events: Int16(POLLIN), revents: 0) }
@@ -72,7 +74,7 @@ final class LabRelay {
       for (port, state) in zip(ports, waiting) where state.revents != 0 {
         while let (count, source) = receive(port.socket, &datagram) {
           guard let sender = ports.first(where: { $0.node == source }) else { continue }
-          guard Int.random(in: 0..<100) >= sender.loss else {
+          guard chance.below(100) >= sender.loss else {
             shared.lost.wrappingAdd(1, ordering: .relaxed)
             continue
           }

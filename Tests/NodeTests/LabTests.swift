@@ -2,6 +2,7 @@ import Control
 import Foundation
 import Glibc
 import MeshLab
+import SeededDraws
 import Testing
 
 extension NodeTests.MeshTests {
@@ -11,13 +12,13 @@ extension NodeTests.MeshTests {
     let log: String
     let process: LabProcess
 
-    init(_ arguments: [String]) throws {
+    init(_ arguments: [String], seed: String = #function) throws {
       scratch = try Lab.scratchFolder()
       log = scratch + "/log"
       mkdir(scratch + "/temporary", 0o700)
       process = try LabProcess(
         name: "lab", executable: "/usr/bin/env",
-        arguments: ["TMPDIR=\(scratch)/temporary", binaries() + "/mesh-ctl", "lab", "run"] + arguments,
+        arguments: SeededDraws.environment(seed: seed, in: scratch) + ["TMPDIR=\(scratch)/temporary", binaries() + "/mesh-ctl", "lab", "run"] + arguments,
         logPath: log)
     }
 
@@ -115,7 +116,7 @@ extension NodeTests.MeshTests {
     try await onOwnThread {
       let scratch = try Lab.scratchFolder()
       defer { Lab.removeScratch(scratch) }
-      var options = Lab.Options(binaries: try binaries())
+      var options = Lab.Options.seeded(binaries: try binaries())
       options.plays = plays
       let world = plays ? .small : LabWorld(.rathena(try Self.makeTree(in: scratch)))
       let run = LabRun(nodes: 3, options: options, world: world, say: { _ in })

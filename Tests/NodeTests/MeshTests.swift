@@ -1,7 +1,11 @@
 import Control
 import Glibc
+import KeyStore
 import MeshLab
+import SecureChannel
+import SeededDraws
 import Testing
+import WorldData
 
 extension NodeTests {
   @Suite("A mesh of processes", .serialized)
@@ -10,7 +14,7 @@ extension NodeTests {
     func crashAndReturn() async throws {
       try await onOwnThread {
         var reply = LabReply(nodes: 5)
-        try LabRun(nodes: 5, options: Lab.Options(binaries: binaries()), say: { _ in }).once(&reply)
+        try LabRun(nodes: 5, options: Lab.Options.seeded(binaries: binaries()), say: { _ in }).once(&reply)
         #expect(reply.ok && reply.maps == 48, "\(reply)")
         #expect(reply.owners ?? 0 > 1 && reply.acknowledged ?? 0 > 100, "\(reply)")
       }
@@ -19,7 +23,7 @@ extension NodeTests {
     @Test("two labs with one range get different ports before any node runs")
     func twoLabs() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.ports = 7_000...7_999
         let labs: [Lab] = [try Lab(options), try Lab(options)]
         defer { for lab in labs { lab.stop() } }
@@ -28,10 +32,32 @@ extension NodeTests {
       }
     }
 
+    @Test("a seed fixes the host ids, the ring seeds and the world's salt")
+    func seededDraws() async throws {
+      try await onOwnThread {
+        func draws(_ seed: String) throws -> [[UInt8]] {
+          let lab = try Lab(Lab.Options.seeded(binaries: binaries(), seed: seed))
+          defer { lab.stop() }
+          try lab.admit()
+          try lab.start(lab.members[0])
+          try #require(lab.agree(on: 1, among: [lab.members[0]], within: 20).agreed)
+          try lab.publish(.small)
+          let arena: SecretArena = try #require(SecretArena())
+          let certificates: [Certificate] = try lab.members.map {
+            try KeyFiles(NodeFolder($0.folder), arena: arena).certificate()
+          }
+          return certificates.flatMap { [$0.key.signing, $0.ringSeed] } + [try lab.publishedWorld().salt]
+        }
+        let first: [[UInt8]] = try draws("one")
+        #expect(try draws("one") == first)
+        #expect(try Set(draws("two") + first).count == 2 * first.count)
+      }
+    }
+
     @Test("a second process with the same data ends with 5 and does not disturb the first")
     func secondProcess() async throws {
       try await onOwnThread {
-        let lab = try Lab(Lab.Options(binaries: binaries()))
+        let lab = try Lab(Lab.Options.seeded(binaries: binaries()))
         defer { lab.stop() }
         let first = lab.members[0]
         try lab.start(first)
@@ -51,7 +77,7 @@ extension NodeTests {
     func twentyFour() async throws {
       try await onOwnThread {
         let relay = try LabRelay()
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.relay = relay.port
         options.profile = "lan"
         let lab = try Lab(options)
@@ -149,7 +175,7 @@ private func withTwoNetworks(_ body: (Lab, Lab.Member, Lab.Member, LabNamespace)
   let left = try LabNamespace("mesh-left-\(getpid())", folder: scratch)
   let right = try LabNamespace("mesh-right-\(getpid())", folder: scratch)
   try LabNamespace.connect(left, "10.77.0.1", right, "10.77.0.2")
-  var options = Lab.Options(binaries: try binaries())
+  var options = Lab.Options.seeded(binaries: try binaries())
   options.namespace = left
   options.address = "10.77.0.1"
   let lab = try Lab(options)

@@ -1,5 +1,6 @@
 import Control
 import MeshLab
+import SeededDraws
 import SimulatedInternet
 import Testing
 
@@ -18,7 +19,7 @@ extension NodeTests.PlayTests {
       let hidden = try (0..<2).map { _ in try internet.addSite().addMachine(isSymmetric: true).namespace }
       let visit = try LabVisit(home.namespace)
       defer { visit.end() }
-      var options = Lab.Options(binaries: try binaries())
+      var options = Lab.Options.seeded(binaries: try binaries())
       (options.plays, options.hasDoorsEverywhere, options.address) = (true, false, home.address)
       let (lab, _, _) = try LabRun(nodes: 3, options: options, say: { _ in }).start { index, member in
         if index > 0 { (member.namespace, member.address) = (hidden[index - 1], "0.0.0.0") }

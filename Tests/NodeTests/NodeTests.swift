@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import SeededDraws
 import Testing
 
 /// Tests with real processes: three suites beside each other, in each one test after the other, because they share two
@@ -44,8 +45,8 @@ func explain(_ agreement: Lab.Agreement, _ lab: Lab) -> Comment {
 }
 
 /// Five hosts, every shard owned and copied.
-func mesh(world: LabWorld = .small, profile: String? = nil) throws -> (Lab, [MapsReply.Shard]) {
-  var options = Lab.Options(binaries: try binaries())
+func mesh(world: LabWorld = .small, profile: String? = nil, seed: String = #function) throws -> (Lab, [MapsReply.Shard]) {
+  var options = Lab.Options.seeded(binaries: try binaries(), seed: seed)
   options.profile = profile ?? options.profile
   let started = try LabRun(nodes: 5, options: options, world: world, say: { _ in }).start()
   return (started.lab, started.shards)

@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import SeededDraws
 import Testing
 
 extension NodeTests {
@@ -48,7 +49,7 @@ extension NodeTests {
         let hub = try LabNamespace("mesh-hub-\(getpid())", folder: scratch)
         let ends = try (0..<5).map { try LabNamespace("mesh-end\($0)-\(getpid())", folder: scratch) }
         try hub.connect(ends)
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.address = LabNamespace.address(0)
         let run = LabRun(nodes: 5, options: options, say: { _ in })
         let (lab, _, shards) = try run.start { index, member in
@@ -85,7 +86,7 @@ extension NodeTests {
         let scratch = try Lab.scratchFolder()
         defer { Lab.removeScratch(scratch) }
         var disk: LabDisk?
-        let run = LabRun(nodes: 5, options: Lab.Options(binaries: try binaries()), say: { _ in })
+        let run = LabRun(nodes: 5, options: Lab.Options.seeded(binaries: try binaries()), say: { _ in })
         let (lab, _, shards) = try run.start { index, member in
           if index == 2 { disk = LabDisk(over: member.folder + "/data/store", megabytes: 200, scratch: scratch) }
         }

@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import SeededDraws
 import Testing
 
 extension NodeTests {
@@ -36,7 +37,7 @@ extension NodeTests {
     @Test("map-servers killed sixteen times and hosts four times under fifty players: all with a living door stay")
     func twentyFailovers() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         let (lab, _, _) = try LabRun(nodes: 5, options: options, say: { _ in }).start()
         defer { lab.stop() }
@@ -100,7 +101,7 @@ extension NodeTests {
     @Test("every host counts a hundred players, and misses the char-server")
     func oneVerdict() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         var world = LabWorld.small
         world.voters = 3
@@ -127,7 +128,7 @@ extension NodeTests {
     @Test("the bridge's host dies: the standby serves its players, and who comes through the other one's door")
     func standbyBridge() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         options.bridges = 2
         var world = LabWorld.small
@@ -162,7 +163,7 @@ extension NodeTests {
     @Test("a drain and a stop move players to other doors, and so does a restart of the only bridge")
     func closingDoors() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         let (lab, _, _) = try LabRun(nodes: 4, options: options, say: { _ in }).start()
         defer { lab.stop() }
@@ -189,7 +190,7 @@ extension NodeTests {
     @Test("a drain that is ordered at a steward which is not the serving bridge empties the door")
     func drainFromAfar() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         (options.plays, options.bridges) = (true, 2)
         let (lab, _, _) = try LabRun(nodes: 4, options: options, say: { _ in }).start()
         defer { lab.stop() }
@@ -210,7 +211,7 @@ extension NodeTests {
     @Test("a bridge that begins anew brings players who came before onto another map-server")
     func bridgeBeginsAnew() async throws {
       try await onOwnThread {
-        var options = Lab.Options(binaries: try binaries())
+        var options = Lab.Options.seeded(binaries: try binaries())
         options.plays = true
         let (lab, _, _) = try LabRun(nodes: 3, options: options, say: { _ in }).start()
         defer { lab.stop() }

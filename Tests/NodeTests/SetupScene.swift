@@ -1,6 +1,7 @@
 import Control
 import Foundation
 import MeshLab
+import SeededDraws
 import Testing
 
 /// Three machines in network namespaces, each with a stand-in rAthena tree. The first runs it as a plain server, with a
@@ -20,6 +21,7 @@ final class SetupScene {
   let folder: String
   let database: LabDatabase
   let programs: String
+  private let draws: [String]
   private let hub: LabNamespace
   private let machines: [LabNamespace]
   private var plainServers: [LabProcess] = []
@@ -34,6 +36,7 @@ final class SetupScene {
       return nil
     }
     (folder, programs) = (scratch, try binaries())
+    draws = try SeededDraws.environment(seed: name, in: scratch)
     hub = try LabNamespace("mesh-\(name)-\(getpid())", folder: scratch)
     machines = try (0..<3).map { try LabNamespace("mesh-\(name)\($0)-\(getpid())", folder: scratch) }
     try hub.connect(machines)
@@ -174,7 +177,7 @@ final class SetupScene {
   func command(_ host: Int, _ words: [String], directory: String? = nil) -> [String] {
     let signs =
       ["setup", "invite", "deploy", "restore"].contains(words[0]) ? ["--passphrase-file", folder + "/passphrase"] : []
-    return on(host, [programs + "/mesh-ctl"] + words + signs + ["--dir", directory ?? node(host)])
+    return on(host, ["env"] + draws + [programs + "/mesh-ctl"] + words + signs + ["--dir", directory ?? node(host)])
   }
 
   @discardableResult

@@ -1,5 +1,6 @@
 import Control
 import MeshLab
+import SeededDraws
 import Summary
 import Testing
 
@@ -7,7 +8,7 @@ extension NodeTests.MeshTests {
   @Test("the bridge's summaries name hosts, owners and copies as they are, also after a crash")
   func summaries() async throws {
     try await onOwnThread {
-      let lab = try Lab(Lab.Options(binaries: binaries()))
+      let lab = try Lab(Lab.Options.seeded(binaries: binaries()))
       defer { lab.stop() }
       let bridge = lab.members[0]
       bridge.settings = ["bridge.enable=yes"]

@@ -40,6 +40,8 @@ package final class Lab {
     package var keepsFolder = false
     /// The network that is kept there is started, or a new one is kept there.
     package var keep: LabKeep?
+    /// Given the lab's folder, returns `NAME=value` words for every run of `mesh-ctl`.
+    package var controlEnvironment: ((String) throws(LabError) -> [String])?
 
     package init(binaries: String) { self.binaries = binaries }
   }
@@ -79,6 +81,7 @@ package final class Lab {
   /// With `Options.plays`.
   package private(set) var play: LabPlay?
   private var ports: LabPorts
+  private var controlEnvironment: [String] = []
   let passphraseFile: String
 
   package init(_ options: Options, network: String = "lab") throws(LabError) {
@@ -87,6 +90,7 @@ package final class Lab {
     folder = if let keep = options.keep { keep.folder } else { try LabFiles.temporaryFolder() }
     passphraseFile = folder + "/passphrase"
     ports = LabPorts(options.ports)
+    controlEnvironment = try options.controlEnvironment?(folder) ?? []
     if let kept = options.keep?.ports {
       for port in kept {
         try add(port: port)
@@ -296,6 +300,6 @@ package final class Lab {
 
   /// Runs `mesh-ctl` and tells how it ended.
   package func runControl(_ arguments: [String]) throws(LabError) -> Output {
-    try LabCommand.run(options.binaries + "/mesh-ctl", arguments, folder: folder)
+    try LabCommand.run("/usr/bin/env", controlEnvironment + [options.binaries + "/mesh-ctl"] + arguments, folder: folder)
   }
 }

@@ -227,7 +227,7 @@ package struct LabRun {
     return (lab, agreed.seconds, owned.shards)
   }
 
-  /// Placement follows the random host keys, so the first host can get every shard. The demo never kills that host.
+  /// Placement follows the random ring seeds, so the first host can get every shard. The demo never kills that host.
   /// Returns whether a shard had to move.
   package func provideVictim(in lab: Lab, _ shards: [MapsReply.Shard]) throws(LabError) -> Bool {
     let (home, victim) = (lab.members[0], lab.members[1])

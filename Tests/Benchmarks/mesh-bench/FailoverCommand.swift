@@ -2,6 +2,7 @@ import ArgumentParser
 import FoundationEssentials
 import Glibc
 import MeshLab
+import SeededDraws
 import Wire
 
 /// Kills the owner of shards again and again, under load, on one mesh of real processes. Ends with 1 when an
@@ -53,7 +54,7 @@ struct FailoverCommand: ParsableCommand {
   func run() throws {
     var world = LabWorld.small
     world.voters = voters
-    var options = Lab.Options(binaries: binaries)
+    var options = Lab.Options.seeded(binaries: binaries)
     options.keepsFolder = keep
     let lab = try LabRun(nodes: nodes, options: options, world: world, say: BenchNote.say).start().lab
     defer { lab.stop() }

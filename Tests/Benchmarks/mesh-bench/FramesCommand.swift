@@ -1,5 +1,6 @@
 import ArgumentParser
 import MeshLab
+import SeededDraws
 
 /// How much later an answer comes when everything goes through the mesh.
 struct FramesCommand: ParsableCommand {
@@ -19,7 +20,7 @@ struct FramesCommand: ParsableCommand {
   private static let budget = 1.0
 
   func run() throws {
-    var options = Lab.Options(binaries: binaries)
+    var options = Lab.Options.seeded(binaries: binaries)
     options.plays = true
     BenchInterrupt.watch()
     let lab = try LabRun(nodes: 3, options: options, say: BenchNote.say).start().lab

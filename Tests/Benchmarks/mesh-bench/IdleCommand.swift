@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import MeshLab
+import SeededDraws
 
 /// A quiet mesh of real nodes, and serf (Debian's package) with as many agents in the same run. Where the machine allows
 /// it each group has a network namespace of its own, so that its bytes can be counted.
@@ -80,7 +81,7 @@ struct IdleMesh {
 
   private func measureMesh() throws -> GroupCost {
     try isolated("mesh") { namespace in
-      var labOptions = Lab.Options(binaries: options.binaries)
+      var labOptions = Lab.Options.seeded(binaries: options.binaries)
       labOptions.profile = options.profile
       labOptions.namespace = namespace
       let lab = try Lab(labOptions)

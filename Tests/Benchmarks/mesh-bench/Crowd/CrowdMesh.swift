@@ -1,5 +1,6 @@
 import Glibc
 import MeshLab
+import SeededDraws
 
 /// A mesh of fake servers with room for a crowd. The first node is the bridge.
 struct CrowdMesh {
@@ -11,7 +12,7 @@ struct CrowdMesh {
   ///   - copies: of each shard, including the owner's.
   ///   - owners: the node that serves each town, by index.
   init(binaries: String, nodes: Int, copies: Int, owners: [Int], players: Int) throws {
-    var options = Lab.Options(binaries: binaries)
+    var options = Lab.Options.seeded(binaries: binaries)
     options.plays = true
     options.keepsStandbys = copies > 1
     let lab = try Lab(options)

@@ -1,5 +1,6 @@
 import ArgumentParser
 import MeshLab
+import SeededDraws
 
 /// Players on a real rAthena whose map-servers and hosts are taken away under them. Ends with 1 when somebody was
 /// disconnected, stuck, or lost what the server had saved.
@@ -30,7 +31,7 @@ struct RathenaCommand: ParsableCommand {
   }
 
   func run() throws {
-    var options = Lab.Options(binaries: binaries)
+    var options = Lab.Options.seeded(binaries: binaries)
     options.plays = true
     options.rathena = tree
     // The SQL of the mesh's script keeps every shard off volunteers' hosts.
