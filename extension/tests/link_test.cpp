@@ -49,10 +49,13 @@ TEST(malformed_messages_end_the_link) {
   }
 }
 
-TEST(a_message_may_hold_two_guild_storages_of_an_older_node) {
-  const std::string bytes = message(0, std::string(2 * 65535, 'x'));
-  std::string_view rest = bytes;
-  CHECK(Message::take(rest)->payload.size() == 2 * 65535);
+TEST(a_message_may_have_the_longest_payload_and_no_more) {
+  const std::string longest = message(0, std::string(longest_payload, 'x'));
+  std::string_view rest = longest;
+  CHECK(Message::take(rest)->payload.size() == longest_payload);
+  const std::string too_long = message(0, std::string(longest_payload + 1, 'x'));
+  rest = too_long;
+  CHECK_THROWS(Message::take(rest));
 }
 
 TEST(the_outbox_keeps_its_order_through_partial_writes) {

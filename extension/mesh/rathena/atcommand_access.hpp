@@ -2,8 +2,7 @@
 #pragma once
 
 #if __cplusplus < 201703L
-#error \
-    "The athena-mesh extension needs C++17, which rAthena uses since June 2023. Update rAthena or remove the extension."
+#error "The athena-mesh extension needs C++17, which rAthena uses since June 2023. Update rAthena."
 #endif
 
 #include "access/access.hpp"

@@ -40,7 +40,7 @@ class Runtime : private Link::Listener {
   [[noreturn]] void run() {
     connect_ = timer_function("check_connect_char_server");
     if (connect_ == nullptr) {
-      ShowFatalError("athena-mesh: this rAthena has no timer check_connect_char_server. Remove the extension.\n");
+      ShowFatalError("athena-mesh: this rAthena has no timer check_connect_char_server, which the mesh needs.\n");
       exit(EXIT_FAILURE);
     }
     has_one_reload_function_ = is_same_at_command("reload", "reloadscript");
@@ -148,7 +148,7 @@ class Runtime : private Link::Listener {
   }
 
   bool are_modules_prepared(t_tick now) {
-    // A trial and the first release's bridge never say `hello`. All others say it before they answer a question.
+    // A trial never says `hello`. A bridge says it before it answers a question.
     if (!context.relay.has_hello()) {
       return questions_.all_answered() && (questions_.has_castles() || now >= start_up_deadline_);
     }

@@ -50,7 +50,6 @@ class StorageLoans {
   static constexpr std::int64_t retry_interval = 1000;
 
   bool holds(std::int32_t guild) const { return is(guild, State::held); }
-  bool is_asked(std::int32_t guild) const { return is(guild, State::asked); }
   std::vector<std::int32_t> held() const { return all(State::held); }
   std::vector<std::int32_t> returned() const { return all(State::returned); }
 

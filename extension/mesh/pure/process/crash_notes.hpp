@@ -20,7 +20,7 @@ namespace mesh {
 class CrashNotes {
  public:
   using Describe = void (*)(bool is_hang);
-  /// The node sends it to a silent map-server. Without the extension it is ignored.
+  /// The node sends it to a silent map-server.
   static constexpr int hang_signal = SIGURG;
 
   /// `mark` is a secret of this process, so that a player's text on the console cannot pass for a note.

@@ -28,7 +28,7 @@ class LayoutGuard {
 
   explicit LayoutGuard(const std::string& subject) {
     message_ = "[Fatal Error]: athena-mesh: in this rAthena, " + subject +
-               " differs from the extension's copy. Undo that change or remove the extension.\n";
+               " differs from the extension's copy. Undo that change.\n";
     fflush(nullptr);
     struct sigaction action{};
     action.sa_handler = &refuse;

@@ -47,7 +47,6 @@ enum : std::uint16_t {
   mail_sent = 0x384d,
   auction_opened = 0x3851,
   bid_placed = 0x3855,
-  bound_items = 0x3857,
   quests_saved = 0x3861,
   reward = 0x3864,
   mercenary = 0x3870,

@@ -16,8 +16,6 @@ enum class MessageKind : std::uint8_t { link, put, erase, commit, restore, resto
 
 inline constexpr std::size_t message_header_size = 5;
 inline constexpr std::size_t longest_payload = 65792;
-/// An older node opens a guild storage with two frames in one message.
-inline constexpr std::size_t longest_accepted_payload = 2 * 65535;
 
 inline std::string little_endian(std::uint32_t value) {
   return {static_cast<char>(value), static_cast<char>(value >> 8), static_cast<char>(value >> 16),
@@ -48,7 +46,7 @@ struct Message {
   static std::optional<Message> take(std::string_view& bytes) {
     if (bytes.size() < message_header_size) return std::nullopt;
     const std::size_t length = read_little_endian(bytes.substr(1));
-    if (length > longest_accepted_payload) throw BadMessage("a message has " + std::to_string(length) + " bytes");
+    if (length > longest_payload) throw BadMessage("a message has " + std::to_string(length) + " bytes");
     if (bytes.size() < message_header_size + length) return std::nullopt;
     Message message{static_cast<MessageKind>(bytes.front()), bytes.substr(message_header_size, length), {}};
     if (!message.decode()) {

@@ -72,8 +72,6 @@ class SharedValues {
   bool is_congested() const { return unconfirmed_.size() >= most_unconfirmed; }
   /// Whether the present bridge has sent all its values.
   bool is_loaded() const { return relay_.has_hello() && has_ready_ && !awaits_pages_; }
-  /// False for an older bridge, which lacks the variables in pages.
-  bool has_pages() const { return has_pages_; }
 
   /// A `$`, `$@` or `.` variable, of which there can be a million.
   static bool is_variable(const std::string& key) { return key[0] == '$' || key[0] == '.'; }
@@ -226,7 +224,7 @@ class SharedValues {
   bool take(const RelayMessage& message) {
     if (message.topic == Topic::hello) {
       for (auto& [key, entry] : entries_) entry.version = 0;
-      has_ready_ = has_pages_ = awaits_pages_ = holds_ready_ = false;
+      has_ready_ = awaits_pages_ = holds_ready_ = false;
     } else if (message.topic == Topic::ready) {
       has_ready_ = true;
       // Before the restore, the queue keeps the message long enough, and in its place.
@@ -265,7 +263,6 @@ class SharedValues {
       const std::string_view body = next(low | byte() << 8);
       guarded(key, [&] { receive(key, body, version, writer_class); });
     }
-    has_pages_ = true;
     const bool was_loaded = is_loaded();
     awaits_pages_ = state != Pages::end;
     if (is_loaded() && !was_loaded) finish_loading();
@@ -373,7 +370,6 @@ class SharedValues {
   std::size_t new_deletions_ = 0;
   /// What the present bridge has sent.
   bool has_ready_ = false;
-  bool has_pages_ = false;
   bool awaits_pages_ = false;
   /// The handlers get `ready` after the last page.
   bool holds_ready_ = false;

@@ -17,13 +17,13 @@ class VariableOffers {
 
   /// A private table is only a copy, so any mark counts for it.
   bool has_table(bool is_private) const {
-    if (!values_.has_pages()) return false;
+    if (!values_.is_loaded()) return false;
     return is_private ? !values_.keys(mark_prefix).empty() : values_.find(mark_prefix) != nullptr;
   }
 
   /// The bridge does not take what a volunteer's start-up events assign.
   bool has_startup(const std::string& shard, std::uint64_t world) const {
-    return values_.has_pages() && relay_.trust_class() == 0 &&
+    return values_.is_loaded() && relay_.trust_class() == 0 &&
            values_.get(mark_prefix + shard) == std::to_string(world);
   }
 

@@ -148,7 +148,8 @@ class Link {
     WFIFOSET(char_fd, 2);
     is_probing_ = false;
     if (session[char_fd]->wdata_size == padding) return;
-    ShowFatalError("athena-mesh: this rAthena's socket buffers are not supported. Remove the extension.\n");
+    ShowFatalError(
+        "athena-mesh: this rAthena's socket buffers are not supported. Undo the changes to them in socket.cpp.\n");
     exit(EXIT_FAILURE);
   }
 

@@ -35,7 +35,7 @@ class BattleRecords {
   /// Calls `apply(name, reader)` for each record.
   template <typename Apply>
   void restore(Restoration& restoration, const ScriptParts& scripts, Apply apply) const {
-    // An older extension has left them as they were before its own play.
+    // A map-server that did not record them has left them as they were before its own play.
     if (!scripts.has_kept_battles()) return replace_all({});
     for (const Key& key : context.records.keys(RecordType::world, kind_)) {
       restoration.one(key, [&](const Key&, const Reader& value) { apply(key.name, value); });

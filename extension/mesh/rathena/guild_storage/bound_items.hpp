@@ -24,8 +24,6 @@ class BoundItems : public Module {
   }
 
   void before_frame(Frame& frame) override {
-    if (!storages_.is_active()) return;
-    if (frame.command() == command::bound_items) return take_from_older_bridge(frame);
     if (frame.command() != command::guild_left) return;
     const auto guild = static_cast<int32>(frame.u32(2));
     s_storage* storage = storages_.held(guild);
@@ -39,7 +37,6 @@ class BoundItems : public Module {
   }
 
   void after_frame(const Frame& frame) override {
-    if (!storages_.is_active()) return;
     const auto guild = static_cast<int32>(frame.u32(2));
     if (frame.command() == command::guild_broken && frame.u8(6) == 0) discard(guild);
     if (frame.command() != command::guild_left) return;
@@ -60,7 +57,7 @@ class BoundItems : public Module {
     for (auto& entry : parcels_) {
       const int32 guild = entry.first;
       Parcel& parcel = entry.second;
-      if (!storages_.is_active() || parcel.is_waiting || gettick() < parcel.next_attempt) continue;
+      if (parcel.is_waiting || gettick() < parcel.next_attempt) continue;
       if (storages_.held(guild) != nullptr) return deliver(guild, GuildStorages::Outcome::held);
       parcel.is_waiting = true;
       storages_.borrow(guild, GuildStorages::Verb::evict, actor(guild, parcel),
@@ -103,17 +100,6 @@ class BoundItems : public Module {
     context.records.put(key, value);
     parcels_[guild].character = character;
     parcels_[guild].items.emplace_back(key, returned);
-  }
-
-  void take_from_older_bridge(Frame& frame) {
-    constexpr std::size_t first_item = 8;
-    const std::size_t end = std::min(frame.size(), first_item + frame.u16(4) * sizeof(item));
-    for (std::size_t start = first_item; start + sizeof(item) <= end; start += sizeof(item)) {
-      item returned;
-      memcpy(&returned, frame.data() + start, sizeof returned);
-      keep(frame.u16(6), 0, returned);
-    }
-    frame.truncate(0);
   }
 
   /// As on a single server, what does not fit into the storage is lost.

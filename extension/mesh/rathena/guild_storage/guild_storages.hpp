@@ -18,14 +18,11 @@ class GuildStorages : public Module {
   /// What `@guildstorage` says when another member has the storage open.
   static constexpr int32 already_open_message = 251;
 
-  /// False under an older node, which tracks the storages itself.
-  bool is_active() const { return is_active_; }
-
   /// The guild's storage during a loan, otherwise null.
   s_storage* held(int32 guild) const { return loans_.holds(guild) ? guild2storage2(guild) : nullptr; }
 
   bool must_borrow(const map_session_data& sd) const {
-    return is_active_ && sd.status.guild_id > 0 && !loans_.holds(sd.status.guild_id);
+    return sd.status.guild_id > 0 && !loans_.holds(sd.status.guild_id);
   }
 
   /// Calls `done` later, from the main loop. The loan lasts until the next checkpoint, or while a member has it open.
@@ -75,7 +72,6 @@ class GuildStorages : public Module {
     });
   }
 
-  /// The node's confirmation then arrives before any player has entered.
   void restore(Phase phase, Restoration&) override {
     if (phase == Phase::done) announce();
   }
@@ -86,12 +82,9 @@ class GuildStorages : public Module {
 
   void before_frame(Frame& frame) override {
     if (frame.command() == command::guild_storage_saved) {
-      const auto guild = static_cast<int32>(frame.u32(6));
-      if (guild == 0) is_active_ = true;
-      if (!is_active_) return;
-      end_loan(guild);
+      end_loan(static_cast<int32>(frame.u32(6)));
       frame.truncate(0);
-    } else if (frame.command() == command::guild_storage && is_active_ && frame.size() > sizeof(s_storage)) {
+    } else if (frame.command() == command::guild_storage && frame.size() > sizeof(s_storage)) {
       const int32 guild = guild_in(frame);
       const std::uint8_t* contents = frame.data() + frame.size() - sizeof(s_storage);
       frame.truncate(0);
@@ -103,7 +96,7 @@ class GuildStorages : public Module {
   }
 
   void sent_frame(Frame& frame) override {
-    if (!is_active_ || is_sending_) return;
+    if (is_sending_) return;
     if (frame.command() == command::ask_guild_storage) {
       // The tree's own code wants it, or the guild's capacity has changed during a loan.
       if (!is_probing_) open_later(frame.u32(2));
@@ -194,18 +187,12 @@ class GuildStorages : public Module {
     intif_request_guild_storage(account, guild);
   }
 
-  /// A node that knows of loans confirms the return of guild 0.
+  /// A node of 0.4.0 lends storages only after the return of guild 0.
   void announce() { request(nobody, 0); }
 
   void ask(int32 guild, const StorageLoans::Wish& wish) {
-    const auto fall_back = [this, guild, character = wish.character](const Answers& answers) {
-      // An older bridge knows only rAthena's request.
-      const map_session_data* sd = map_charid2sd(character);
-      if (answers.receivers > 0 || answers.is_late || sd == nullptr || !loans_.is_asked(guild)) return;
-      request(sd->status.account_id, guild);
-    };
-    context.relay.ask(Topic::guild_storage, Destination::server(0), StorageMessage{guild, wish.verb}.encoded(),
-                      wish.character, fall_back);
+    context.relay.send(Topic::guild_storage, Destination::server(0), StorageMessage{guild, wish.verb}.encoded(),
+                       wish.character);
   }
 
   void open_later(uint32 account) {
@@ -252,7 +239,6 @@ class GuildStorages : public Module {
   std::map<int32, s_storage> unconfirmed_;
   /// Accounts by guild, which spare each checkpoint a search of all players.
   std::map<int32, int32> last_viewers_;
-  bool is_active_ = false;
   bool is_probing_ = false;
   bool is_sending_ = false;
 };

@@ -1,4 +1,4 @@
-// A monster's status changes in the form of release 0.2.0, which knows only these and starts them again from a level.
+// Reads a monster's status changes from records of 0.2.0, which have only these, and starts them again from a level.
 #pragma once
 
 #include "../access/context.hpp"
@@ -15,23 +15,6 @@ class MonsterEffects {
     /// 0 for a permanent effect.
     std::int64_t end;
   };
-
-  static void encode(mob_data& monster, std::uint32_t list_field, Writer& record) {
-    if (status_count(monster.sc) == 0) return;
-    for (std::size_t index = 0; index < std::size(types); ++index) {
-      const sc_type type = types[index];
-      const status_change_entry* entry = monster.sc.getSCE(type);
-      if (entry == nullptr) continue;
-      std::int64_t end = timer_deadline(entry->timer);
-      // These effects tick at intervals and hold the time after the next tick in their last value.
-      if (end != 0 && (type == SC_POISON || type == SC_BLEEDING || type == SC_STONE)) end += std::max(entry->val4, 0);
-      Writer value;
-      value.number(kind, index).number(end_time, end).number(level, std::clamp(entry->val1, 1, highest_level));
-      if (type == SC_ELEMENTALCHANGE || type == SC_MODECHANGE) value.integer(second, entry->val2);
-      if (type == SC_MODECHANGE) value.integer(third, entry->val3).integer(fourth, entry->val4);
-      record.message(list_field, value);
-    }
-  }
 
   static Effect decode(const Reader& value) {
     Effect effect{types[value.number(kind, 0, std::size(types) - 1)],

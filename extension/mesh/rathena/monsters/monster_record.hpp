@@ -187,7 +187,6 @@ class MonsterEncoder {
       const s_mob_lootitem& loot = monster_.lootitems[index];
       value_.message(field::loot, Writer().message(1, encode_item(loot.item)).number(2, loot.mob_id));
     }
-    MonsterEffects::encode(monster_, field::effect, value_);
     value_.text(field::condition, UnitCondition::encode(block(monster_)).bytes());
     value_.text(field::skill_delays, SkillDelays::encode(monster_).bytes());
   }

@@ -25,7 +25,7 @@ class Addresses : public Module {
     reveal(account);
   }
 
-  /// The char-server and the bridge go on seeing the alias, as they do without the extension.
+  /// The char-server and the bridge go on seeing the alias.
   void sent_frame(Frame& frame) override {
     const bool is_crossing = frame.command() == command::change_map_server;
     if (!is_crossing && frame.command() != command::return_to_selection) return;

@@ -20,7 +20,7 @@ class AttachedTimer {
       return std::nullopt;
     }
     Writer value;
-    value.text(event, npc->exname + std::string(label)).number(plain_deadline, never).number(time, progress.time);
+    value.text(event, npc->exname + std::string(label)).number(time, progress.time);
     return value.number(deadline, to_unix(running->tick)).flag(is_last_attached, script.rid == block(sd).id);
   }
 
@@ -72,11 +72,10 @@ class AttachedTimer {
   }
 
  private:
-  enum Field : std::uint32_t { event = 1, plain_deadline, time, deadline, is_last_attached };
+  /// Field 2 is the deadline of an `addtimer` timer.
+  enum Field : std::uint32_t { event = 1, time = 3, deadline, is_last_attached };
 
   static constexpr std::string_view label = "::OnTimer";
-  /// Keeps an older extension from running the event.
-  static constexpr std::int64_t never = 253402300799999;
 
   /// The layout of npc.cpp's `timer_event_data`. `encode` compares every member with the NPC's own data.
   struct Progress {

@@ -12,7 +12,7 @@ class PlayerState {
   static Writer encode(map_session_data& sd) {
     Writer value = UnitCondition::encode(block(sd));
     const bool is_dead = pc_isdead(&sd) || sd.battle_status.hp == 0;
-    // An older extension revives the player with this HP.
+    // A record must have at least 1 HP.
     value.number(hp, is_dead ? std::max<uint32>(sd.base_status.hp, 1) : sd.battle_status.hp);
     value.number(sp, sd.battle_status.sp).number(ap, sd.battle_status.ap);
     value.flag(dead, is_dead).number(respawn, is_dead ? timer_deadline(sd.respawn_tid) : 0);

@@ -77,7 +77,7 @@ class Players : public Module {
     for (const auto& entry : std::exchange(unclaimed_, {})) context.records.erase(entry.first);
   }
 
-  /// The successor may lack the extension, so the char-server also gets what it would get at a logout.
+  /// A player may log in again instead of re-entering, so the char-server also gets what it would get at a logout.
   void seal() override {
     is_sealing_ = true;
     for (const auto& entry : present_) {

@@ -12,7 +12,7 @@ enum : std::uint32_t { session = 1, player, checks_cell, online_friends, scripts
 
 /// Who has written the session in a `carry` message. A player who crosses again at once takes along the one that came.
 namespace carry_author {
-enum : std::uint32_t { unstated, sender, volunteer };
+enum : std::uint32_t { sender = 1, volunteer };
 }
 
 struct Arrival {
@@ -94,11 +94,7 @@ class SessionArrivals {
     const bool is_repeated = message.topic == Topic::carried_again;
     require(is_repeated || message.route == Route::carry, "it is not carried by a player");
     const Reader value(message.body);
-    // An older extension states no author, and writes none of the newer parts itself.
-    const std::uint64_t author = value.number(carry_field::author);
-    const bool is_own = author == carry_author::unstated
-                            ? !SessionState::has_rights(value.message(carry_field::session))
-                            : author == carry_author::sender;
+    const bool is_own = value.number(carry_field::author) == carry_author::sender;
     const bool is_trusted = is_own && (message.trust_class == 0 || message.source == context.relay.self());
     const SessionSource source = is_trusted ? SessionSource::trusted_shard : SessionSource::volunteer_shard;
     value.flag(carry_field::checks_cell);

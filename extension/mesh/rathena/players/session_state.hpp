@@ -80,11 +80,6 @@ class SessionState {
     return print.value();
   }
 
-  /// Whether an encoded session has parts that only class 0 is believed about.
-  static bool has_rights(const Reader& value) {
-    return value.has(grants) || value.has(stay) || value.has(captcha) || value.has(fight);
-  }
-
   /// Before a crossing. rAthena turns only one queued event at a time into a timer, and only timers travel.
   static void schedule_queued_events(map_session_data& sd) {
     constexpr int32 interval = 100;

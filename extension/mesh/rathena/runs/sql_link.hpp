@@ -14,7 +14,7 @@ namespace mesh {
 
 class SqlLink {
  public:
-  /// False under an older node, and in a deploy's trial.
+  /// False in a deploy's trial.
   static bool is_offered() { return getenv("MESH_SQL") != nullptr; }
 
   /// Returns the query's id. A blocking query is then answered, and another one if the database is near and free.

@@ -23,7 +23,7 @@ class ScriptParts : public Module {
   virtual WaitingScripts& waiting() = 0;
   /// Whether the node has checked the restored state, or the record that would say so is missing.
   virtual bool may_be_from_volunteer() const = 0;
-  /// Whether the earlier map-server has recorded battlegrounds. Older extensions do not.
+  /// Whether the earlier map-server has recorded battlegrounds. Early releases did not.
   virtual bool has_kept_battles() const = 0;
   /// Call before changing an NPC outside a script.
   virtual void touch(npc_data& npc) = 0;

@@ -27,7 +27,7 @@ class ChannelDefinition {
     each_entry(channel.banned, [&](DBKey, DBData* data) {
       const auto& ban = *static_cast<const struct chan_banentry*>(db_data2ptr(data));
       if (++count > most_bans) return;
-      value.message(count <= first_bans ? 9 : 11, Writer().number(1, ban.char_id).text(2, ban.char_name));
+      value.message(9, Writer().number(1, ban.char_id).text(2, ban.char_name));
     });
     const auto subject = [&channel] { return std::string("the channel #") + channel.name; };
     context.reports.measure(count, most_bans, "bans", subject);
@@ -49,6 +49,7 @@ class ChannelDefinition {
     settings_.char_id = value.number<uint32>(7);
     settings_.type = value.flag(8) ? CHAN_TYPE_PUBLIC : CHAN_TYPE_PRIVATE;
     require(settings_.name[0] != '\0', "a channel has no name");
+    // Up to 0.4.0, the bans after the first 100 are in field 11.
     for (const std::uint32_t field : {9, 11}) {
       for (const Reader& ban : value.messages(field, most_bans))
         bans_[ban.number<uint32>(1)] = ban.text(2, NAME_LENGTH - 1);
@@ -83,8 +84,6 @@ class ChannelDefinition {
 
  private:
   static constexpr std::size_t most_bans = 1000;
-  /// Older extensions accept no more in field 9.
-  static constexpr std::size_t first_bans = 100;
   static constexpr std::size_t most_groups = 1000;
 
   Channel settings_{};

@@ -38,8 +38,7 @@ class ScriptSql : public Module {
   }
 
   void restore(Phase phase, Restoration& restoration) override {
-    // An older proxy cannot read marks.
-    if (phase != Phase::done || getenv("MESH_SQL_MARKS") == nullptr) return;
+    if (phase != Phase::done || !SqlLink::is_offered()) return;
     std::uint64_t restored = 0;
     restoration.one(time_key_, [&](const Key&, const Reader& value) { restored = value.number<std::int64_t>(1); });
     std::random_device random;

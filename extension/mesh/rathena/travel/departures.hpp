@@ -155,7 +155,7 @@ class Departures : public Module {
     return !warps_.empty() && gettick_nocache() < *stop_deadline_;
   }
 
-  /// An older bridge does not keep answers for the successor. Clients are not read, so they make no new requests.
+  /// No successor may follow soon, so answers take effect here. Clients are not read, so they make no new requests.
   bool delays_exit() override { return requests_.awaits_answer(gettick_nocache()) || !crossers_.empty(); }
 
   void sent_frame(Frame& frame) override {

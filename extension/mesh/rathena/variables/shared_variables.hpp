@@ -48,13 +48,12 @@ class SharedVariables : public Module {
     });
   }
 
-  /// Nobody plays until the bridge has this process's values. It takes few of a volunteer's, and those slowly. An older
-  /// bridge does not answer once it is full.
+  /// Nobody plays until the bridge has this process's values. It takes few of a volunteer's, and those slowly.
   bool prepare(Restoration& restoration) override {
     if (!context.shared_values.is_loaded()) return false;
     compare_globals(restoration);
     context.shared_values.maintain(gettick_nocache());
-    return context.relay.trust_class() != 0 || !context.shared_values.has_pages() || offer();
+    return context.relay.trust_class() != 0 || offer();
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -247,7 +246,7 @@ class SharedVariables : public Module {
     globals_.note_deleted_rows();
     const bool has_records = !context.records.keys(RecordType::variable).empty();
     const std::unordered_set<int64> recorded = take_records(restoration);
-    // A shard has no state after it has run without the extension, and the operator's table then has new rows.
+    // A shard without state may have last run before it got the extension, and then wrote only to the operator's table.
     const bool is_table_newer = !globals_.is_table_private() && !restoration.has_earlier_state();
     const bool knows_table = has_records || (offers_.has_table(globals_.is_table_private()) && !is_table_newer);
     const bool knows_startup = offers_.has_startup(shard(), world_);
@@ -263,7 +262,7 @@ class SharedVariables : public Module {
     for (const Variable variable : deleted) globals_.restore(variable, {}, false);
   }
 
-  /// Older extensions keep a copy of all global variables in the shard's records. Returns those that the bridge lacks.
+  /// Records of early releases have a copy of all global variables. Returns those that the bridge lacks.
   std::unordered_set<int64> take_records(Restoration& restoration) {
     std::unordered_set<int64> taken;
     restoration.each(RecordType::variable, [&](const Key& key, const Reader& record) {
