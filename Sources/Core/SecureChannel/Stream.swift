@@ -50,7 +50,7 @@ final class Stream {
   var keys: StreamKeys?
   var connection: ConnectionID?
   var sealed: SealedStream?
-  /// While this host, as the opener, looks for a connection. Nil if the peer does not know NAT traversal.
+  /// While this host, as the opener, looks for a connection.
   var plan: RoutePlan?
   var hasSentPreface: Bool = false
 
@@ -182,7 +182,7 @@ struct StreamTable {
 
   /// The stream that a preface may name: the peer's, or one of this host that the peer calls back.
   func expected(_ id: StreamID) -> Stream? {
-    streams.first { $0.id == id && ($0.phase == .expected || $0.phase == .connecting && $0.plan != nil) }
+    streams.first { $0.id == id && ($0.phase == .expected || $0.phase == .connecting) }
   }
   func expectedLink(of peer: Int) -> Stream? {
     streams.first { $0.peer == peer && $0.isLink && $0.phase == .expected }

@@ -264,7 +264,7 @@ extension Channel {
     if streams.takePreface(connection) != nil { return }
     dialBacks.finish(connection)
     guard let stream = streams.stream(on: connection) else { return }
-    if stream.phase == .expected || stream.phase == .connecting && stream.plan != nil {
+    if stream.phase == .expected || stream.phase == .connecting {
       // The opener tries its next route.
       stream.plan?.attemptFailed()
       return streams.unbind(stream)
