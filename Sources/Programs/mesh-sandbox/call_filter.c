@@ -1,6 +1,8 @@
 // A seccomp filter for what Landlock does not cover: file metadata, other processes and, on older kernels, Unix sockets,
 // signals and truncation.
 #define _GNU_SOURCE
+#include "call_filter.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -15,7 +17,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "sandbox.h"
+#include "kernel.h"
 
 #if defined(__x86_64__)
 #define ARCHITECTURE AUDIT_ARCH_X86_64

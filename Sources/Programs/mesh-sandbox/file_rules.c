@@ -1,12 +1,14 @@
 // Landlock rules. The constants are repeated here because the build machine's headers may be older than a host's kernel.
 #define _GNU_SOURCE
+#include "file_rules.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "sandbox.h"
+#include "kernel.h"
 
 enum { CALL_CREATE_RULESET = 444, CALL_ADD_RULE = 445 };
 enum { QUERY_VERSION = 1, RULE_PATH_BENEATH = 1 };

@@ -11,8 +11,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "sandbox.h"
+#include "call_filter.h"
+#include "exits.h"
+#include "file_rules.h"
+#include "kernel.h"
 #include "template_link.h"
+#include "trial.h"
 
 static const char usage[] =
     "Usage: mesh-sandbox [OPTION]... -- PROGRAM [ARGUMENT]...\n"
@@ -50,22 +54,6 @@ static const char usage[] =
     "\n"
     "A folder includes everything below it. Paths that do not exist are skipped.\n"
     "Exit codes: 64 wrong usage, 124 no fork, 125 no sandbox, 126 PROGRAM cannot be executed, or that of PROGRAM.\n";
-
-_Noreturn void fail(const char *what, const char *path) {
-  fprintf(stderr, "mesh-sandbox: %s%s: %s\n", what, path, strerror(errno));
-  _exit(EXIT_NO_SANDBOX);
-}
-
-_Noreturn void misuse(const char *what, const char *word) {
-  fprintf(stderr, "mesh-sandbox: %s%s (see --help)\n", what, word);
-  _exit(EXIT_USAGE);
-}
-
-_Noreturn void execute(char **words) {
-  execv(words[0], words);
-  fprintf(stderr, "mesh-sandbox: cannot execute %s: %s\n", words[0], strerror(errno));
-  _exit(EXIT_NO_PROGRAM);
-}
 
 // Returns -1 for any other word.
 static int grant_of_option(const char *option) {

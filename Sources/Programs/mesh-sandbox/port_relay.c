@@ -1,5 +1,7 @@
 // The only way out of a trial's network: a few TCP ports of 127.0.0.1.
 #define _GNU_SOURCE
+#include "port_relay.h"
+
 #include <errno.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -10,8 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "sandbox.h"
-#include "trial.h"
+#include "exits.h"
 
 // A connection has the sides `n` and `n ^ 1`. A stock map-server makes four connections.
 enum { SIDE_LIMIT = 2 * 128 };

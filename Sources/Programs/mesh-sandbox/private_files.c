@@ -1,9 +1,13 @@
 // The file system of a program on trial. Writes succeed where a game server makes them, but only in memory.
 #define _GNU_SOURCE
+#include "private_files.h"
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdbool.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,8 +15,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "sandbox.h"
-#include "trial.h"
+#include "exits.h"
 
 // glibc 2.34 has no functions for these.
 enum { CALL_OPEN_TREE = 428, CALL_MOVE_MOUNT = 429, CALL_MOUNT_SETATTR = 442 };

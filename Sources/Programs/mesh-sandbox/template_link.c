@@ -15,7 +15,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "sandbox.h"
+#include "exits.h"
 
 enum { REQUEST_LIMIT = 65536 };
 // The node starts a template and its first fork in the same moment.

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "sandbox.h"
+#include "call_filter.h"
 
 // A map-server that has been forked, and waits for its filter.
 typedef struct {

@@ -21,7 +21,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "sandbox.h"
+#include "call_filter.h"
+#include "exits.h"
+#include "kernel.h"
+#include "port_relay.h"
+#include "private_files.h"
 #include "template_link.h"
 
 typedef struct {
