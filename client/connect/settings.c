@@ -151,6 +151,7 @@ static bool parse_line(Settings *settings, char *line, const char *base, const c
   *colon = '\0';
   const char *key = unicode_trim(line), *value = extract_value(colon + 1);
   if (!value) return refuse(settings, "the value of %.100s has no closing quote", key);
+  if (!unicode_is_utf8(value)) return refuse(settings, "the value of %.100s is not UTF-8. Save the file as UTF-8", key);
   size_t index = find_key(key);
   if (index == KEY_COUNT || index == OPERATOR_KEY) return settings_set(settings, key, value, base);
   if (seen[index] && strcmp(seen[index], value) != 0) {
@@ -163,7 +164,8 @@ static bool parse_line(Settings *settings, char *line, const char *base, const c
 
 bool settings_parse(Settings *settings, Reader file, const char *base) {
   Buffer text = {0};
-  bool ok = unicode_decode(file, &text) || refuse(settings, "this is not a text file. Save it as UTF-8");
+  bool ok = unicode_decode(file, &text) ||
+            refuse(settings, "this is not a text file in UTF-8, or in UTF-16 with a byte order mark. Save it as UTF-8");
   const char *seen[KEY_COUNT] = {0};
   char *line = (char *)mc_buffer_bytes(&text);
   for (int number = 1; ok && *line; number++) {

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "core/text.h"
+
 static void append_character(Buffer *text, uint32_t code) {
   static const uint8_t markers[] = {0x00, 0xc0, 0xe0, 0xf0};
   int extra = code < 0x80 ? 0 : code < 0x800 ? 1 : code < 0x10000 ? 2 : 3;
@@ -14,23 +16,35 @@ static uint32_t read_unit(Reader *file, bool big_endian) {
   return big_endian ? (unit >> 8 | unit << 8) & 0xffff : unit;
 }
 
-bool unicode_decode(Reader file, Buffer *text) {
-  /* Without a byte order mark, the zero half of the first character shows the order. */
-  uint8_t first = file.left >= 2 ? file.next[0] : 1, second = file.left >= 2 ? file.next[1] : 1;
-  bool big_endian = (first == 0xfe && second == 0xff) || first == 0;
-  if (big_endian || (first == 0xff && second == 0xfe) || second == 0) {
-    while (file.left > 0 && !file.failed) {
-      uint32_t code = read_unit(&file, big_endian);
-      if (code >= 0xd800 && code < 0xdc00)
-        code = 0x10000 + ((code & 0x3ff) << 10 | (read_unit(&file, big_endian) & 0x3ff));
-      append_character(text, code);
+static bool decode_utf16(Reader file, bool big_endian, Buffer *text) {
+  while (file.left > 0 && !file.failed) {
+    uint32_t code = read_unit(&file, big_endian);
+    if (code >= 0xd800 && code < 0xe000) {
+      uint32_t low = read_unit(&file, big_endian);
+      if (code >= 0xdc00 || low < 0xdc00 || low >= 0xe000) return false;
+      code = 0x10000 + ((code & 0x3ff) << 10 | (low & 0x3ff));
     }
-  } else {
-    mc_buffer_append(text, file.next, file.left);
+    append_character(text, code);
   }
+  return !file.failed;
+}
+
+bool unicode_decode(Reader file, Buffer *text) {
+  Reader start = file;
+  uint32_t mark = read_unit(&start, false);
+  if (mark != 0xfeff && mark != 0xfffe) mc_buffer_append(text, file.next, file.left);
+  else if (!decode_utf16(file, mark == 0xfffe, text)) return false;
   bool has_zero = memchr(mc_buffer_bytes(text), 0, text->size) != NULL;
   mc_buffer_number(text, 0, 1);
-  return !file.failed && !has_zero && !text->failed;
+  return !has_zero && !text->failed;
+}
+
+bool unicode_is_utf8(const char *text) {
+  for (size_t left = strlen(text), length; left > 0; left -= length, text += length) {
+    length = mc_utf8_length((const uint8_t *)text, left);
+    if (length == 0) return false;
+  }
+  return true;
 }
 
 static size_t prefix_length(const char *text, const char *const *prefixes) {

@@ -91,7 +91,7 @@ typedef enum { MESH_QUALITY_UNKNOWN, MESH_QUALITY_GOOD, MESH_QUALITY_FAIR, MESH_
 
 typedef struct {
   MeshState state;
-  bool direct;      /* The door has no tunnels, so this is an ordinary game connection. */
+  bool direct;      /* The server has no tunnels, so this is an ordinary game connection. */
   bool resumable;   /* The session has a usable ticket. */
   bool downloading; /* A world or a map is still wanted. */
   MeshAddress door; /* In MESH_TRANSFER, the next door */

@@ -13,13 +13,10 @@ typedef struct {
   wchar_t text[PATH_LIMIT];
 } WidePath;
 
-/* A path that is not UTF-8 comes from a file saved in the system's code page. */
+/* A path that is not UTF-8 becomes empty, so it names no file. */
 static WidePath widen(const char *path) {
   WidePath wide;
-  if (!MultiByteToWideChar(CP_UTF8, MB_ERR_INVALID_CHARS, path, -1, wide.text, PATH_LIMIT) &&
-      !MultiByteToWideChar(CP_ACP, 0, path, -1, wide.text, PATH_LIMIT)) {
-    wide.text[0] = L'\0';
-  }
+  if (!MultiByteToWideChar(CP_UTF8, MB_ERR_INVALID_CHARS, path, -1, wide.text, PATH_LIMIT)) wide.text[0] = L'\0';
   /* Paths that start with \\?\ take no other separator. */
   for (wchar_t *at = wide.text; *at; at++) {
     if (*at == L'/') *at = L'\\';

@@ -90,7 +90,7 @@ class CharServer(Server):
         connection.recv(1)
 
 
-class OldDoor(Server):
+class PlainServer(Server):
     def serve(self, connection):
         data = connection.recv(65536)
         while data and not data.startswith(PREAMBLE):

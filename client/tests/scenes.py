@@ -13,7 +13,7 @@ import threading
 import traceback
 from pathlib import Path
 
-from fakes import Mesh, OldDoor, read, unpack_address
+from fakes import Mesh, PlainServer, read, unpack_address
 from game import PATIENCE, Scene, connect, echo, wait_for
 from world import MAPS, OPERATOR, Operator, World
 
@@ -132,9 +132,9 @@ def test_keeps_twenty_game_clients_apart(scene):
     wait_for(lambda: sum(len(door.connections) for door in mesh.doors) == 40)
 
 
-def test_connects_directly_to_an_older_door(scene):
+def test_connects_directly_to_a_server_without_tunnels(scene):
     scene.serve()
-    scene.servers.append(OldDoor())
+    scene.servers.append(PlainServer())
     scene.char.doors[0] = scene.servers[-1]
     scene.start()
     with scene.enter():

@@ -33,16 +33,29 @@ TEST(reads_several_servers_with_one_port) {
   CHECK(refuses(TEXT("server: a,:1"), "and a port") && refuses(TEXT("server: a:1,b:1"), "and a port"));
 }
 
-TEST(reads_utf16_of_both_orders) {
+TEST(reads_utf16_of_both_orders_only_with_its_mark) {
   static const uint16_t text[] = u"\ufeffgame_dir: /\u00e9\ub77c\U0001f600\r\n";
   for (size_t form = 0; form < 4; form++) {
     Buffer file = {0};
     for (const uint16_t *unit = text + form / 2; *unit; unit++) {
       mc_buffer_number(&file, (uint16_t)(form % 2 ? *unit >> 8 | *unit << 8 : *unit), 2);
     }
-    CHECK(parse(check_reader(&file)) && !strcmp(settings.game_dir, "/\u00e9\ub77c\U0001f600"));
+    if (form < 2) CHECK(parse(check_reader(&file)) && !strcmp(settings.game_dir, "/\u00e9\ub77c\U0001f600"));
+    else CHECK(refuses(check_reader(&file), "byte order mark"));
     mc_buffer_free(&file);
   }
+}
+
+TEST(refuses_damaged_utf16) {
+  CHECK(refuses(TEXT("\xff\xfe#"), "not a text file"));
+  CHECK(refuses(TEXT("\xff\xfe#\0\0\xd8\n\0"), "not a text file"));
+  CHECK(refuses(TEXT("\xff\xfe#\0\0\xdc\0\xdc"), "not a text file"));
+}
+
+TEST(accepts_a_code_page_only_in_comments) {
+  CHECK(parse(TEXT("# caf\xe9\ngame_dir: /RO # caf\xe9")) && !strcmp(settings.game_dir, "/RO"));
+  CHECK(refuses(TEXT("\ngame_dir: /caf\xe9"), "line 2: the value of game_dir is not UTF-8"));
+  CHECK(parse(TEXT("")) && parse(TEXT("#")));
 }
 
 TEST(names_the_line_and_the_fault) {

@@ -195,7 +195,6 @@ static void answer_marker(const connection *asker, bool begins_save) {
   answer.asker = asker;
   answer.is_fetched = false;
   snprintf(answer.number, sizeof answer.number, "%u", seen.error);
-  // The library of 0.3.0, which adjusts no values, sends an empty text.
   snprintf(answer.report, sizeof answer.report, "%s", seen.report[0] != '\0' ? seen.report : "ok");
   answer.row[0] = key;
   answer.row[1] = answer.number;
