@@ -15,7 +15,7 @@ package enum SeededDraws {
     let draws: String = folder + "/draws"
     let library: String = draws + "/seeded_draws.so"
     try LabCommand.demand(["mkdir", "-p", "-m", "777", draws], folder: folder)
-    try LabCommand.demand(["cc", "-shared", "-fPIC", "-o", library, source, "-ldl"], folder: folder)
+    try LabCommand.demand(["cc", "-shared", "-fPIC", "-o", library, source], folder: folder)
     return ["LD_PRELOAD=\(library)", "DRAWS_SEED=\(seed)", "DRAWS_FOLDER=\(draws)"]
   }
 }

@@ -1,7 +1,6 @@
 // Loaded into mesh-ctl with LD_PRELOAD by tests. It replaces libsodium's random bytes with seeded ones.
 // SeededDraws.swift explains why. In any other program it passes the call on.
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -11,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 enum { counted_sizes = 256 };
@@ -71,12 +71,10 @@ __attribute__((constructor)) static void begin(int count, char **words) {
   if (!strstr(command, "invite-") && !strstr(command, "lab-")) unsetenv("LD_PRELOAD");
 }
 
-void randombytes_buf(void *buffer, size_t size) {
-  if (!is_seeded) {
-    void (*original)(void *, size_t) = (void (*)(void *, size_t))dlsym(RTLD_NEXT, "randombytes_buf");
-    original(buffer, size);
-    return;
-  }
+// The packages link libsodium statically, so only its call of the C library can be replaced.
+ssize_t getrandom(void *buffer, size_t size, unsigned flags) {
+  if (!is_seeded) return syscall(SYS_getrandom, buffer, size, flags);
   const uint64_t draw = mix(mix(key, size), atomic_fetch_add(&draws[size % counted_sizes], 1));
   for (size_t index = 0; index < size; index++) ((unsigned char *)buffer)[index] = (unsigned char)mix(draw, index);
+  return (ssize_t)size;
 }
