@@ -276,7 +276,7 @@ let package = Package(
       "mesh-real-game",
       [
         "MeshLab", "Control", "RathenaProtocol", "RathenaMapHost", "RathenaTree", "ScriptAnalysis", "Wire", "WorldData",
-        "GeneratedFrames", "GameFiles", "SimulatedInternet",
+        "GeneratedFrames", "GameFiles", "SimulatedInternet", "SeededDraws",
       ],
       path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c", "results.tsv"]),
 
@@ -345,7 +345,7 @@ let package = Package(
         "MapShard", "Gossip", "Wire", "SimKernel", "mesh-sim",
       ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
-    tests("CompatibilityTests", ["MeshLab", "Control", "Summary"], exclude: ["Released", "Scripts"]),
+    tests("CompatibilityTests", ["MeshLab", "Control", "Summary", "SeededDraws"], exclude: ["Released", "Scripts"]),
     tests(
       "NodeTests",
       [

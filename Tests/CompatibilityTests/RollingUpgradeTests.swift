@@ -1,6 +1,7 @@
 import Control
 import Foundation
 import MeshLab
+import SeededDraws
 import Testing
 
 @Suite(
@@ -15,7 +16,7 @@ struct RollingUpgradeTests {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      let (lab, shards) = try start(in: bin)
+      let (lab, shards) = try start(in: bin, seed: "one at a time \(bridgeFirst)")
       defer { lab.stop() }
       let play = try #require(lab.play)
       try killBosses(3, expecting: 3, in: lab)
@@ -66,7 +67,7 @@ struct RollingUpgradeTests {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      let lab = try start(in: bin).lab
+      let lab = try start(in: bin, seed: "drained home").lab
       defer { lab.stop() }
       let play = try #require(lab.play)
       let (home, town) = (lab.members[0], LabPlay.maps[0])
@@ -104,9 +105,9 @@ struct RollingUpgradeTests {
     }
   }
 
-  private func start(in bin: String) throws -> (lab: Lab, shards: [MapsReply.Shard]) {
+  private func start(in bin: String, seed: String) throws -> (lab: Lab, shards: [MapsReply.Shard]) {
     try install(nodePrograms + ["mesh-ctl", "mesh-standin"], from: Release.previousPrograms(), into: bin)
-    var options = Lab.Options(binaries: bin)
+    var options = Lab.Options.seeded(binaries: bin, seed: seed)
     options.plays = true
     options.hasFixedDoors = false
     var world = LabWorld.small

@@ -69,7 +69,9 @@ struct Suite {
   private static let volunteers: [Int] = [1, 1]
 
   /// `Runner` starts them in this order, so those that take longest come first.
-  static var all: [Suite] { home + crawl + quickstart + shards + quick + homeFaults + homeChanges + long + benchmarks }
+  static var all: [Suite] {
+    home + crawl + quickstart + shards + quick + homeFaults + homeChanges + long + releasedStates + benchmarks
+  }
 
   private static var home: [Suite] {
     let servers: [String] = [
@@ -338,27 +340,11 @@ struct Suite {
       } play: { game in
         try DatabaseSuite.playOutages(game)
       },
-      Suite("upgrade", .full, plan: { _ in UpgradeTests.plan }, play: { try UpgradeTests(game: $0).play() }),
       Suite("smoke-mixed", .full, plan: { _ in MixedSmokeGame.plan }, play: { try MixedSmokeGame($0).play() }),
-      Suite("released-kill", .full) { _ in
-        ReleasedStateSuite.plan
-      } play: { game in
-        try ReleasedStateSuite.play(.kill, in: game)
-      },
-      Suite("released-move", .full) { _ in
-        ReleasedStateSuite.plan
-      } play: { game in
-        try ReleasedStateSuite.play(.move, in: game)
-      },
       Suite("shops-alone", .full) { _ in
         ShopSurvival.plan(hosts: [], shards: false)
       } play: { game in
         try ShopSurvival(game).play()
-      },
-      Suite("shops-stock", .full) { _ in
-        ShopSurvival.plan(hosts: [], shards: false)
-      } play: { game in
-        try ShopSurvival(game, hasExtension: false).play()
       },
       Suite("static-monsters", .full) { _ in
         let setting = SceneContent(files: ["conf/import/battle_conf.txt": "\ndynamic_mobs: no\n"])
@@ -383,6 +369,19 @@ struct Suite {
         try NetworkScenes(game, usesConnect: true).play([.drain, .killHosts, .killHome])
       },
     ]
+  }
+
+  private static var releasedStates: [Suite] {
+    let writers: KeyValuePairs<String, ReleasedStateSuite> = ["released": .previous, "old-records": .version020]
+    return writers.flatMap { name, suite in
+      [Disturbance.kill, .move].map { disturbance in
+        Suite("\(name)-\(disturbance.rawValue)", .full) { _ in
+          suite.plan
+        } play: { game in
+          try suite.play(disturbance, in: game)
+        }
+      }
+    }
   }
 
   private static var benchmarks: [Suite] {

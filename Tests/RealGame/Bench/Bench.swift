@@ -123,7 +123,7 @@ final class Bench: ParityDisturber {
 
   private func startMapServer(_ program: String = Rathena.Server.map.rawValue) throws {
     started += 1
-    // Another program is of an earlier release, which cannot be a template.
+    // Another program is of an earlier release. It runs once, so it needs no template.
     let forks: Bool = program == Rathena.Server.map.rawValue
     if forks, template == nil { template = try BenchTemplate(program, in: game, environment: clock.environment) }
     mapServers.append(

@@ -4,7 +4,7 @@ enum CoverageReasons {
   static let frames: [String: String] = [
     "2b13": "the map-server sends it only in answer to 2b1e",
     "2b17": "a map-server sends it only for an entry or a crossing that fails inside the servers",
-    "2b18": "a stopping map-server sends it only without the extension",
+    "2b18": "the extension keeps a stopping map-server from sending it",
     "2b19": "nothing calls `chrif_char_online`",
     "2b1e": "the bridge passes it to no map-server, because their addresses are the mesh's own",
     "2b2b": "needs a build with `VIP_ENABLE`",
@@ -12,7 +12,7 @@ enum CoverageReasons {
     "3026": "nothing calls `intif_break_party`",
     "304c": "for these clients, `clif_parse_Mail_return` returns before it sends the frame",
     "3808": "nothing calls `mapif_acc_info_ack`",
-    "3857": "the bridge stores these items itself, and sends the frame only to a map-server without the extension",
+    "3857": "the bridge stores these items itself, and sends no such frame",
   ]
 
   /// By handler.

@@ -1,6 +1,6 @@
 import MeshLab
 
-/// Compares a crowd's streams, also during an upgrade from 0.2.0, and fills a map-server.
+/// Compares a crowd's streams, also during an upgrade from the previous release, and fills a map-server.
 enum CrowdSuite {
   static func play(_ game: Game) {
     game.test("streams") { try StreamTests(game, neighbour: game.mesh.hosts[2]).play() }
@@ -25,7 +25,7 @@ enum CrowdSuite {
 
   static var mixedPlan: GamePlan {
     var plan = Street.plan
-    plan.release = .version020
+    plan.startsReleased = true
     return plan
   }
 

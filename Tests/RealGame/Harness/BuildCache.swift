@@ -7,6 +7,7 @@ import WorldData
 struct BuildCache {
   /// What a build changes or needs.
   static let sources: [String] = ["src", "3rdparty"]
+  private static let checkout: String = String(#filePath.dropLast("/Tests/RealGame/Harness/BuildCache.swift".count))
 
   let folder: String
   private let options: RunOptions
@@ -25,21 +26,52 @@ struct BuildCache {
     folder = "\(options.cache)/tree-\(tree)/\(build)"
   }
 
-  /// With the extension of an earlier release.
-  init(building release: EarlierRelease, _ options: RunOptions) throws {
-    var options = options
-    // A build removes old builds from its cache.
-    options.cache += "/" + release.rawValue
-    options.release = try options.folder(of: release)
-    try self.init(options)
-    // Suites run side by side.
+  /// With the extension of the previous release, as its own `mesh-ctl` installs it.
+  static func ofPreviousRelease(_ options: RunOptions) throws -> BuildCache {
+    try withOwnCache(named: PreviousRelease.commit, options) { options in
+      options.release = try options.previousRelease()
+      let cache = try BuildCache(options)
+      _ = try cache.build(installing: cache.installExtension)
+      return cache
+    }
+  }
+
+  /// With the extension of a commit at which it had only headers and hooks. It needs none of that commit's programs.
+  static func ofExtension(at commit: String, _ options: RunOptions) throws -> BuildCache {
+    try withOwnCache(named: commit, options) { options in
+      options.release = options.cache + "/sources"
+      try Files.makeFolder(options.release)
+      let extraction = #"set -o pipefail; git -C "$1" archive "$2" extension/hooks extension/mesh | tar -x -C "$3""#
+      try Command.demand(["bash", "-c", extraction, "bash", checkout, commit, options.release], folder: options.cache)
+      // Newer headers would make the build recompile every object.
+      let installation = #"""
+        cd "$2/src/custom"
+        cp -r "$1/extension/mesh" .
+        find mesh -exec touch -d 2000-01-01 {} +
+        for hook in "$1"/extension/hooks/*; do cat "$hook" "${hook##*/}" >hooked; mv hooked "${hook##*/}"; done
+        """#
+      let cache = try BuildCache(options)
+      _ = try cache.build { root in
+        try Command.demand(["sh", "-ec", installation, "sh", cache.options.release, root], folder: cache.options.cache)
+      }
+      return cache
+    }
+  }
+
+  /// A build removes old builds from its cache, and suites run side by side.
+  private static func withOwnCache(
+    named name: String, _ options: RunOptions, _ build: (inout RunOptions) throws -> BuildCache
+  ) throws -> BuildCache {
+    var options: RunOptions = options
+    options.cache += "/" + name
+    try Files.makeFolder(options.cache)
     let lock: Int32 = open(options.cache, O_RDONLY | O_CLOEXEC)
     defer { close(lock) }
     guard flock(lock, LOCK_EX) == 0 else { throw LabError("\(options.cache) cannot be locked") }
-    _ = try build()
+    return try build(&options)
   }
 
-  /// With this, `setup --extension` in the quickstart finds the compiler's results from `build`, and measurements of the
+  /// With this, `setup` in the quickstart finds the compiler's results from `build`, and measurements of the
   /// tree are made only once.
   func shareWithChildProcesses() {
     let path = getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin"
@@ -55,21 +87,25 @@ struct BuildCache {
     let start = LabClock.now
     shareWithChildProcesses()
     let measuring = try LabJob(options.measureTree)
-    let hasBuilt = try build()
+    let hasBuilt = try build(installing: installExtension)
     let kind = try TreeKind(of: options.tree, isRenewal: measuring.finish().isRenewal, folder: options.cache)
     if hasBuilt { Report.write("time: compiling \(Int(LabClock.now - start)) s") }
     return kind
   }
 
+  private func installExtension(in root: String) throws {
+    try Command.demand(
+      [options.release + "/bin/mesh-ctl", "rathena", "write", root, "--extension", "--yes", "--no-compile-check"],
+      folder: options.cache)
+  }
+
   /// Returns false if the build was there. Also removes builds of the same tree that are older than a day.
-  private func build() throws -> Bool {
+  private func build(installing install: (_ root: String) throws -> Void) throws -> Bool {
     guard !Files.exists(folder) else { return false }
     let root = folder + ".new"
     try Command.demand(["rm", "-rf", root], folder: options.cache)
     _ = try GameTree(copying: options.tree, sources: .copied, to: root)
-    try Command.demand(
-      [options.release + "/bin/mesh-ctl", "rathena", "write", root, "--extension", "--yes", "--no-compile-check"],
-      folder: options.cache)
+    try install(root)
     // Otherwise all suites would measure the changed sources at once.
     let measuring = try LabJob { _ = try BuildProbe(root: root).measure() }
     _ = try Command.run(["sh", "-c", RebuildCommand.text(for: root)], folder: options.cache, within: 3_600) {

@@ -1,6 +1,7 @@
 import MeshLab
 import RathenaProtocol
 import RathenaTree
+import SeededDraws
 import WorldData
 
 /// What every test gets: a mesh, a single map-server of the same tree, and players on both.
@@ -16,6 +17,8 @@ final class Game {
   let verdicts: VerdictWatch
   /// Of the suite that is playing.
   var report: Report
+  /// The environment in which `mesh-ctl` draws the same keys and salts in each run with this seed.
+  let draws: [String]
   private let plan: GamePlan
   private let complaints: Complaints
   /// `nil` if the plan has no single map-server.
@@ -24,6 +27,7 @@ final class Game {
   /// Installs the servers, but starts none.
   init(_ plan: GamePlan, options: RunOptions, report: Report, folder: String) throws {
     (self.plan, self.options, self.report) = (plan, options, report)
+    draws = try SeededDraws.environment(seed: "\(options.seed)", in: folder)
     let profile = try options.measureTree()
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {
@@ -33,15 +37,15 @@ final class Game {
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
     func cache() throws -> BuildCache {
-      try plan.release.map { try BuildCache(building: $0, options) } ?? BuildCache(options)
+      try plan.startsReleased ? BuildCache.ofPreviousRelease(options) : BuildCache(options)
     }
     let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try cache())
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)
     let plain = plan.hasSingle ? try install(on: network.addMachine("single"), sources: .none, loop: loop) : nil
-    mesh = try Mesh(home, plan: plan, release: plan.release.map(options.folder) ?? options.release, loop: loop)
+    let release: String = try plan.startsReleased ? options.previousRelease() : options.release
+    mesh = try Mesh(home, plan: plan, release: release, draws: draws, loop: loop)
     verdicts = VerdictWatch(mesh)
     complaints = Complaints(of: mesh, beside: plain, absent: KnownLine.absent(from: options.tree))
-    if plan.release != nil { try mesh.home.copyMeasurements() }
     meshed = Stage(home, mesh: mesh, packets: profile.toClient, loop: loop)
     reference = plain.map { [loop] in Stage($0, mesh: nil, packets: profile.toClient, loop: loop) }
     coverage = try CoverageRecorder(
@@ -100,7 +104,6 @@ final class Game {
     }
     Report.note("\(plan.hosts.count) hosts have joined")
     try mesh.settle()
-    guard plan.release?.watchesHomeServers ?? true else { return }
     loop.repeating(every: 0.5) { [verdicts] in
       verdicts.look()
       return true
@@ -113,7 +116,7 @@ final class Game {
     let tree = try GameTree(copying: options.tree, sources: .built(BuildCache(options)), to: root)
     try plan.apply(to: tree, isRenewal: profile.isRenewal)
     let rathena = try Rathena(tree, database: name, beside: mesh.rathena)
-    let second = try Mesh(rathena, plan: plan, release: options.release, game: name, loop: loop)
+    let second = try Mesh(rathena, plan: plan, release: options.release, draws: draws, game: name, loop: loop)
     complaints.watch(second)
     return (second, Stage(rathena, mesh: second, packets: profile.toClient, loop: loop))
   }

@@ -21,8 +21,8 @@ struct GamePlan {
   var startsSingle: Bool = true
   /// Home's tree lacks the extension, so that `setup` installs and builds it.
   var buildsExtension: Bool = false
-  /// The hosts begin with this release and its extension, instead of the one under test.
-  var release: EarlierRelease?
+  /// The hosts begin with the previous release and its extension, instead of the one under test.
+  var startsReleased: Bool = false
   /// If false, no single map-server is installed, and the suite must not use `Game.single`.
   var hasSingle: Bool = true
   /// If false, `Mesh.setUp` skips the rehearsal of the shards, and `Mesh.deploy` also the trial on a standby.

@@ -1,7 +1,6 @@
 import Control
 import Glibc
 import MeshLab
-import RathenaTree
 
 /// A machine on which the mesh's tarball is unpacked.
 final class Host {
@@ -9,13 +8,18 @@ final class Host {
   let trustClass: Int
   /// The folder from which the operator runs commands.
   let directory: String
+  /// The words with which `Machine.command` starts `mesh-ctl` with seeded draws.
+  let meshControl: [String]
   /// The value of `--game`, for the machine's second node.
   private let game: String?
   private let loop: GameLoop
 
-  init(on machine: Machine, trustClass: Int, release: String, game: String? = nil, loop: GameLoop) throws {
+  init(on machine: Machine, trustClass: Int, release: String, draws: [String], game: String? = nil, loop: GameLoop)
+    throws
+  {
     (self.machine, self.trustClass, self.game, self.loop) = (machine, trustClass, game, loop)
     directory = machine.folder + "/athena-mesh"
+    meshControl = draws + [directory + "/bin/mesh-ctl"]
     if game == nil { try Command.demand(["cp", "-a", release, directory], folder: machine.folder) }
   }
 
@@ -42,18 +46,11 @@ final class Host {
     machine.processes(named: "map-server", with: "/map-servers/\(shard)/").first(where: isOfThisGame)
   }
 
-  /// The node of an earlier release would measure the same build again in every suite.
-  func copyMeasurements() throws {
-    guard let measurements = BuildProbe.userCacheFolder else { return }
-    try Command.demand(["mkdir", "-m", "700", nodeFolder, nodeFolder + "/data"], folder: machine.folder)
-    try Command.demand(["cp", "-a", measurements, nodeFolder + "/data/build-cache"], folder: machine.folder)
-  }
-
   /// Runs `mesh-ctl` while the clients play on. The machine's `commands.log` keeps the output.
   func run(_ arguments: [String], watch: ((String) -> Void)? = nil) throws -> Command.Output {
     // `setup` may have to compile the whole map-server.
     let result = try Command.run(
-      machine.command([directory + "/bin/mesh-ctl"] + gameOption + arguments, in: directory), folder: machine.folder,
+      machine.command(meshControl + gameOption + arguments, in: directory), folder: machine.folder,
       within: 3_600, pause: { try loop.run(for: 0) }, watch: watch)
     try Files.append(
       "$ mesh-ctl \(arguments.joined(separator: " "))\n\(result.errors)\(result.output)[\(result.status)]\n",

@@ -22,7 +22,7 @@ final class InterruptedCommand {
     func output() -> String { String(decoding: Files.bytes(log, from: start), as: UTF8.self) }
     let process = try LabProcess(
       name: "mesh-ctl", executable: "/usr/bin/env",
-      arguments: host.machine.command([host.directory + "/bin/mesh-ctl"] + words, in: host.directory), logPath: log,
+      arguments: host.machine.command(host.meshControl + words, in: host.directory), logPath: log,
       hasOwnSession: true)
     var step: Substring?
     try loop.wait(for: "the next step after \(output().suffix(300))", upTo: Mesh.loadingLimit, every: 0.1) {

@@ -22,14 +22,16 @@ final class Mesh {
   var activeHome: Host? { didSet { rathena.replicatedAt = activeHome } }
   private let plan: GamePlan
   private let release: String
+  private let draws: [String]
   /// The value of `--game`.
   private let game: String?
   private let loop: GameLoop
 
-  init(_ rathena: Rathena, plan: GamePlan, release: String, game: String? = nil, loop: GameLoop) throws {
+  init(_ rathena: Rathena, plan: GamePlan, release: String, draws: [String], game: String? = nil, loop: GameLoop) throws
+  {
     (self.rathena, self.plan, self.release, self.loop) = (rathena, plan, release, loop)
-    self.game = game
-    hosts = [try Host(on: rathena.machine, trustClass: 0, release: release, game: game, loop: loop)]
+    (self.draws, self.game) = (draws, game)
+    hosts = [try Host(on: rathena.machine, trustClass: 0, release: release, draws: draws, game: game, loop: loop)]
     if game == nil { try Files.append("a passphrase for an hour\n", to: passphraseFile) }
   }
 
@@ -41,18 +43,19 @@ final class Mesh {
   // MARK: The operator's commands
 
   func setUp(_ options: [String] = []) throws {
-    var options = options
+    var options: [String] = skippingTrial(options)
     if let rules = plan.shards {
       try Files.replace(home.directory + "/shards.txt", with: rules)
       options += ["--shards", home.directory + "/shards.txt"]
     }
-    if plan.release?.hasRehearsal ?? true { options = skippingTrial(options) }
-    try home.control(["setup", rathena.tree.root, "--extension", "--yes"] + options + passphrase + settings)
+    // The previous release installs the extension only on request.
+    if plan.startsReleased { options.append("--extension") }
+    try home.control(["setup", rathena.tree.root, "--yes"] + options + passphrase + settings)
   }
 
   @discardableResult
   func join(_ machine: Machine, trustClass: Int, key: [String]? = nil) throws -> Host {
-    let host = try Host(on: machine, trustClass: trustClass, release: release, game: game, loop: loop)
+    let host = try Host(on: machine, trustClass: trustClass, release: release, draws: draws, game: game, loop: loop)
     hosts.append(host)
     try invite(host, key: key)
     return host

@@ -6,12 +6,12 @@ import WorldData
 /// What the runner and each suite's process are told.
 struct RunOptions: ParsableArguments {
   @Option(help: "The folder into which the mesh's tarball was unpacked.") var release: String
-  @Option(help: "A folder in which earlier releases are unpacked, each under the name of its commit.")
+  @Option(help: "A folder in which the previous release is unpacked, under the name of its commit.")
   var earlierReleases: String?
   @Option(help: "A built rAthena tree. Nothing in it changes.") var tree: String
   @Option(help: "A folder for the tree's build with the extension, which later runs reuse.") var cache: String
   @Flag(name: .customLong("full"), help: "Add the long runs.") var isFull: Bool = false
-  @Option(help: "Decides samples and random play.") var seed: UInt64 = 1
+  @Option(help: "Decides keys, salts, samples and random play.") var seed: UInt64 = 1
   @Option(
     parsing: .upToNextOption,
     help: ArgumentHelp(
@@ -34,9 +34,11 @@ struct RunOptions: ParsableArguments {
     }
   }
 
-  func folder(of earlier: EarlierRelease) throws -> String {
-    guard let folder = earlierReleases.map({ "\($0)/\(earlier.rawValue)" }), Files.exists(folder + "/bin/mesh-ctl")
-    else { throw LabError("this suite needs the release \(earlier.rawValue) in the folder of --earlier-releases") }
+  /// The folder into which it is unpacked.
+  func previousRelease() throws -> String {
+    let commit: String = PreviousRelease.commit
+    guard let folder = earlierReleases.map({ "\($0)/\(commit)" }), Files.exists(folder + "/bin/mesh-ctl")
+    else { throw LabError("this suite needs the release \(commit) in the folder of --earlier-releases") }
     return folder
   }
 

@@ -32,7 +32,7 @@ struct DemoTests {
 
   private func command(in folder: String) throws -> [String] {
     try Files.makeFolder(folder)
-    return [
+    return game.draws + [
       "TMPDIR=\(folder)", "\(game.options.release)/bin/mesh-ctl", "lab", "run", "--nodes", "3", "--play", "--rathena",
       game.mesh.rathena.tree.root,
     ]

@@ -1,7 +1,9 @@
 import Control
+import Glibc
 import MeshLab
 
-/// A script deletes the rows of maps that its map-server does not know. Only with the extension does a shard know all maps.
+/// A script deletes the rows of maps and NPCs that its map-server does not know. A shard knows all maps, but at its start
+/// only its own NPCs.
 struct RehearsalTests {
   private static let script: String = """
     prontera,150,150,4\tscript\tJanitor\t83,{
@@ -10,6 +12,9 @@ struct RehearsalTests {
     query_sql "CREATE TABLE IF NOT EXISTS camps (map VARCHAR(11))";
     query_sql "CREATE TABLE IF NOT EXISTS starts (time INT)";
     query_sql "INSERT INTO starts VALUES (" + gettimetick(2) + ")";
+    query_sql "CREATE TABLE IF NOT EXISTS guards (npc VARCHAR(24))";
+    for (.@row = query_sql("SELECT npc FROM guards", .@npc$) - 1; .@row >= 0; .@row--)
+      if (!getnpcid(0, .@npc$[.@row])) query_sql "DELETE FROM guards WHERE npc = '" + .@npc$[.@row] + "'";
     end;
     OnInterIfInitOnce:
     sleep 500;
@@ -17,9 +22,11 @@ struct RehearsalTests {
       if (getmapusers(.@map$[.@row]) < 0) query_sql "DELETE FROM camps WHERE map = '" + .@map$[.@row] + "'";
     end;
     }
+    geffen,120,60,4\tscript\tGuard\t83,{
+    end;
+    }
     """
   private static let shards: String = "shard prontera: prontera\nauto 1\n"
-  private static let deploy: [String] = ["deploy", "--accept", ErrorCode.extensionLost.rawValue]
 
   static var plan: GamePlan {
     GamePlan(
@@ -44,7 +51,7 @@ struct RehearsalTests {
     game.record("switch", problems: [], expecting: [.bridgeLost, .charServerLost])
     game.test("forks") { try checkForks() }
     game.test("deploy") {
-      try expectRefusal(of: RehearsalTests.deploy)
+      try expectRefusedDeploy()
       try expectRows(starts: 2)
     }
     TrialTests(game: game).play()
@@ -55,21 +62,30 @@ struct RehearsalTests {
       try tree.append(
         "-\tscript\tSlow\t-1,{\nOnInit:\nquery_sql \"SELECT SLEEP(8)\", .@x;\nend;\n}\n", to: "npc/slow.txt")
       try tree.append("\nnpc: npc/slow.txt\n", to: "npc/scripts_custom.conf")
-      try expectRefusal(of: RehearsalTests.deploy)
+      try expectRefusedDeploy()
     }
   }
 
-  /// Runs the command with a map-server that lacks the extension.
-  private func expectRefusal(of command: [String]) throws {
+  /// A deploy rehearses only if the program or the maps have changed.
+  private func expectRefusedDeploy() throws {
     let (root, kept) = (mesh.rathena.tree.root, mesh.home.directory + "/map-server")
     try Command.demand(["mv", root + "/map-server", kept], folder: root)
-    try Command.demand(["cp", game.options.tree + "/map-server", root], folder: root)
+    defer { rename(kept, root + "/map-server") }
+    try Command.demand(["cp", kept, root], folder: root)
+    try mesh.rathena.tree.append("\n", to: "map-server")
+    try expectRefusal(of: ["deploy"])
+  }
+
+  /// Runs the command while the database names an NPC that the script's shard lacks.
+  private func expectRefusal(of command: [String]) throws {
+    try mesh.rathena.query("INSERT INTO guards VALUES ('Guard')")
     let output = try mesh.home.run(command + ["--yes"] + mesh.passphrase)
-    try Command.demand(["mv", kept, root], folder: root)
-    let wanted = [ErrorCode.rehearsalFailed.rawValue, "DELETE FROM camps WHERE map = 'geffen'", "--shards 'auto 1'"]
+    let rows: [Substring] = try mesh.rathena.query("SELECT npc FROM guards; DELETE FROM guards")
+    let wanted = [ErrorCode.rehearsalFailed.rawValue, "DELETE FROM guards WHERE npc = 'Guard'", "--shards 'auto 1'"]
     guard output.status == ExitCode.refused.rawValue, wanted.allSatisfy({ output.errors.contains($0) }) else {
       throw LabError("\(command[0]) was not refused: \(output.errors)")
     }
+    guard rows == ["Guard"] else { throw LabError("the rehearsal has left the guards \(rows)") }
   }
 
   private func checkForks() throws {

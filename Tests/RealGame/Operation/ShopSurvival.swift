@@ -50,13 +50,12 @@ final class ShopSurvival {
   }
 
   private let game: Game
-  private let hasExtension: Bool
   private var mesh: Mesh { game.mesh }
   private var stage: Stage { game.meshed }
   private var shops: [Shop] = []
   private var visits: Int = 0
 
-  init(_ game: Game, hasExtension: Bool = true) { (self.game, self.hasExtension) = (game, hasExtension) }
+  init(_ game: Game) { self.game = game }
 
   /// Each step builds on the one before.
   func play() throws {
@@ -65,7 +64,7 @@ final class ShopSurvival {
         for isBuying in [false, true, false] { try open(in: town, isBuying: isBuying) }
       }
     }
-    try step("setup") { try hasExtension ? game.startMesh() : setUpStock() }
+    try step("setup", game.startMesh)
     try step("reboot.power") {
       try spread()
       try reboot { try mesh.home.machine.powerOff() }
@@ -84,7 +83,7 @@ final class ShopSurvival {
     }
     try step("undo", undo)
     try step("plain-again") { try closeShop(3) }
-    try step("setup-again") { try hasExtension ? mesh.setUp() : setUpStock() }
+    try step("setup-again") { try mesh.setUp() }
     try step("hosts-again", spread)
     if mesh.hosts.count > 1 { try step("drill", drill) }
   }
@@ -104,12 +103,6 @@ final class ShopSurvival {
 
   // MARK: The operator
 
-  private func setUpStock() throws {
-    let root = mesh.rathena.tree.root
-    try Command.demand(["cp", "--remove-destination", game.options.tree + "/map-server", root], folder: root)
-    try mesh.home.control(["setup", root, "--yes", "--passphrase-file", mesh.home.machine.folder + "/passphrase"])
-  }
-
   /// Prontera is on home, and Geffen on the last host.
   private func spread() throws {
     try mesh.settle()
@@ -120,8 +113,8 @@ final class ShopSurvival {
   }
 
   private func reboot(_ stop: () throws -> Void) throws {
-    // A crash may lose the last fraction of a second, or 5 s without the extension.
-    try game.loop.run(for: hasExtension ? 2 : 7)
+    // A crash may lose the last fraction of a second.
+    try game.loop.run(for: 2)
     try stop()
     try game.loop.run(for: 20)
     try mesh.boot(mesh.home)

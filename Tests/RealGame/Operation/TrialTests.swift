@@ -13,9 +13,9 @@ struct TrialTests {
       let stock = game.options.tree + "/map-server"
       try withOtherProgram {
         try Command.demand(["cp", stock, root], folder: root)
-        for command in [["deploy"], ["deploy", "--no-trial"]] { try expectRefusal(of: command) }
+        try expectRefusals()
         try writeWrapper("exec '\(stock)' \"$@\"")
-        for command in [["deploy"], ["deploy", "--no-trial"]] { try expectRefusal(of: command) }
+        try expectRefusals()
       }
     }
     game.test("isolation") { try withOtherProgram(checkIsolation) }
@@ -53,10 +53,13 @@ struct TrialTests {
     chmod(root + "/map-server", 0o755)
   }
 
-  private func expectRefusal(of command: [String]) throws {
-    let output = try mesh.home.run(command + ["--yes"] + mesh.passphrase)
-    guard output.status == ExitCode.refused.rawValue, output.errors.contains(ErrorCode.extensionLost.rawValue) else {
-      throw LabError("\(command) was not refused: \(output.errors)")
+  private func expectRefusals() throws {
+    let code: String = ErrorCode.extensionLost.rawValue
+    for options in [[], ["--no-trial"], ["--accept", code]] {
+      let output = try mesh.home.run(["deploy", "--yes"] + options + mesh.passphrase)
+      guard output.status == ExitCode.refused.rawValue, output.errors.contains(code) else {
+        throw LabError("a deploy with \(options) was not refused: \(output.errors)")
+      }
     }
   }
 }

@@ -1,13 +1,14 @@
 import Control
 import MeshLab
 
-/// The smoke game on a mesh of 0.3.0 whose hosts are upgraded one at a time, under players and with the manual's commands.
+/// The smoke game on a mesh of the previous release whose hosts are upgraded one at a time, under players and with the
+/// manual's commands.
 ///
 /// The manual begins with a single home. Here another host comes first, so that an old bridge serves a new map host too.
 struct MixedSmokeGame {
   static var plan: GamePlan {
     var plan: GamePlan = SmokeGame.plan
-    (plan.release, plan.buildsExtension) = (.version030, true)
+    (plan.startsReleased, plan.buildsExtension) = (true, true)
     return plan
   }
 
@@ -32,18 +33,12 @@ struct MixedSmokeGame {
     }
     try playMixedSteps("new-bridge", on: last)
     try step("new-bridge.backup", on: last, smoke.playBackups)
+    try step("new-bridge.frozen-home", on: last, smoke.playFrozenHome)
     try step("new-bridge.home-node", on: last, smoke.playKilledHomeNode)
     try step("new-bridge.frozen-host", on: last, smoke.playFrozenHost)
 
     try playUpgrade("upgrade.last-host", of: last)
-    try smoke.rounds.play("upgrade.servers", tolerating: KnownLine.lostLinks) { _ in
-      try mesh.home.control(["rathena", "start", "--restart"])
-      try mesh.settle()
-    }
     try playExtensionUpgrade()
-
-    // A stall is a wait only if all hosts have this version.
-    try step("frozen-home", on: first, smoke.playFrozenHome)
     if game.wants("failover.") { try smoke.playWithFailover() }
   }
 
