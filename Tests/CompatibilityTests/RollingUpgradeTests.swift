@@ -109,7 +109,6 @@ struct RollingUpgradeTests {
     try install(nodePrograms + ["mesh-ctl", "mesh-standin"], from: Release.previousPrograms(), into: bin)
     var options = Lab.Options.seeded(binaries: bin, seed: seed)
     options.plays = true
-    options.hasFixedDoors = false
     var world = LabWorld.small
     world.voters = 3
     let (lab, _, shards) = try LabRun(nodes: 3, options: options, world: world, say: { _ in }).start()

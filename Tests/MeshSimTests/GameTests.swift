@@ -95,7 +95,7 @@ import Wire
     #expect(found != nil)
   }
 
-  /// The hosts send their saves as those of 0.2.0 do. Hosts that wait for their disks rarely show this bug.
+  /// The hosts send their saves before their disks have them. Hosts that wait for their disks rarely show this bug.
   @Test(.enabled(if: Sabotage.reachesTheCore)) func anEntryThatIsNotStoredFirstLosesSaves() {
     func fails(_ seed: UInt64, _ bugs: DoorBugs) -> Bool {
       let sabotage = Sabotage(joints: .savesAheadOfDisks)

@@ -5,7 +5,7 @@ import SeededDraws
 import Testing
 
 extension NodeTests {
-  /// Players on stand-ins of a stock rAthena, through char door, map doors, bridge and supervisors of real nodes.
+  /// Players on stand-ins of rAthena, through char door, map doors, bridge and supervisors of real nodes.
   @Suite("Players", .serialized)
   struct PlayTests {
     static let players = 50
@@ -125,41 +125,6 @@ extension NodeTests {
       }
     }
 
-    @Test("the bridge's host dies: the standby serves its players, and who comes through the other one's door")
-    func standbyBridge() async throws {
-      try await onOwnThread {
-        var options = Lab.Options.seeded(binaries: try binaries())
-        options.plays = true
-        options.bridges = 2
-        var world = LabWorld.small
-        world.voters = 3
-        let (lab, _, _) = try LabRun(nodes: 4, options: options, world: world, say: { _ in }).start()
-        defer { lab.stop() }
-        let (play, town) = (try #require(lab.play), LabPlay.maps[0])
-        try play.startPlayers(12, saying: ["@zeny 10"])
-        let first = try #require(play.bridge)
-        let lost = play.playerCount(atDoorOf: first)
-        first.process?.kill()
-        #expect(LabClock.wait(upTo: 30) { play.serving(town) != nil }, "nobody is the bridge")
-        #expect(play.report.disconnected == lost && lost < 12, "\(lost) had their doors there: \(play.report)")
-        // Its door is there again, and the other one serves on.
-        try lab.start(first)
-        #expect(LabClock.wait(upTo: 60) { play.report.entered == 12 + lost }, "\(play.report)")
-        // What is won after the last save goes with the map-server.
-        #expect(LabClock.wait(upTo: 30) { (try? play.savedZeny()) ?? 0 > 0 })
-        #expect(try play.killMapServer(of: town, within: 60) != nil, "\(play.report)")
-        let report = try play.stopPlayers()
-        #expect(report.playing == 12 && report.disconnected == lost, "\(report)")
-        var others = 0
-        expectAllSaved(play, report, others: &others)
-        // One that has given everything away serves again where there is no other.
-        let drain = try lab.runControl(["drain", "--yes", "--for", "60s", "--socket", first.socket])
-        #expect(drain.status == 0, "\(drain)")
-        try #require(play.bridge).process?.kill()
-        #expect(LabClock.wait(upTo: 30) { play.serving(town) != nil }, "the drained bridge does not serve")
-      }
-    }
-
     @Test("a drain and a stop move players to other doors, and so does a restart of the only bridge")
     func closingDoors() async throws {
       try await onOwnThread {
@@ -187,21 +152,21 @@ extension NodeTests {
       }
     }
 
-    @Test("a drain that is ordered at a steward which is not the serving bridge empties the door")
+    @Test("a drain that is ordered at a steward which is not the bridge empties the door")
     func drainFromAfar() async throws {
       try await onOwnThread {
         var options = Lab.Options.seeded(binaries: try binaries())
-        (options.plays, options.bridges) = (true, 2)
-        let (lab, _, _) = try LabRun(nodes: 4, options: options, say: { _ in }).start()
+        (options.plays, options.trustClass) = (true, 0)
+        var world = LabWorld.small
+        world.firstVoter = 1
+        let (lab, _, _) = try LabRun(nodes: 4, options: options, world: world, say: { _ in }).start()
         defer { lab.stop() }
-        let (play, steward) = (try #require(lab.play), lab.members[0])
+        let (play, steward) = (try #require(lab.play), lab.members[1])
         try play.startPlayers(16)
-        try lab.control(["drain", "--yes", "--no-input", "--for", "90s", "--socket", steward.socket])
-        try #require(LabClock.wait(upTo: 30) { play.bridge === lab.members[1] })
         let door = try #require(lab.members.dropFirst(2).max { play.playerCount(atDoorOf: $0) < play.playerCount(atDoorOf: $1) })
         try #require(play.playerCount(atDoorOf: door) > 0)
         try lab.control(["drain", door.name, "--yes", "--no-input", "--for", "90s", "--socket", steward.socket])
-        #expect(play.playerCount(atDoorOf: door) == 0 && play.bridge === lab.members[1])
+        #expect(play.playerCount(atDoorOf: door) == 0)
         door.process?.kill()
         let report = try play.stopPlayers()
         #expect(report.disconnected == 0 && report.playing == 16, "\(report)")

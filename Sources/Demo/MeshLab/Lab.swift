@@ -18,16 +18,12 @@ package final class Lab {
     package var plays = false
     /// False: the next owner of a shard has to start its map-server first.
     package var keepsStandbys = true
-    /// The first so many hosts stand by the char-server, and one of them serves.
-    package var bridges = 1
     /// An rAthena tree that is built: its servers in place of the stand-ins.
     package var rathena: String?
-    /// False: only bridges are doors.
+    /// False: only the bridge is a door.
     package var hasDoorsEverywhere = true
     /// Of admitted hosts; `nil`: the default of `admit`.
     package var trustClass: Int?
-    /// Round trips on one machine measure its load, so doors are not chosen by them. The last release lacks the setting.
-    package var hasFixedDoors: Bool = true
     /// The hosts of a lab are this machine, several times, and do not see each other for long: whatever it is, they are fit.
     package var waivedRequirements: [String] = [
       "min_cpu_cores", "min_memory_gb", "min_bandwidth_mbps", "min_uptime_percent",
@@ -136,10 +132,7 @@ package final class Lab {
   /// Admits several hosts by one use of the operator's key.
   @discardableResult
   package func admit(count: Int) throws(LabError) -> [Member] {
-    let isBridge = members.count < options.bridges
-    // All of one use of the key get the same roles.
-    if isBridge, count > 1 { return try admit(count: 1) + admit(count: count - 1) }
-    let roles = isBridge ? "host,door,bridge" : options.hasDoorsEverywhere ? "host,door" : "host"
+    let roles = options.hasDoorsEverywhere ? "host,door" : "host"
     let trustClass: [String] = options.trustClass.map { ["--class", "\($0)"] } ?? []
     return try admit(count: count, with: trustClass + (options.plays ? ["--roles", roles] : []))
   }
@@ -270,8 +263,8 @@ package final class Lab {
     return found
   }
 
-  /// The first of neighbouring ports: one for a server of home, then a door for each bridge.
-  func homePorts() throws(LabError) -> UInt16 { try ports.take(1 + UInt16(options.bridges)) }
+  /// The first of neighbouring ports: one for a server of home, then the char door.
+  func homePorts() throws(LabError) -> UInt16 { try ports.take(2) }
 
   func takePort() throws(LabError) -> UInt16 { try ports.take() }
 

@@ -62,11 +62,10 @@ package final class LabPlay {
     let own = [
       "supervisor.rathena_dir=\(home.root)", "supervisor.warm_standby=\(warmStandbys)", "node.log_level=info",
     ]
-    guard let number = lab.members.prefix(lab.options.bridges).firstIndex(where: { $0 === member }) else { return own }
-    // Each has a door of its own; players come through the first one.
-    let door = home.doorPort + UInt16(number)
-    return own + home.bridgeSettings + ["bridge.enable=yes", "bridge.char_door=127.0.0.1:\(door)"]
-      + (lab.options.hasFixedDoors ? ["bridge.door_choice=fixed"] : [])
+    guard member === lab.members[0] else { return own }
+    // Round trips on one machine measure its load, so doors are not chosen by them.
+    return own + home.bridgeSettings
+      + ["bridge.enable=yes", "bridge.char_door=127.0.0.1:\(home.doorPort)", "bridge.door_choice=fixed"]
   }
 
   package func startCharServer() throws(LabError) { try home.startCharServer() }
@@ -268,14 +267,8 @@ package final class LabPlay {
     servers.filter { $0.state == state }
   }
 
-  /// The host whose bridge serves.
-  package var bridge: Lab.Member? {
-    lab.members.prefix(lab.options.bridges).first { member in
-      guard member.isRunning, lab.options.bridges > 1 else { return member.isRunning }
-      let reply: BridgeReply? = lab.ask(member, .bridge(.status), within: 5)
-      return reply?.view.role == .active
-    }
-  }
+  /// The bridge's host, while it runs.
+  package var bridge: Lab.Member? { lab.members[0].isRunning ? lab.members[0] : nil }
 
   /// As the bridge tells them; none while it does not answer.
   private var servers: [BridgeReply.MapServer] {

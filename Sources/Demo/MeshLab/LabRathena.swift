@@ -60,6 +60,13 @@ package final class LabRathena: LabHome {
     for program in LabTree.programs where access("\(original)/\(program)", X_OK) != 0 {
       throw LabError("\(original) has no \(program): build it with ./configure && make server")
     }
+    // Only its start shows whether a wrapper runs a map-server with the extension.
+    let built: BuiltProgram = try LabError.translating { try BuiltProgram(original + "/map-server") }
+    guard built.isWrapper || built.version == ExtensionSources.protocolVersion else {
+      throw LabError(
+        "the map-server of \(original) lacks the extension, and the demo changes no tree: copy the tree, run "
+          + "`mesh-ctl rathena write COPY --extension` and `make -C COPY map`, and give the demo the copy")
+    }
     guard access(original + "/sql-files/main.sql", R_OK) == 0 else {
       throw LabError("\(original) has no sql-files/main.sql, from which the demo creates its database")
     }

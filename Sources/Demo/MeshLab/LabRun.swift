@@ -211,7 +211,7 @@ package struct LabRun {
     if !isKept {
       say("building, signing and publishing a world ...")
       var world = world
-      if let home = lab.play?.home { world = LabWorld(.rathena(home.root), shards: home.shards, voters: world.voters) }
+      if let home = lab.play?.home { (world.maps, world.shards) = (.rathena(home.root), home.shards) }
       try lab.publish(world)
     }
     var owned = lab.waitForOwners(copies: min(world.copies, nodes), within: 120)

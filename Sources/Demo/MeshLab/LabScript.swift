@@ -1,6 +1,6 @@
 /// The rAthena script of the lab's game.
 enum LabScript {
-  /// `@cross MAP X Y` warps like a portal; without the extension, `@warp` reaches only maps of the same map-server.
+  /// `@cross MAP X Y` warps like a portal.
   /// A stock map-server sends zeny only when they change, so without the login event a client would not see a loss.
   static let text: String = """
     -\tscript\tMeshLab\t-1,{

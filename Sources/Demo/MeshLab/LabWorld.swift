@@ -18,6 +18,8 @@ package struct LabWorld: Sendable {
   package var shards: String?
   /// 1, 3 or 5: the first hosts of the lab vote. 0: `world build` chooses three.
   package var voters: Int
+  /// So many of the first hosts are skipped for that.
+  package var firstVoter: Int = 0
   /// Copies wanted of each shard, the owner's included, unless fewer hosts are there.
   package var copies: Int
 
@@ -65,14 +67,33 @@ extension Lab {
     guard world.voters > 0 || LabClock.wait(upTo: 30, for: hasCandidates) else {
       throw LabError("\(members[0].name) suggests no voters")
     }
-    for member in members.prefix(world.voters) {
+    for member in members.dropFirst(world.firstVoter).prefix(world.voters) {
       guard let reply: WorldReply = ask(member, .world(.show), within: 10) else {
         throw LabError("\(member.name) does not say which voter it is")
       }
       build += ["--voter", reply.voter]
     }
     try control(build)
-    try signAndPublish(file)
+    try sign(file)
+    try waitUntilStable()
+    try publish(file: file)
+  }
+
+  /// Placement skips hosts that joined less than 5 s ago, so an earlier world would get owners and replicas by chance.
+  private func waitUntilStable() throws(LabError) {
+    let running: [Member] = members.filter(\.isRunning)
+    let query: ControlRequest = .events(EventsQuery(limit: EventsQuery.limitMaximum))
+    for observer in running {
+      var missing: Set<String> = Set(running.map(\.name)).subtracting([observer.name])
+      _ = LabClock.wait(upTo: 60, every: 0.1) {
+        let events: [EventReport] = (ask(observer, query, within: 5) as EventsReply?)?.events ?? []
+        missing.subtract(events.filter { $0.name == .memberStableUp }.compactMap(\.subject?.name))
+        return missing.isEmpty
+      }
+      guard missing.isEmpty else {
+        throw LabError("\(observer.name) does not count \(missing.sorted().joined(separator: " ")) as stable")
+      }
+    }
   }
 
   /// A world with a tree's rules would make every host without map-servers unfit to own a shard.
@@ -85,9 +106,17 @@ extension Lab {
   }
 
   package func signAndPublish(_ file: String, days: Int? = nil) throws(LabError) {
+    try sign(file, days: days)
+    try publish(file: file)
+  }
+
+  private func sign(_ file: String, days: Int? = nil) throws(LabError) {
     let term: [String] = days.map { ["--days", "\($0)"] } ?? []
     try control(
       ["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"] + term)
+  }
+
+  private func publish(file: String) throws(LabError) {
     try control(["world", "publish", file, "--dir", operatorFolder, "--no-input"])
   }
 
