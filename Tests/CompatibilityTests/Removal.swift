@@ -4,5 +4,9 @@ struct Removal {
   let starts: [String]
   let reason: String
 
-  static let all: [Removal] = []
+  static let all: [Removal] = [
+    Removal(
+      starts: ["command mesh-ctl world build: option --world-format", "json mesh.world/1 $.outdated_hosts"],
+      reason: "it served only nodes older than 0.4.0")
+  ]
 }

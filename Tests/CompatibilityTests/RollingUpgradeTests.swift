@@ -74,13 +74,11 @@ struct RollingUpgradeTests {
       try play.move(town, to: home, within: 60)
       try play.startPlayers(players, saying: ["@zeny 10"])
 
-      // The manual tells the operator to wait for these words.
-      let isDrained = LabClock.wait(upTo: 120, every: 0.5) {
-        let drain = try? lab.control(["drain", "--yes", "--detach", "--json", "--socket", home.socket])
-        return drain?.output.contains("@bridge goes to another host") == true && play.hasAllServers
-          && play.playerCount(atDoorOf: home) == 0
-      }
-      try #require(isDrained, "\(play.unready)")
+      // The only home keeps `@bridge`, and the manual says that the drain then ends with this code.
+      let drain = try lab.runControl(["drain", "--yes", "--no-input", "--socket", home.socket])
+      try #require(drain.errors.contains("M510"), "\(drain.errors)")
+      try #require(LabClock.wait(upTo: 60) { play.hasAllServers }, "\(play.unready)")
+      #expect(play.playerCount(atDoorOf: home) == 0)
       let owner = try #require(play.serving(town))
       let process = try #require(play.mapServer(of: town, at: owner))
       try installCurrentNode(into: bin)

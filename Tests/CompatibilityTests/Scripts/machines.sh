@@ -7,7 +7,7 @@ PATH=/usr/sbin:/usr/bin:/sbin:/bin
 # Private namespaces give each run the recorded paths and addresses, and end all its processes.
 [ $$ -eq 1 ] || exec unshare --net --pid --fork --mount-proc --kill-child "$0" "$@"
 sources=$(realpath "$(dirname "$0")/../../..")
-commit=$1 step=$2 programs=$3 root=/run/fixture logins=0
+commit=$1 step=$2 binaries=$3 root=/run/fixture logins=0
 fixture=$sources/Tests/CompatibilityTests/Released/$commit/${0##*/}.tar.xz
 signed=(--passphrase-file "$root/passphrase")
 # The sandbox cannot know which program the fake map-server starts, and a fake cannot be a template.
@@ -148,21 +148,21 @@ END
   chmod 755 tree/{login,char}-server
 }
 
-# make_map_server MARKER [OPTION]: the mesh looks for the extension's marker in the program, and cannot do so in a script.
+# make_map_server TREE MARKER [OPTION]: the mesh looks for the extension's marker in the program, and cannot do so in a script.
 make_map_server() {
-  rm -f tree/map-server
-  gcc -s -o tree/map-server -xc - <<END
+  rm -f "$1/map-server"
+  gcc -s -o "$1/map-server" -xc - <<END
 #include <unistd.h>
-const char marker[] = "$1";
+const char marker[] = "$2";
 int main(int count, char **given) {
-  char *words[64] = {"/run/fixture/map-server", "map-server", ${2:+\"$2\"}};
+  char *words[64] = {"/run/fixture/map-server", "map-server", ${3:+\"$3\"}};
   for (int index = 1, next = words[2] ? 3 : 2; index < count && next < 63; index++) words[next++] = given[index];
   return execv(words[0], words);
 }
 END
 }
 
-add_extension() { make_map_server 'athena-mesh-extension/1\0template' --with-extension; }
+add_extension() { make_map_server "$1" 'athena-mesh-extension/1\0template' --with-extension; }
 
 # set_up HOST...: host1 becomes home, with the tree's tables in its own database, and these hosts join it.
 set_up() {
@@ -187,13 +187,26 @@ log_in() {
   on "$1" ./player player --char "10.77.0.$1:6121" --account $((first_account + logins)) --seconds 5 "${@:2}"
 }
 
-# restore_backup BACKUPS: on the second machine, with an empty database.
-restore_backup() {
+# prepare_restore BACKUPS: leaves only the backups, and an empty database on the second machine.
+prepare_restore() {
   rm -rf host{1,2,3} tree sql restored
   start_database 2
   printf '%s\n' '[client]' host=localhost protocol=socket "socket=$root/sql/socket" user=root 'password=""' >sql/admin.cnf
   ctl 2 backup verify "$root/$1"/*Z
+}
+
+restore_backup() {
   ctl 2 restore "$root/$1"/*Z $root/restored --yes --address 10.77.0.2 --client-options $root/sql/admin.cnf "${signed[@]}"
+}
+
+# restore_without_sources BACKUPS: a fake tree cannot be built, so `restore` stops once, and goes on with the new program.
+restore_without_sources() {
+  if restore_backup "$1"; then
+    echo 'the restore has accepted a map-server that needs a build' >&2
+    return 1
+  fi
+  add_extension restored
+  restore_backup "$1"
 }
 
 # archive FILE...
@@ -209,9 +222,9 @@ make_machines
 trap '[ $? -eq 0 ] || tail -n 25 host*/node.log >&2' EXIT
 if [ "$step" = record ]; then
   first_account=2000000
-  lay_out_released "$programs"
+  lay_out_released "$binaries"
 else
   first_account=2001000
   tar --warning=no-timestamp -xpJf "$fixture"
-  lay_out "$sources" "$programs" current
+  lay_out "$sources" "$binaries" current
 fi

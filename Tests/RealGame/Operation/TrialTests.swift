@@ -55,11 +55,15 @@ struct TrialTests {
 
   private func expectRefusals() throws {
     let code: String = ErrorCode.extensionLost.rawValue
-    for options in [[], ["--no-trial"], ["--accept", code]] {
+    for options in [[], ["--no-trial"]] {
       let output = try mesh.home.run(["deploy", "--yes"] + options + mesh.passphrase)
       guard output.status == ExitCode.refused.rawValue, output.errors.contains(code) else {
         throw LabError("a deploy with \(options) was not refused: \(output.errors)")
       }
+    }
+    let overruled = try mesh.home.run(["deploy", "--yes", "--accept", code] + mesh.passphrase)
+    guard overruled.status == ExitCode.usage.rawValue, overruled.errors.contains(code) else {
+      throw LabError("the refusal could be overruled: \(overruled.errors)")
     }
   }
 }
