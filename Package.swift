@@ -20,7 +20,7 @@ let systemLibraries: [(module: String, pkgConfig: String?, debian: String, archi
   (module: "CLZ4", pkgConfig: "liblz4", debian: "liblz4-dev", archive: "liblz4.a"),
   (module: "CZlib", pkgConfig: "zlib", debian: "zlib1g-dev", archive: "libz.a"),
   (module: "CSQLite", pkgConfig: "sqlite3", debian: "libsqlite3-dev", archive: "libsqlite3.a"),
-  // Opened by the program that needs it, and not linked: a host without MariaDB does without its library.
+  // Always the shared library, which the LGPL wants to stay replaceable. Its module map links it.
   (module: "CMariaDB", pkgConfig: nil, debian: "libmariadb-dev", archive: nil),
 ]
 
@@ -110,6 +110,7 @@ func tests(_ name: String, _ dependencies: [Target.Dependency], exclude: [String
 }
 
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
+let system: Target.Dependency = .product(name: "SystemPackage", package: "swift-system")
 let rathenaModules: [Target.Dependency] = [
   "Wire", "ScriptPermits", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
 ]
@@ -134,13 +135,14 @@ let package = Package(
     .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
     .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
     .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),
+    .package(url: "https://github.com/apple/swift-system", exact: "1.8.1"),
   ],
   targets: systemLibraries.map {
     .systemLibrary(name: $0.module, pkgConfig: isStatic ? nil : $0.pkgConfig, providers: [.apt([$0.debian])])
   } + [
     .target(name: "UVShim", dependencies: ["CUV"]),
 
-    room("Wire", level: "-O"),
+    room("Wire", ["CSodium"], level: "-O"),
     room("EventLoop", ["UVShim", "Wire"], level: "-O"),
     room("Hashing", ["CSodium"]),
     room("SecureChannel", ["Wire", "Hashing", "CSodium", "CLZ4", deque], level: "-O"),
@@ -148,7 +150,7 @@ let package = Package(
     room("ScriptPermits", ["Wire"]),
     room("WorldData", ["Wire", "ScriptPermits", "Hashing", "CSodium", "CZlib"]),
     bulk("ScriptAnalysis", ["Wire", "Hashing", "ScriptPermits", "WorldData"]),
-    room("MapShard", ["Wire", "Hashing", "CLZ4"]),
+    room("MapShard", ["Wire", "Hashing", "CLZ4", deque]),
     room("RathenaProtocol", ["Wire", "Hashing", deque], path: "Sources/Rathena/Protocol"),
     room("RathenaFirewall", ["Wire", "Hashing", "CLZ4", "RathenaProtocol"], path: "Sources/Rathena/Firewall"),
     room("RathenaDoor", roleDependencies + ["Hashing"], path: "Sources/Rathena/Door"),
@@ -162,31 +164,35 @@ let package = Package(
         "Wire", deque, "Hashing", "SecureChannel", "Gossip", "MapShard", "WorldData", "RathenaProtocol", "RathenaDoor",
         "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
       ]),
-    shell("ProcessLaunch", [], path: "Sources/System/Process"),
+    shell("ProcessLaunch", [system], path: "Sources/System/Process"),
     shell("Configuration", ["Wire"]),
-    shell("Control", ["Wire"]),
-    shell("KeyStore", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "ProcessLaunch"]),
+    shell("Control", ["Wire", system]),
+    shell("KeyStore", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "ProcessLaunch", system]),
     // What a program says to a database, and the client of MariaDB.
     bulk("Database", ["CMariaDB"]),
     bulk(
       "RathenaTree",
-      ["Hashing", "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch"],
+      [
+        "Wire", "Hashing", "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database",
+        "ProcessLaunch", system,
+      ],
       path: "Sources/Rathena/Tree"),
-    shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore"]),
-    shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree"]),
+    shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", system]),
+    shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", system]),
     bulk(
-      "GameFiles", ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL"]),
+      "GameFiles",
+      ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL", system]),
     bulk(
       "Backups",
       [
         "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles",
-        "HomeHost",
+        "HomeHost", system,
       ]),
     room("HomeFailover", ["Wire", deque]),
     bulk(
       "HomeHost",
-      ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup"]),
-    bulk("GameSQL", ["Wire"]),
+      ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", system]),
+    bulk("GameSQL", ["Wire", deque]),
     bulk("HostReports", ["Control", "Wire"]),
     bulk("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
     room(
@@ -194,7 +200,7 @@ let package = Package(
       [
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
-        "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
+        "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"), system,
       ]),
     bulk(
       "MeshNode",
@@ -203,23 +209,23 @@ let package = Package(
         "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
-        "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"),
+        "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"), system,
       ]),
-    bulk("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite"]),
+    bulk("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite", system]),
     bulk("Monitoring", ["Configuration", "Control", "Wire", "Hashing"]),
     .target(
       name: "Dashboard",
       dependencies: [
         "Monitoring", "Configuration", "Control", "KeyStore", "Wire", "ProcessLaunch",
         .product(name: "NIOCore", package: "swift-nio"),
-        .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"),
+        .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"), system,
       ], exclude: ["Page/types.d.ts"],
       resources: [
         "index.html", "public.html", "style.css", "icon.svg", "app.js", "charts.js", "clients.js", "crashes.js",
         "dom.js", "format.js", "hosts.js",
         "panels.js", "public.js", "stream.js",
       ].map { .embedInCode("Page/" + $0) }, swiftSettings: strict),
-    shell("MeshLab", ["Control", "WorldData", "ProcessLaunch", "RathenaTree"]),
+    shell("MeshLab", ["Control", "WorldData", "ProcessLaunch", "RathenaTree", system]),
     shell("SimulatedInternet", ["MeshLab"]),
     .target(name: "SeededDraws", dependencies: ["MeshLab"], exclude: ["seeded_draws.c"], swiftSettings: strict),
 
@@ -244,17 +250,18 @@ let package = Package(
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
         "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Monitoring", "Dashboard",
-        "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime",
+        "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime", system,
       ]),
     program(
       "mesh-home",
       [
         "HomeFailover", "HomeHost", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "EventLoop",
         "Wire",
-        deque,
+        deque, system,
       ], isBulk: true),
-    program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire"], isBulk: true),
-    program("mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire"], isBulk: true),
+    program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire", system], isBulk: true),
+    program(
+      "mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire", system, deque], isBulk: true),
     program("mesh-summary", ["Summary", "Database", "Control"]),
     program("mesh-sim", ["MeshSim", "ShardSim", "RathenaBridge", "Wire"]),
     shell(

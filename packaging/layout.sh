@@ -26,10 +26,10 @@ link_programs() {
   for program in "${swift_programs[@]}"; do cat "$1/$program.product/Objects.LinkFileList"; done | sort -u >"$folder/objects"
   # The objects were compiled for the shared runtime, so they do not name all of its archives.
   swiftc -static-stdlib -use-ld=lld -Xlinker --gc-sections -Xlinker --strip-all -o "$folder/multicall" \
-    "$folder/multicall.o" "@$folder/objects" "${archives[@]/#/-l:}" \
+    "$folder/multicall.o" "@$folder/objects" "${archives[@]/#/-l:}" -lmariadb \
     -l_FoundationCShims -l_FoundationCollections -lswiftSynchronization >&2 || return
   others=$(readelf -d "$folder/multicall" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' |
-    grep -Ev '^(ld-linux.*|libc|libm|libgcc_s|libstdc\+\+)\.so' | xargs) || true
+    grep -Ev '^(ld-linux.*|libc|libm|libgcc_s|libmariadb|libstdc\+\+)\.so' | xargs) || true
   [ -z "$others" ] || { echo "error: the programs would need these on every host: $others" >&2; return 1; }
   for program in "${swift_programs[@]}"; do ln "$folder/multicall" "$folder/$program" || return; done
   cc -s -o "$folder/mesh-sandbox" "@$1/mesh-sandbox.product/Objects.LinkFileList" || return

@@ -1,3 +1,4 @@
+import Control
 import Glibc
 
 /// Tells the service manager how we are (sd_notify(3)): a datagram to `$NOTIFY_SOCKET`. Without one it does nothing.
@@ -21,7 +22,7 @@ package struct ServiceNotice {
   /// Both in one datagram, as the manager wants them (sd_notify(3)).
   package func reloading(at monotonic: UInt64) { send("RELOADING=1\nMONOTONIC_USEC=\(monotonic / 1_000)") }
 
-  package static func environmentValue(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
+  package static func environmentValue(_ name: String) -> String? { Environment.variables[name] }
 
   private func send(_ text: String) {
     var address = sockaddr_un()

@@ -49,7 +49,7 @@ struct OperatorInputTests {
   func savedTextIsDecoded(end: String, encoding: String.Encoding) throws {
     let bytes = Array(try #require("\u{feff}# grüß\(end)wrong\(end)".data(using: encoding)))
     #expect(SavedText.normalized(bytes) == Array("# grüß\nwrong\n".utf8))
-    #expect(bytes.withUnsafeBytes(LinkPassword.text) == "# grüß")
+    #expect(try bytes.withUnsafeBytes { try LinkPassword.text($0, of: "char-link") } == "# grüß")
     #expect(BootstrapList.read(bytes, name: "peers").messages.errors.first?.place?.line == 2)
   }
 

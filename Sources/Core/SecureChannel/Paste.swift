@@ -61,20 +61,10 @@ enum Paste {
 
   /// Stray bits at the end are left out: they are what a cut leaves, and the length notices that.
   private static func decode(_ characters: ArraySlice<UInt8>) throws(AdmissionError) -> [UInt8] {
-    var bytes: [UInt8] = []
-    var bits: UInt32 = 0
-    var count = 0
-    for character in characters {
-      guard let value = Base64URL.value(of: character) else { throw .strangeCharacter(character) }
-      bits = bits << 6 | UInt32(value)
-      count += 6
-      if count >= 8 {
-        count -= 8
-        bytes.append(UInt8(truncatingIfNeeded: bits >> UInt32(count)))
-        bits &= 1 << UInt32(count) - 1
-      }
-    }
-    return bytes
+    if let strange = characters.first(where: { !Base64URL.isDigit($0) }) { throw .strangeCharacter(strange) }
+    let filled = characters + repeatElement(UInt8(ascii: "A"), count: -characters.count & 3)
+    guard let bytes = Base64URL.bytes(of: filled) else { throw .damaged }
+    return Array(bytes.prefix(characters.count * 3 / 4))
   }
 
   private static func checksum(_ kind: Kind, _ content: [UInt8]) -> [UInt8] {

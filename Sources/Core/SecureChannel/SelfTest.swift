@@ -1,5 +1,6 @@
 import CSodium
 import Hashing
+import Wire
 
 /// Six known answers, checked at every start: a broken or wrongly built library must not guard a network.
 package enum SelfTest {
@@ -123,8 +124,5 @@ package enum SelfTest {
       && crypto_sign_verify_detached(signature, [0x73], 1, publicKey) != 0
   }
 
-  private static func hexadecimal(_ text: String) -> [UInt8] {
-    let digits = text.utf8.map { $0 < 0x3a ? $0 &- 0x30 : $0 &- 0x57 }
-    return stride(from: 0, to: digits.count - 1, by: 2).map { digits[$0] << 4 | digits[$0 + 1] }
-  }
+  private static func hexadecimal(_ text: String) -> [UInt8] { [UInt8](hexadecimal: text) ?? [] }
 }

@@ -1,3 +1,5 @@
+import Glibc
+
 /// An IP address and a UDP/TCP port.
 ///
 /// The address is 16 bytes in network order, kept as two big-endian words; IPv4 is kept as IPv4-mapped IPv6
@@ -67,28 +69,13 @@ extension Endpoint: CustomStringConvertible, LosslessStringConvertible {
     if isIPv4 {
       return "\(ipv4 >> 24).\(ipv4 >> 16 & 255).\(ipv4 >> 8 & 255).\(ipv4 & 255)"
     }
-    let groups = (0..<8).map { index -> UInt16 in
-      let word = index < 4 ? high : low
-      return UInt16(truncatingIfNeeded: word >> (48 - UInt64(index % 4) * 16))
+    // `inet_ntop` would write the last 32 bits of `::/96` as an IPv4 address, a form that RFC 4291 deprecates.
+    if high == 0, 0x1_0000...0xffff_ffff ~= low {
+      return "::\(String(low >> 16, radix: 16)):\(String(low & 0xffff, radix: 16))"
     }
-    let gap = Endpoint.longestRunOfZeros(groups)
-    guard let gap else { return groups.map { String($0, radix: 16) }.joined(separator: ":") }
-    let head = groups[..<gap.lowerBound].map { String($0, radix: 16) }.joined(separator: ":")
-    let tail = groups[gap.upperBound...].map { String($0, radix: 16) }.joined(separator: ":")
-    return head + "::" + tail
-  }
-
-  /// RFC 5952, 4.2: the first longest run of two or more zero groups is shortened.
-  private static func longestRunOfZeros(_ groups: [UInt16]) -> Range<Int>? {
-    var best: Range<Int>?
-    var start = 0
-    while start < groups.count {
-      var end = start
-      while end < groups.count, groups[end] == 0 { end += 1 }
-      if end - start >= 2, end - start > (best?.count ?? 0) { best = start..<end }
-      start = max(end, start + 1)
+    return withUnsafeTemporaryAllocation(of: CChar.self, capacity: Int(INET6_ADDRSTRLEN)) { text in
+      String(cString: inet_ntop(AF_INET6, [high.bigEndian, low.bigEndian], text.baseAddress, socklen_t(text.count)))
     }
-    return best
   }
 
   /// Reads what `description` writes; names are not looked up here.
@@ -124,67 +111,15 @@ extension Endpoint: CustomStringConvertible, LosslessStringConvertible {
     return UInt16(text)
   }
 
+  /// No leading zeros: some readers take them as octal, so the same text would name two machines.
   private static func ipv4Number(_ text: Substring) -> UInt32? {
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-    guard parts.count == 4 else { return nil }
     var number: UInt32 = 0
-    for part in parts {
-      // No leading zeros: some readers take them as octal, so the same text would name two machines.
-      guard (1...3).contains(part.utf8.count), part.utf8.allSatisfy({ (0x30...0x39).contains($0) }),
-        part.utf8.count == 1 || part.utf8.first != 0x30, let value = UInt8(part)
-      else { return nil }
-      number = number << 8 | UInt32(value)
-    }
-    return number
+    return !text.utf8.contains(0) && inet_pton(AF_INET, String(text), &number) == 1 ? number.bigEndian : nil
   }
 
   private static func ipv6Words(_ text: Substring) -> (high: UInt64, low: UInt64)? {
-    guard text.contains(":") else { return nil }
-    func groups(_ part: Substring) -> [UInt16]? {
-      if part.isEmpty { return [] }
-      var result: [UInt16] = []
-      let pieces = part.split(separator: ":", omittingEmptySubsequences: false)
-      for (index, piece) in pieces.enumerated() {
-        if piece.contains("."), index == pieces.count - 1, let ipv4 = ipv4Number(piece) {
-          result.append(UInt16(ipv4 >> 16))
-          result.append(UInt16(ipv4 & 0xffff))
-        } else {
-          guard (1...4).contains(piece.utf8.count), let value = UInt16(piece, radix: 16), piece.first != "+" else {
-            return nil
-          }
-          result.append(value)
-        }
-      }
-      return result
-    }
-    var all: [UInt16]
-    if let gap = text.range(of: "::") {
-      guard let head = groups(text[..<gap.lowerBound]), let tail = groups(text[gap.upperBound...]),
-        head.count + tail.count <= 7
-      else { return nil }
-      all = head + [UInt16](repeating: 0, count: 8 - head.count - tail.count) + tail
-    } else {
-      guard let whole = groups(text), whole.count == 8 else { return nil }
-      all = whole
-    }
-    var high: UInt64 = 0
-    var low: UInt64 = 0
-    for index in 0..<4 {
-      high = high << 16 | UInt64(all[index])
-      low = low << 16 | UInt64(all[index + 4])
-    }
-    return (high, low)
-  }
-}
-
-extension Substring {
-  /// The first place of `needle`; the standard library alone has no such search.
-  fileprivate func range(of needle: String) -> Range<Substring.Index>? {
-    var start = startIndex
-    while start < endIndex {
-      if self[start...].hasPrefix(needle) { return start..<index(start, offsetBy: needle.count) }
-      start = index(after: start)
-    }
-    return nil
+    var words: (UInt64, UInt64) = (0, 0)
+    guard !text.utf8.contains(0), inet_pton(AF_INET6, String(text), &words) == 1 else { return nil }
+    return (words.0.bigEndian, words.1.bigEndian)
   }
 }

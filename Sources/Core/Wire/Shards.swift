@@ -4,10 +4,7 @@ public struct ShardID: Hashable, Comparable, Sendable, CustomStringConvertible {
 
   @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }
 
-  public var description: String {
-    let digits = String(rawValue, radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
-  }
+  public var description: String { rawValue.paddedHex }
 
   @inlinable public static func < (left: ShardID, right: ShardID) -> Bool { left.rawValue < right.rawValue }
 }

@@ -12,3 +12,10 @@ extension Writer {
     append(Array(text.utf8))
   }
 }
+
+extension Collection<UInt8> {
+  /// Of UTF-8.
+  package var hasByteOrderMark: Bool { starts(with: [0xef, 0xbb, 0xbf]) }
+
+  package var withoutByteOrderMark: SubSequence { dropFirst(hasByteOrderMark ? 3 : 0) }
+}

@@ -7,28 +7,13 @@ public struct HostID: Hashable, Comparable, Sendable, CustomStringConvertible, L
 
   /// Reads 16 hexadecimal digits; anything else is `nil`.
   public init?(_ text: String) {
-    guard text.utf8.count == 16, text.utf8.allSatisfy(\.isHexadecimalDigit), let value = UInt64(text, radix: 16)
-    else { return nil }
-    rawValue = value
+    guard let bytes = [UInt8](hexadecimal: text), bytes.count == 8 else { return nil }
+    rawValue = bytes.reduce(0) { $0 << 8 | UInt64($1) }
   }
 
-  public var description: String {
-    let digits = String(rawValue, radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
-  }
+  public var description: String { rawValue.paddedHex }
 
   @inlinable public static func < (left: HostID, right: HostID) -> Bool { left.rawValue < right.rawValue }
-}
-
-extension UInt8 {
-  fileprivate var isHexadecimalDigit: Bool {
-    switch self {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "a")...UInt8(ascii: "f"),
-      UInt8(ascii: "A")...UInt8(ascii: "F"):
-      true
-    default: false
-    }
-  }
 }
 
 /// First 8 bytes of BLAKE2b-256 over the operator's public key and the network's name (little-endian on the wire).
@@ -37,10 +22,7 @@ public struct NetworkID: Hashable, Sendable, CustomStringConvertible {
 
   @inlinable public init(rawValue: UInt64) { self.rawValue = rawValue }
 
-  public var description: String {
-    let digits = String(rawValue, radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
-  }
+  public var description: String { rawValue.paddedHex }
 }
 
 /// The time of one call into a core, given by the caller; a core has no clock of its own.

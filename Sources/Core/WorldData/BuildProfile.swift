@@ -1,3 +1,5 @@
+import Wire
+
 /// The properties of one rAthena build that decide how its protocols are read.
 package struct BuildProfile: Hashable, Sendable {
   /// Bytes of a packet or frame by its id; -1 when a 16-bit length follows the id.
@@ -43,5 +45,5 @@ package struct BuildProfile: Hashable, Sendable {
   }
 
   /// A packet or frame id as `0x0436`.
-  package static func shown(id: UInt16) -> String { "0x" + [UInt8(id >> 8), UInt8(id & 0xff)].hex }
+  package static func shown(id: UInt16) -> String { "0x" + id.paddedHex }
 }

@@ -150,38 +150,13 @@ struct RawMapObject {
 
 extension Digest {
   /// 64 hexadecimal digits.
-  package var hex: String {
-    withBytes { bytes in
-      let digits = Array("0123456789abcdef".utf8)
-      var text: [UInt8] = []
-      for byte in bytes {
-        text.append(digits[Int(byte >> 4)])
-        text.append(digits[Int(byte & 15)])
-      }
-      return String(decoding: text, as: UTF8.self)
-    }
-  }
+  package var hex: String { withBytes(\.hex) }
 
-  /// Reads 64 hexadecimal digits; anything else is `nil`.
+  /// Reads 64 hexadecimal digits in lower case; anything else is `nil`.
   package init?(hex: some StringProtocol) {
-    var bytes: [UInt8] = []
-    var high: UInt8?
-    for character in hex.utf8 {
-      let value: UInt8
-      switch character {
-      case UInt8(ascii: "0")...UInt8(ascii: "9"): value = character - UInt8(ascii: "0")
-      case UInt8(ascii: "a")...UInt8(ascii: "f"): value = character - UInt8(ascii: "a") + 10
-      default: return nil
-      }
-      guard bytes.count < Digest.size else { return nil }
-      if let first = high {
-        bytes.append(first << 4 | value)
-        high = nil
-      } else {
-        high = value
-      }
+    guard let digest = [UInt8](hexadecimal: String(hex))?.withUnsafeBytes(Digest.init(bytes:)), digest.hex == hex else {
+      return nil
     }
-    guard high == nil, let digest = bytes.withUnsafeBytes({ Digest(bytes: $0) }) else { return nil }
     self = digest
   }
 }

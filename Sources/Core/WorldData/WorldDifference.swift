@@ -104,20 +104,13 @@ package struct WorldDifference: Hashable, Sendable {
   }
 }
 
-extension [UInt8] {
-  /// Two hexadecimal digits a byte.
-  package var hex: String {
-    map { byte in (byte < 16 ? "0" : "") + String(byte, radix: 16) }.joined()
-  }
-}
-
 extension [WorldVoter] {
   /// `host:store host:store`, as `world build --voter` takes them.
   package var shown: String { map(\.description).joined(separator: " ") }
 }
 
 extension WorldVoter: CustomStringConvertible, LosslessStringConvertible {
-  package var description: String { "\(host):\(HostID(rawValue: store))" }
+  package var description: String { "\(host):\(store.paddedHex)" }
 
   /// Reads two numbers of 16 hexadecimal digits with a colon between.
   package init?(_ text: String) {

@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import Synchronization
+import SystemPackage
 
 /// A folder in which a lab outlives its runs: each of them starts the same network again.
 package final class LabKeep {
@@ -23,16 +24,15 @@ package final class LabKeep {
   /// - Parameter options: when there are any, they have to be those of the network that is here.
   package init(_ path: String, options: [String]) throws(LabError) {
     mkdir(path, 0o700)
-    guard let resolved = realpath(path, nil) else { throw LabError("\(path): \(String(cString: strerror(errno)))") }
-    folder = String(cString: resolved)
-    free(resolved)
+    do { folder = try Paths.resolved(path) } catch { throw LabError("\(path): \(error)") }
     let recordPath = folder + "/lab.json"
     let others = LabFiles.names(in: folder).filter { $0 != "lab.json" }
     guard others.isEmpty || access(recordPath, F_OK) == 0 else {
       throw LabError("\(folder) holds other files; name a new or an empty folder")
     }
-    file = open(recordPath, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-    guard file >= 0 else { throw LabError("cannot write \(recordPath): \(String(cString: strerror(errno)))") }
+    do { file = try FileDescriptor.creating(recordPath, .readWrite, []).rawValue } catch {
+      throw LabError("cannot write \(recordPath): \(error)")
+    }
     isRunning = flock(file, LOCK_EX | LOCK_NB) != 0
     let record = LabFiles.read(recordPath).flatMap { JSONLine.decode(Record.self, from: $0) }
     ports = record?.ports

@@ -1,4 +1,6 @@
+import Control
 import Glibc
+import SystemPackage
 
 /// Follows the JSON lines of `mesh-standin player`. Each line is read once, or watching a crowd would take a core from it.
 final class LabPlayerLog {
@@ -26,15 +28,11 @@ final class LabPlayerLog {
   }
 
   private func readNewLines() {
-    let file = open(path, O_RDONLY | O_CLOEXEC)
-    guard file >= 0 else { return }
-    defer { close(file) }
-    var chunk = [UInt8](repeating: 0, count: 64 << 10)
-    while true {
-      let count = pread(file, &chunk, chunk.count, offset)
-      guard count > 0, let end = chunk[..<count].lastIndex(of: 0x0a) else { return }
-      offset += end + 1
-      for line in chunk[..<end].split(separator: 0x0a) { note(line) }
+    try? FileDescriptor.reading(path) { file in
+      while case let chunk = try file.bytes(upTo: 64 << 10, at: offset), let end = chunk.lastIndex(of: 0x0a) {
+        offset += end + 1
+        for line in chunk[..<end].split(separator: 0x0a) { note(line) }
+      }
     }
   }
 

@@ -1,6 +1,8 @@
+import Control
 package import Glibc
 import ProcessLaunch
 import Synchronization
+import SystemPackage
 
 /// A child process of the lab: its output goes to a file, and it dies with its owner's `stop`, never later.
 package final class LabProcess {
@@ -149,47 +151,31 @@ package enum LabClock {
 
 package enum LabFiles {
   static func openLog(_ path: String) throws(LabError) -> Int32 {
-    let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-    guard file >= 0 else { throw LabError("cannot write \(path): \(String(cString: strerror(errno)))") }
-    return file
+    do { return try FileDescriptor.creating(path, .writeOnly, .append).rawValue } catch {
+      throw LabError("cannot write \(path): \(error)")
+    }
   }
 
   package static func write(_ text: String, to path: String) throws(LabError) { try write(Array(text.utf8), to: path) }
 
   static func write(_ bytes: [UInt8], to path: String) throws(LabError) {
-    let file = try openLog(path)
-    defer { close(file) }
-    guard bytes.withUnsafeBytes({ Glibc.write(file, $0.baseAddress, $0.count) }) == bytes.count else {
-      throw LabError("cannot write \(path): \(String(cString: strerror(errno)))")
+    let file = FileDescriptor(rawValue: try openLog(path))
+    do { _ = try file.closeAfter { try file.writeAll(bytes) } } catch {
+      throw LabError("cannot write \(path): \(error)")
     }
   }
 
   package static func text(_ path: String) -> String { read(path).map { String(decoding: $0, as: UTF8.self) } ?? "" }
 
-  static func read(_ path: String) -> [UInt8]? {
-    let file = open(path, O_RDONLY | O_CLOEXEC)
-    guard file >= 0 else { return nil }
-    defer { close(file) }
-    var content: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 64 << 10)
-    while true {
-      let count = Glibc.read(file, &chunk, chunk.count)
-      if count <= 0 { return content }
-      content.append(contentsOf: chunk[..<count])
-    }
-  }
+  static func read(_ path: String) -> [UInt8]? { try? FileDescriptor.reading(path) { try $0.content() } }
 
   /// A new folder below the system's temporary folder, only for us, until `removeTemporary`.
   package static func temporaryFolder() throws(LabError) -> String {
-    let base = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
-    var template = Array((base + "/mesh-lab-XXXXXX").utf8CString)
+    let base = Environment.temporaryFolder
     return try LabTraces.all.withLock { found throws(LabError) in
-      guard mkdtemp(&template) != nil else {
-        throw LabError("cannot make a folder below \(base): \(String(cString: strerror(errno)))")
+      do { return found.folders.insert(try Paths.makeUniqueFolder(base + "/mesh-lab-")).memberAfterInsert } catch {
+        throw LabError("cannot make a folder below \(base): \(error)")
       }
-      let path = template.withUnsafeBufferPointer { String(cString: $0.baseAddress!) }
-      found.folders.insert(path)
-      return path
     }
   }
 
@@ -210,16 +196,5 @@ package enum LabFiles {
   }
 
   /// Of what is in a folder; none when it cannot be read.
-  static func names(in path: String) -> [String] {
-    guard let folder = opendir(path) else { return [] }
-    defer { closedir(folder) }
-    var names: [String] = []
-    while let entry = readdir(folder) {
-      let name = withUnsafePointer(to: &entry.pointee.d_name) {
-        $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-      }
-      if name != ".", name != ".." { names.append(name) }
-    }
-    return names
-  }
+  static func names(in path: String) -> [String] { (try? Paths.names(in: path)) ?? [] }
 }

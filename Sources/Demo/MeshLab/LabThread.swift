@@ -1,5 +1,6 @@
 package import Glibc
 import Synchronization
+import SystemPackage
 
 /// Runs `body` on a thread of its own and waits for it without blocking the cooperative pool.
 package func onOwnThread(_ body: @escaping @Sendable () throws -> Void) async throws {
@@ -31,7 +32,7 @@ package enum LabThread {
       }, work.toOpaque())
     guard result == 0 else {
       work.release()
-      throw LabError("no thread: \(String(cString: strerror(result)))")
+      throw LabError("no thread: \(Errno(rawValue: result))")
     }
     return thread
   }

@@ -14,9 +14,8 @@ package struct LabTree {
 
   /// - Parameter folder: absolute. The copy is somewhere below it.
   package init(copying tree: String, into folder: String) throws(LabError) {
-    guard let resolved = realpath(tree, nil) else { throw LabError("\(tree): \(String(cString: strerror(errno)))") }
-    let original = String(cString: resolved)
-    free(resolved)
+    let original: String
+    do { original = try Paths.resolved(tree) } catch { throw LabError("\(tree): \(error)") }
     let view: String = try LabError.translating {
       try TreeFiles.requireTree(original)
       return try TreeView.make(

@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// Records become batches, batches become durable.

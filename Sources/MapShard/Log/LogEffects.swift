@@ -9,9 +9,9 @@ package enum StoreFile: Hashable, Sendable {
 
   package var name: String {
     switch self {
-    case .segment(let number): "log-" + StoreFile.digits(number)
-    case .snapshot(let shard, let number): "snapshot-\(shard)-" + StoreFile.digits(number)
-    case .unfinished(let shard, let number): "snapshot-\(shard)-" + StoreFile.digits(number) + ".new"
+    case .segment(let number): "log-" + number.paddedHex
+    case .snapshot(let shard, let number): "snapshot-\(shard)-" + number.paddedHex
+    case .unfinished(let shard, let number): "snapshot-\(shard)-" + number.paddedHex + ".new"
     }
   }
 
@@ -34,14 +34,9 @@ package enum StoreFile: Hashable, Sendable {
     }
   }
 
-  private static func digits(_ value: UInt64) -> String {
-    let digits = String(value, radix: 16)
-    return String(repeating: "0", count: 16 - digits.count) + digits
-  }
-
   private static func number(_ text: Substring) -> UInt64? {
     guard text.utf8.count == 16 else { return nil }
-    guard let value = UInt64(text, radix: 16), digits(value) == text else { return nil }
+    guard let value = UInt64(text, radix: 16), value.paddedHex == text else { return nil }
     return value
   }
 }

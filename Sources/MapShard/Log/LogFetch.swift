@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// Somebody wants to see a snapshot of the history.

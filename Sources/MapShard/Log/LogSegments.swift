@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// The newest register bodies, reigns and snapshot notes are written again in every segment, so that old segments can go.

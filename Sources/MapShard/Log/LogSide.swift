@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// Work of the second lane.

@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// When snapshots are taken, and what becomes of them.

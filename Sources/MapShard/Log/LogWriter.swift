@@ -1,3 +1,4 @@
+import DequeModule
 package import Wire
 
 /// The log of a host, for all its shards and its part in the register: records in, effects on the disk out.
@@ -17,7 +18,7 @@ package struct LogWriter {
   var nextJob: UInt64 = 1
 
   // Batches. `queue` holds what is full or must stay apart, `open` what is being filled.
-  var queue = Fifo<Parcel>()
+  var queue = Deque<Parcel>()
   var open: Parcel?
   var nextSequence: UInt64
   var durableSequence: UInt64
@@ -32,7 +33,7 @@ package struct LogWriter {
   var refusedParcel: Parcel?
 
   // Tokens, in the order of the appends.
-  var tokens = Fifo<Token>()
+  var tokens = Deque<Token>()
 
   // Segments.
   var current: Segment?
@@ -56,9 +57,9 @@ package struct LogWriter {
 
   // Snapshots.
   var nextSnapshot: UInt64
-  var wanted = Fifo<ShardID>()
+  var wanted = Deque<ShardID>()
   var asked: ShardID?
-  var installs = Fifo<Install>()
+  var installs = Deque<Install>()
   var maker: SnapshotMaker?
   var isPublishing = false
   /// When a refused one is tried again.
@@ -69,9 +70,9 @@ package struct LogWriter {
 
   // The second lane.
   var sideJob: SideJob?
-  var sideQueue = Fifo<SideWork>()
+  var sideQueue = Deque<SideWork>()
 
-  var fetches = Fifo<Fetch>()
+  var fetches = Deque<Fetch>()
   var fetching: Fetch?
   var scrub: Scrub?
   var nextScrub: UInt64

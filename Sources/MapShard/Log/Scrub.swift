@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// Reads everything that nothing is written to any more once a day, slowly, and checks each hash: damage is found while

@@ -9,7 +9,7 @@ import SecureChannel
 enum Hardened {
   static func process(_ log: Logger) throws(Fault) {
     let variable = "SWIFT_DETERMINISTIC_HASHING"
-    if getenv(variable) != nil { throw Fault(.unsafeEnvironment, ["variable": variable]) }
+    if Environment.variables[variable] != nil { throw Fault(.unsafeEnvironment, ["variable": variable]) }
     do throws(UVError) {
       try Hardening.forbidCoreDumps()
       try Hardening.forbidNewPrivileges()

@@ -9,6 +9,7 @@ import Logging
 import NodeCore
 package import NodeRuntime
 import SecureChannel
+import SystemPackage
 import Wire
 import WorldData
 
@@ -40,7 +41,7 @@ package enum Startup {
       guard case .restarting = outcome else { return outcome.exitCode }
       // The process stays the same, so a service manager notices nothing.
       execv(ProgramFolder.path + "/mesh-node", CommandLine.unsafeArgv)
-      throw Fault(.programFailed, ["program": "mesh-node", "reason": "cannot restart: \(String(cString: strerror(errno)))"])
+      throw Fault(.programFailed, ["program": "mesh-node", "reason": "cannot restart: \(Errno.last)"])
     } catch {
       tell(GameFolder(options.nodeDirectory).addressing(error), settings.node.logFormat, log)
       return error.nodeExitCode

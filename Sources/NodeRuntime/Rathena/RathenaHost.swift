@@ -185,7 +185,7 @@ package final class RathenaHost {
     guard mode & 0o077 == 0 else {
       throw Fault(.fileMode, ["file": path, "mode": String(mode & 0o777, radix: 8)], at: path)
     }
-    return String(decoding: SavedText.normalized(bytes).prefix { $0 != 0x0a }, as: UTF8.self)
+    return String(decoding: try SavedText.decoded(bytes, of: path).prefix { $0 != 0x0a }, as: UTF8.self)
   }
 
   /// Without an alias the connection is the bridge's own link.

@@ -112,12 +112,7 @@ package enum StateFolder {
 
   /// What a process that was killed while it wrote left behind: never renamed, so never valid.
   static func removeLeftovers(of file: StateFile, in folder: String) {
-    guard let directory = opendir(folder) else { return }
-    defer { closedir(directory) }
-    while let entry = readdir(directory) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) { bytes in
-        String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-      }
+    for name in (try? Paths.names(in: folder)) ?? [] {
       let prefix = ".\(file.name)."
       if name.hasPrefix(prefix), Int(name.dropFirst(prefix.utf8.count)) != nil { unlink("\(folder)/\(name)") }
     }
@@ -125,9 +120,7 @@ package enum StateFolder {
 
   static func setAside(_ path: String, because reason: String) throws(Fault) -> SavedState.Notice {
     let target = path + ".damaged"
-    guard rename(path, target) == 0 else {
-      throw Fault(.cannotWrite, ["file": path, "reason": String(cString: strerror(errno))], at: path)
-    }
+    guard rename(path, target) == 0 else { throw Fault.unwritable(path) }
     return SavedState.Notice(file: path, reason: reason, movedTo: target)
   }
 }

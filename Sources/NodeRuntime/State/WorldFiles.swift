@@ -49,11 +49,11 @@ package struct WorldFiles: Sendable {
     try PrivateFile.makeFolder(objectFolder)
     var found = Found()
     if let state = try readState(&found.notices) { found.state = state }
-    for name in try names(in: folder) where name.hasSuffix(WorldFiles.documentEnding) {
+    for name in try FolderWalk.names(in: folder) where name.hasSuffix(WorldFiles.documentEnding) {
       let document = try PrivateFile.read("\(folder)/\(name)", limit: World.sizeLimit) { [UInt8]($0) }
       if let document { found.documents.append(document) }
     }
-    for name in try names(in: objectFolder) {
+    for name in try FolderWalk.names(in: objectFolder) {
       // Leftovers of a write that was cut off, and files that were set aside, are no objects.
       guard name.utf8.count == WorldFiles.addressDigits, let address = Digest(hex: name) else {
         if name.hasPrefix(".") { unlink("\(objectFolder)/\(name)") }
@@ -83,19 +83,6 @@ package struct WorldFiles: Sendable {
     }
     if state == nil { notices.append(try StateFolder.setAside(statePath, because: "its check is wrong")) }
     return state
-  }
-
-  private func names(in folder: String) throws(Fault) -> [String] {
-    guard let directory = opendir(folder) else {
-      throw Fault(.cannotRead, ["file": folder, "reason": String(cString: strerror(errno))], at: folder)
-    }
-    defer { closedir(directory) }
-    var names: [String] = []
-    while let entry = readdir(directory) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
-      if name != ".", name != ".." { names.append(name) }
-    }
-    return names.sorted()
   }
 
   // MARK: Objects

@@ -1,5 +1,6 @@
 package import Control
 package import Logging
+import Wire
 
 /// One line of the log in one of its three forms, line feed included.
 ///
@@ -64,8 +65,7 @@ package enum LogLine {
       default:
         let isControl = scalar.value < 0x20 || (0x7f...0x9f).contains(scalar.value)
         if isControl || (0x2028...0x202e).contains(scalar.value) || (0x2066...0x2069).contains(scalar.value) {
-          let digits = String(scalar.value, radix: 16)
-          result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
+          result += "\\u" + UInt16(scalar.value).paddedHex
         } else {
           result.unicodeScalars.append(scalar)
         }

@@ -6,6 +6,7 @@ import Logging
 import MapShard
 import NodeCore
 import SecureChannel
+import SystemPackage
 package import Wire
 import WorldData
 
@@ -48,7 +49,7 @@ extension Shell {
         addresses.sightings.sessionsFromOutside &+= 1
       }
     case .log(.failed(let file, let code)):
-      seen.store = Fault(.storeHasFailed, ["reason": "\(storeDisk.path)/\(file): \(String(cString: strerror(code)))"])
+      seen.store = Fault(.storeHasFailed, ["reason": "\(storeDisk.path)/\(file): \(Errno(rawValue: code))"])
     case .membership(let event): joining.follow(event, own: identity.host)
     case .channel(.identityConflict(let host, _, _)): seen.keyIsCopied(of: host, at: loop.now.monotonic)
     default: break

@@ -3,6 +3,7 @@ import Glibc
 import Hashing
 import KeyStore
 import RathenaTree
+import SystemPackage
 import WorldData
 
 /// A finished backup. All methods block.
@@ -85,26 +86,23 @@ extension BackupManifest.File {
     defer { close(descriptor) }
     var hash = Blake2b()
     var total: UInt64 = 0
-    var chunk = [UInt8](repeating: 0, count: 1 << 20)
-    while case let count = read(descriptor, &chunk, chunk.count), count != 0 {
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else { throw BackupManifest.File.unreadable(path) }
-      chunk[..<count].withUnsafeBytes { hash.update($0) }
-      total += UInt64(count)
+    do {
+      try FileDescriptor(rawValue: descriptor).pieces { piece in
+        hash.update(piece)
+        total += UInt64(piece.count)
+      }
+    } catch {
+      throw .unreadable(path, error)
     }
     // These two errors come from file systems that have nothing to write.
-    guard fsync(descriptor) == 0 || errno == EINVAL || errno == EROFS else { throw TreeWriter.failure(path) }
+    guard fsync(descriptor) == 0 || errno == EINVAL || errno == EROFS else { throw Fault.unwritable(path) }
     self.init(name: name, size: total, checksum: Digest(of: hash).hex, stamp: nil)
   }
 
   static func open(_ path: String) throws(Fault) -> Int32 {
-    // O_NONBLOCK: opening a pipe must not wait for its other end.
-    let descriptor = Glibc.open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { throw unreadable(path) }
-    return descriptor
-  }
-
-  private static func unreadable(_ path: String) -> Fault {
-    Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
+    // Opening a pipe must not wait for its other end.
+    do { return try FileDescriptor.open(path, .readOnly, options: [.closeOnExec, .nonBlocking]).rawValue } catch {
+      throw .unreadable(path, error)
+    }
   }
 }

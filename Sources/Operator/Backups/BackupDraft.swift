@@ -69,7 +69,7 @@ package final class BackupDraft {
     let stem = "\(parent)/\(manifest.network)-\(time.dateText)-\(time.clockText.replacing(":", with: ""))Z"
     // A small game can be backed up twice in a second.
     let name: String = (1...).lazy.map { $0 == 1 ? stem : "\(stem)-\($0)" }.first { !PrivateFile.exists($0) } ?? stem
-    guard rename(folder, name) == 0 else { throw TreeWriter.failure(name) }
+    guard rename(folder, name) == 0 else { throw Fault.unwritable(name) }
     // No earlier backup is removed before this one would outlast a power cut.
     try PrivateFile.makeDurable(parent)
     let backup = try Backup(at: name)

@@ -27,7 +27,7 @@ package struct DatabaseAdministrator: CustomStringConvertible {
         close(try BackupManifest.File.open(clientOptions))
         return try TreePath.content(clientOptions, in: ".", limit: 1 << 20) ?? []
       }
-      source = .optionFile(clientOptions, content: SavedText.normalized(content))
+      source = .optionFile(clientOptions, content: try SavedText.decoded(content, of: clientOptions))
     } else if Account.startedAsRoot, let identity, let socket = identity[0], socket.hasPrefix("/") {
       source = .root(socket: socket)
       // A server in a container or on another machine may name the same path as one that runs here.

@@ -3,6 +3,7 @@ import Database
 import Glibc
 import KeyStore
 import RathenaTree
+import SystemPackage
 
 /// Copies one of the game's databases with `mariadb-dump`. All methods block.
 ///
@@ -79,11 +80,11 @@ package final class DatabaseDump {
 
   private func dump(_ options: [String], tables: [String] = [], to name: String) throws(Fault) -> ClientProcess {
     let path = "\(draft.folder)/\(name)"
-    let output = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-    guard output >= 0 else { throw TreeWriter.failure(path) }
-    defer { close(output) }
+    let output: FileDescriptor
+    do { output = try .creating(path, .writeOnly, .truncate) } catch { throw .unwritable(path, error) }
+    defer { try? output.close() }
     return try administrator.start(
-      program, DatabaseDump.commonOptions + options + ["--", entry.name] + tables, stream: .output(output))
+      program, DatabaseDump.commonOptions + options + ["--", entry.name] + tables, stream: .output(output.rawValue))
   }
 
   private func awaitProcess() throws(Fault) {

@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import KeyStore
+import SystemPackage
 
 /// Sorts the lines of a backup's dump by the step of a restore that runs them. It blocks.
 struct DumpReader {
@@ -46,7 +47,7 @@ struct DumpReader {
       let isFirst = !reader.isInStatement && !reader.isInProgram
       if let part = reader.sort(line) { try body(line, part, isFirst) }
     }
-    guard feof(stream) != 0 else { throw gzip.failure("cannot be read: \(String(cString: strerror(errno)))") }
+    guard feof(stream) != 0 else { throw gzip.failure("cannot be read: \(Errno.last)") }
     try gzip.finish(within: Tool.timeLimit)
   }
 

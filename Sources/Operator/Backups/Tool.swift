@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import KeyStore
+import SystemPackage
 
 /// The programs with which backups are made and restored.
 enum Tool {
@@ -15,14 +16,14 @@ enum Tool {
   static func channel() throws(Fault) -> (Int32, Int32) {
     var ends: [Int32] = [-1, -1]
     guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
-      throw Fault(.cannotWrite, ["file": "a socket", "reason": String(cString: strerror(errno))])
+      throw Fault(.cannotWrite, ["file": "a socket", "reason": "\(Errno.last)"])
     }
     return (ends[0], ends[1])
   }
 
   /// The first of these programs that is in `PATH`.
   static func find(_ names: [String]) -> String? {
-    let folders = (getenv("PATH").map { String(cString: $0) } ?? "/usr/bin:/bin").split(separator: ":")
+    let folders = (Environment.variables["PATH"] ?? "/usr/bin:/bin").split(separator: ":")
     return names.first { name in folders.contains { access("\($0)/\(name)", X_OK) == 0 } }
   }
 

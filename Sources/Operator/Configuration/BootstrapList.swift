@@ -137,7 +137,7 @@ package enum BootstrapList {
     func refuse(_ part: Range<Int>, _ text: String, _ help: String) -> Refusal {
       Refusal(problem: Problem(.badPeerKey, part, text, help: help))
     }
-    if let bad = characters.firstIndex(where: { Base64URL.value(of: $0) == nil }) {
+    if let bad = characters.firstIndex(where: { !Base64URL.isDigit($0) }) {
       switch characters[bad] {
       case UInt8(ascii: "="):
         throw refuse(bad..<span.upperBound, "a public key has no `=` at its end", "leave it out")

@@ -1,3 +1,5 @@
+import Wire
+
 /// The characters of the dialect: blanks, comments, names, texts. `Parser` puts them together.
 ///
 ///     file    := { entry }
@@ -240,7 +242,7 @@ struct Lexer {
 enum Characters {
   static func problem(in source: SourceText) -> Problem? {
     let bytes = source.bytes
-    if bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]) {
+    if source.isDamaged {
       return Problem(
         .notUTF8, 0..<0, "this file is damaged UTF-16", help: "save it as UTF-8 (in Notepad: Save as, Encoding, UTF-8)")
     }
@@ -263,27 +265,17 @@ enum Characters {
   }
 
   private static func control(_ byte: UInt8, at offset: Int) -> Problem {
-    let digits = String(byte, radix: 16)
-    let name = byte == 0 ? "a NUL byte" : "the control character 0x\(digits.utf8.count < 2 ? "0" : "")\(digits)"
+    let name = byte == 0 ? "a NUL byte" : "the control character 0x\(byte.paddedHex)"
     return Problem(
       .controlCharacter, offset..<offset + 1, "\(name) stands in the text",
       help: "remove it; is this a text file? save it as UTF-8")
   }
 
-  /// Length of the well-formed scalar at `offset` (Unicode, table 3-7), `nil` when it is none.
+  /// Length of the well-formed scalar at `offset`, `nil` when it is none.
   private static func scalarLength(_ bytes: [UInt8], at offset: Int) -> Int? {
-    func byte(_ distance: Int) -> UInt8 { offset + distance < bytes.count ? bytes[offset + distance] : 0 }
-    func follows(_ distance: Int) -> Bool { byte(distance) & 0xc0 == 0x80 }
-    switch byte(0) {
-    case 0xc2...0xdf: return follows(1) ? 2 : nil
-    case 0xe0: return (0xa0...0xbf).contains(byte(1)) && follows(2) ? 3 : nil
-    case 0xed: return (0x80...0x9f).contains(byte(1)) && follows(2) ? 3 : nil
-    case 0xe1...0xef: return follows(1) && follows(2) ? 3 : nil
-    case 0xf0: return (0x90...0xbf).contains(byte(1)) && follows(2) && follows(3) ? 4 : nil
-    case 0xf1...0xf3: return follows(1) && follows(2) && follows(3) ? 4 : nil
-    case 0xf4: return (0x80...0x8f).contains(byte(1)) && follows(2) && follows(3) ? 4 : nil
-    default: return nil
-    }
+    var (parser, rest) = (UTF8.ForwardParser(), bytes[offset...].makeIterator())
+    guard case .valid(let scalar) = parser.parseScalar(from: &rest) else { return nil }
+    return scalar.count
   }
 }
 

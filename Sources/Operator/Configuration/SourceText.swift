@@ -3,11 +3,14 @@ struct SourceText {
   let name: String
   /// UTF-8 with LF line ends, without the byte order mark.
   let bytes: [UInt8]
+  /// The file is damaged UTF-16, and `bytes` is empty.
+  let isDamaged: Bool
   private let lineStarts: [Int]
 
   init(name: String, bytes: [UInt8]) {
     self.name = name
-    self.bytes = SavedText.normalized(bytes)
+    let text = SavedText.normalized(bytes)
+    (self.bytes, isDamaged) = (text ?? [], text == nil)
     var starts = [0]
     for (offset, byte) in self.bytes.enumerated() where byte == UInt8(ascii: "\n") { starts.append(offset + 1) }
     lineStarts = starts

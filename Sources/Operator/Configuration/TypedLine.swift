@@ -16,7 +16,7 @@ package struct TypedLine: Sendable {
   }
 
   private static let quotes: String = "\"'`“”„‘’"
-  /// Byte order mark, zero-width space, the end-of-file mark of DOS, and the direction marks of a path from Explorer.
+  /// The two zero-width spaces, the end-of-file mark of DOS, and the direction marks of a path from Explorer.
   private static let invisible: Set<Unicode.Scalar> = [
     "\u{feff}", "\u{200b}", "\u{1a}", "\u{200e}", "\u{202a}", "\u{202c}",
   ]
@@ -28,9 +28,9 @@ package struct TypedLine: Sendable {
   /// Without invisible characters and surrounding white space.
   package let text: String
 
-  /// Every line of a file in an encoding that `SavedText` reads.
-  package static func all(in file: [UInt8]) -> [TypedLine] {
-    var lines = SavedText.normalized(file).split(separator: 0x0a, omittingEmptySubsequences: false)
+  /// Every line of a file that `SavedText` has decoded.
+  package static func all(in text: [UInt8]) -> [TypedLine] {
+    var lines = text.split(separator: 0x0a, omittingEmptySubsequences: false)
     if lines.last?.isEmpty == true { lines.removeLast() }
     return lines.enumerated().flatMap { index, line -> [TypedLine] in
       // Some editors also show Unicode's other separators as line ends.

@@ -1,3 +1,5 @@
+import Wire
+
 /// A setting's value once its text has been understood; `Shape` reads and writes it, `Settings` gives it its type.
 enum Value: Hashable, Sendable {
   case truth(Bool)
@@ -212,40 +214,12 @@ extension SummaryDatabase: TextualValue {
 
 /// Texts of addresses and names, judged without looking anything up.
 enum InternetAddress {
-  static func isValid(_ text: String) -> Bool { isV4(text) || isV6(text) }
+  static func isValid(_ text: String) -> Bool { Endpoint(address: text, port: 0) != nil }
 
-  static func isV4(_ text: String) -> Bool {
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-    return parts.count == 4
-      && parts.allSatisfy { part in
-        (1...3).contains(part.utf8.count) && part.utf8.allSatisfy(Quantity.isDigit) && (Int(part) ?? 256) < 256
-          && (part.utf8.count == 1 || !part.hasPrefix("0"))
-      }
-  }
+  static func isV4(_ text: String) -> Bool { isValid(text) && !text.contains(":") }
 
   /// RFC 4291, 2.2, without a zone.
-  static func isV6(_ text: String) -> Bool {
-    guard text.utf8.contains(UInt8(ascii: ":")), text.utf8.count <= 45 else { return false }
-    let halves = text.split(separator: "::", omittingEmptySubsequences: false)
-    guard halves.count <= 2 else { return false }
-    func groups(_ half: Substring, isLast: Bool) -> Int? {
-      if half.isEmpty { return 0 }
-      let parts = half.split(separator: ":", omittingEmptySubsequences: false)
-      var count = 0
-      for (index, part) in parts.enumerated() {
-        if isLast, index == parts.count - 1, isV4(String(part)) {
-          count += 2
-        } else {
-          guard (1...4).contains(part.utf8.count), part.utf8.allSatisfy(isHexadecimal) else { return nil }
-          count += 1
-        }
-      }
-      return count
-    }
-    if halves.count == 1 { return groups(halves[0], isLast: true) == 8 }
-    guard let head = groups(halves[0], isLast: false), let tail = groups(halves[1], isLast: true) else { return false }
-    return head + tail <= 7
-  }
+  static func isV6(_ text: String) -> Bool { isValid(text) && text.contains(":") }
 
   /// A name for DNS: labels of letters, digits and hyphens; not a number.
   static func isName(_ text: String) -> Bool {
@@ -276,9 +250,5 @@ enum InternetAddress {
 
   static func isLetterOrDigit(_ byte: UInt8) -> Bool {
     Quantity.isDigit(byte) || (UInt8(ascii: "a")...UInt8(ascii: "z")).contains(byte | 0x20)
-  }
-
-  private static func isHexadecimal(_ byte: UInt8) -> Bool {
-    Quantity.isDigit(byte) || (UInt8(ascii: "a")...UInt8(ascii: "f")).contains(byte | 0x20)
   }
 }

@@ -1,16 +1,13 @@
-import Glibc
+import SystemPackage
 
 extension ProductVersion {
   /// Eight hexadecimal digits, from the file `.commit` that the build scripts write beside the programs. Compiling the
   /// commit in would rebuild the programs after every commit. `nil` after a plain `swift build`, or without git.
   package static let commit: String? = {
-    guard let program = realpath("/proc/self/exe", nil) else { return nil }
-    defer { free(program) }
-    let folder = String(cString: program).split(separator: "/").dropLast().joined(separator: "/")
-    let descriptor = open("/\(folder)/.commit", O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    let digits = String(unsafeUninitializedCapacity: 8) { max(0, read(descriptor, $0.baseAddress, 8)) }
+    guard let path = Paths.program.map({ FilePath($0).removingLastComponent().appending(".commit").string }),
+      let bytes = try? FileDescriptor.reading(path, [], { try $0.bytes(upTo: 8) })
+    else { return nil }
+    let digits = String(decoding: bytes, as: UTF8.self)
     return digits.count == 8 && digits.allSatisfy(\.isHexDigit) ? digits : nil
   }()
 

@@ -1,4 +1,5 @@
 import Glibc
+import SystemPackage
 
 /// The client's end of a control socket: blocking, with a limit on every wait. Not thread-safe.
 package final class ControlClient {
@@ -24,7 +25,7 @@ package final class ControlClient {
     }
     let descriptor = socket(
       AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue), 0)
-    guard descriptor >= 0 else { throw Fault(.cannotRead, ["file": path, "reason": ControlClient.reason(errno)]) }
+    guard descriptor >= 0 else { throw Fault(.cannotRead, ["file": path, "reason": "\(Errno.last)"]) }
     self.descriptor = descriptor
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
@@ -55,7 +56,7 @@ package final class ControlClient {
       return Fault(.noNode, ["socket": path], evidence: [seen])
     case EACCES, EPERM: return Fault(.socketNotPermitted, ["socket": path])
     case EAGAIN: return Fault(.noAnswer, ["socket": path, "time": timeout.shown])
-    default: return Fault(.cannotRead, ["file": path, "reason": reason(failure)])
+    default: return Fault(.cannotRead, ["file": path, "reason": "\(Errno(rawValue: failure))"])
     }
   }
 
@@ -84,7 +85,7 @@ package final class ControlClient {
       } else if errno == EAGAIN {
         try wait(for: Int16(POLLOUT), until: deadline)
       } else if errno != EINTR {
-        throw Fault(.badReply, ["socket": path, "reason": ControlClient.reason(errno)])
+        throw Fault(.badReply, ["socket": path, "reason": "\(Errno.last)"])
       }
     }
   }
@@ -131,7 +132,7 @@ package final class ControlClient {
       } else if errno == ECONNRESET {
         return nil
       } else if errno != EINTR {
-        throw Fault(.badReply, ["socket": path, "reason": ControlClient.reason(errno)])
+        throw Fault(.badReply, ["socket": path, "reason": "\(Errno.last)"])
       }
     }
   }
@@ -150,12 +151,10 @@ package final class ControlClient {
         onSlow = nil
       }
       guard ready >= 0 || errno == EINTR else {
-        throw Fault(.badReply, ["socket": path, "reason": ControlClient.reason(errno)])
+        throw Fault(.badReply, ["socket": path, "reason": "\(Errno.last)"])
       }
     }
   }
-
-  private static func reason(_ number: Int32) -> String { String(cString: strerror(number)) }
 }
 
 extension Duration {

@@ -1,3 +1,5 @@
+import Glibc
+
 /// A moment of wall time, in nanoseconds since 1970 UTC (`Now.wall`). As text it is RFC 3339 in UTC with milliseconds,
 /// `2026-05-04T20:14:03.250Z`: that is how every reply carries it.
 package struct Timestamp: Hashable, Comparable, Sendable {
@@ -32,25 +34,10 @@ package struct CalendarTime: Hashable, Sendable {
 
   /// `offset` is what the local clock is ahead of UTC, in seconds.
   package init(_ moment: Timestamp, offset: Int = 0) {
-    let local = Int(moment.seconds) + offset
-    var days = local / 86_400
-    var rest = local % 86_400
-    if rest < 0 {
-      rest += 86_400
-      days -= 1
-    }
-    (hour, minute, second) = (rest / 3_600, rest / 60 % 60, rest % 60)
-    // Days since 0000-03-01: a year that begins in March has its leap day last, so months are regular (H. Hinnant,
-    // "chrono-compatible low-level date algorithms").
-    let shifted = days + 719_468
-    let era = shifted / 146_097
-    let dayOfEra = shifted - era * 146_097
-    let yearOfEra = (dayOfEra - dayOfEra / 1_460 + dayOfEra / 36_524 - dayOfEra / 146_096) / 365
-    let dayOfYear = dayOfEra - (365 * yearOfEra + yearOfEra / 4 - yearOfEra / 100)
-    let shiftedMonth = (5 * dayOfYear + 2) / 153
-    day = dayOfYear - (153 * shiftedMonth + 2) / 5 + 1
-    month = shiftedMonth < 10 ? shiftedMonth + 3 : shiftedMonth - 9
-    year = yearOfEra + era * 400 + (month <= 2 ? 1 : 0)
+    var (seconds, time) = (Int(moment.seconds) + offset, tm())
+    gmtime_r(&seconds, &time)
+    (year, month, day) = (Int(time.tm_year) + 1_900, Int(time.tm_mon) + 1, Int(time.tm_mday))
+    (hour, minute, second) = (Int(time.tm_hour), Int(time.tm_min), Int(time.tm_sec))
   }
 
   /// `2026-05-04`
@@ -61,15 +48,6 @@ package struct CalendarTime: Hashable, Sendable {
   private func digits(_ number: Int, _ width: Int) -> String {
     let text = String(number)
     return String(repeating: "0", count: max(0, width - text.count)) + text
-  }
-
-  /// Days from 1970-01-01 to a date of the Gregorian calendar (the inverse of the above).
-  static func daysSince1970(year: Int, month: Int, day: Int) -> Int {
-    let shiftedYear = month <= 2 ? year - 1 : year
-    let era = shiftedYear / 400
-    let yearOfEra = shiftedYear - era * 400
-    let dayOfYear = (153 * (month > 2 ? month - 3 : month + 9) + 2) / 5 + day - 1
-    return era * 146_097 + yearOfEra * 365 + yearOfEra / 4 - yearOfEra / 100 + dayOfYear - 719_468
   }
 }
 
@@ -123,8 +101,9 @@ extension Timestamp: CustomStringConvertible, LosslessStringConvertible {
       guard let hours = number(2), hours < 24, skip(":"), let minutes = number(2), minutes < 60 else { return nil }
       offset = sign * (hours * 3_600 + minutes * 60)
     }
-    let days = CalendarTime.daysSince1970(year: year, month: month, day: day)
-    let seconds = days * 86_400 + hour * 3_600 + minute * 60 + second - offset
+    var time = tm()
+    (time.tm_year, time.tm_mon, time.tm_mday) = (Int32(year - 1_900), Int32(month - 1), Int32(day))
+    let seconds = timegm(&time) + hour * 3_600 + minute * 60 + second - offset
     guard rest.isEmpty, seconds >= 0 else { return nil }
     self.init(nanoseconds: UInt64(seconds) * 1_000_000_000 + UInt64(fraction))
   }

@@ -62,8 +62,6 @@ func onNewThread(_ work: @escaping @Sendable () -> Void) { DispatchQueue(label: 
 
 func pause(seconds: Double) { poll(nil, 0, Int32(max(0, seconds) * 1_000)) }
 
-func systemError(_ number: Int32 = errno) -> String { String(cString: strerror(number)) }
-
 extension Timestamp {
   static var now: Timestamp {
     var time = timespec()

@@ -3,6 +3,8 @@ import Control
 import Glibc
 import KeyStore
 import Monitoring
+import SystemPackage
+import Wire
 
 /// The dashboard's files. The folder stays locked until the process ends.
 struct DataFolder: Sendable {
@@ -17,8 +19,9 @@ struct DataFolder: Sendable {
   init(_ path: String) throws(Fault) {
     try PrivateFile.makeFolder(path)
     self.path = path
-    lock = open(path + "/lock", O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
-    guard lock >= 0 else { throw Fault(.cannotWrite, ["file": path + "/lock", "reason": systemError()]) }
+    do { lock = try FileDescriptor.creating(path + "/lock", .readWrite, .noFollow).rawValue } catch {
+      throw Fault(.cannotWrite, ["file": path + "/lock", "reason": "\(error)"])
+    }
     guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
       let url = try? PrivateFile.read(path + "/lock", limit: 256) { String(decoding: $0, as: UTF8.self) }
       throw Fault(.dashboardRunning, ["folder": path], evidence: url.map { ["it serves \($0.printable())"] } ?? [])
@@ -32,7 +35,10 @@ struct DataFolder: Sendable {
 
   /// Creates the token on first use.
   func token() throws(Fault) -> String {
-    if let bytes = try PrivateFile.read(tokenFile, limit: 1_024, { SavedText.normalized($0) }) {
+    let stored = try PrivateFile.read(tokenFile, limit: 1_024) { content throws(Fault) in
+      try SavedText.decoded(content, of: tokenFile)
+    }
+    if let bytes = stored {
       let words = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
       guard words.count == 1, words[0].count >= Self.shortestToken,
         words[0].allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-._~+/=".contains($0)) })
@@ -61,7 +67,9 @@ struct DataFolder: Sendable {
         .loadHistoryUnusable, ["file": historyFile, "problem": "has version \(version), from a newer release"])
     case .failure(.damaged):
       let kept = historyFile + ".damaged"
-      guard rename(historyFile, kept) == 0 else { throw Fault(.cannotWrite, ["file": kept, "reason": systemError()]) }
+      guard rename(historyFile, kept) == 0 else {
+        throw Fault(.cannotWrite, ["file": kept, "reason": "\(Errno.last)"])
+      }
       return (LoadHistory(), Fault(.loadHistoryUnusable, ["file": kept, "problem": "is damaged; a new one has begun"]))
     }
   }
@@ -76,4 +84,4 @@ struct DataFolder: Sendable {
 }
 
 /// 160 bits from the system's secure generator, as hexadecimal digits.
-func randomWord() -> String { (0..<40).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined() }
+func randomWord() -> String { (0..<20).map { _ in UInt8.random(in: 0 ... .max) }.hex }

@@ -1,6 +1,7 @@
 package import Control
 import Glibc
 package import SecureChannel
+import SystemPackage
 package import Wire
 
 /// The new host's side of an enrolment.
@@ -31,7 +32,7 @@ package enum EnrolmentClient {
   package static func exchange(_ request: [UInt8], with endpoint: Endpoint) throws(Fault) -> [UInt8]? {
     func unreachable(_ code: Int32) -> Fault {
       Fault(
-        .inviterUnreachable, ["address": "\(endpoint)", "reason": String(cString: strerror(code))],
+        .inviterUnreachable, ["address": "\(endpoint)", "reason": "\(Errno(rawValue: code))"],
         notes: ["Either TCP port \(endpoint.port) is not open there, or the invitation was cancelled."])
     }
     var failure: Int32 = EINVAL

@@ -16,7 +16,7 @@ enum InvitationKeys {
   }
 
   static func identifier(of secret: [UInt8]) -> String {
-    hash(secret, "mesh-enrol-id/1", size: 16).prefix(8).map { String(0x100 + Int($0), radix: 16).dropFirst() }.joined()
+    Array(hash(secret, "mesh-enrol-id/1", size: 16).prefix(8)).hex
   }
 
   static func presharedKey(_ secret: [UInt8]) -> [UInt8] { hash(secret, "mesh-enrol-psk/1", size: 32) }

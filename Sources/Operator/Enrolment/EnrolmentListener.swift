@@ -1,5 +1,6 @@
 package import Control
 import Glibc
+import SystemPackage
 package import Wire
 
 /// The inviter's TCP port. It sends nothing before a request has been accepted.
@@ -23,7 +24,7 @@ package final class EnrolmentListener {
       return isListening
     }
     guard let listener else {
-      throw Fault(.portInUse, ["address": "\(endpoint) (invitations)", "reason": String(cString: strerror(failure))])
+      throw Fault(.portInUse, ["address": "\(endpoint) (invitations)", "reason": "\(Errno(rawValue: failure))"])
     }
     self.listener = listener
   }

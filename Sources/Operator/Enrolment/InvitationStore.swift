@@ -2,6 +2,7 @@ package import Control
 import Glibc
 package import KeyStore
 package import SecureChannel
+import SystemPackage
 
 /// The invitations on disk, one file each. One process at a time has the store.
 package final class InvitationStore {
@@ -32,9 +33,9 @@ package final class InvitationStore {
   deinit { close(lock) }
 
   private static func takeLock(_ path: String) throws(Fault) -> Int32 {
-    let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
-    guard descriptor >= 0 else {
-      throw Fault(.cannotWrite, ["file": path, "reason": String(cString: strerror(errno))], at: path)
+    let descriptor: Int32
+    do { descriptor = try FileDescriptor.creating(path, .readWrite, .noFollow).rawValue } catch {
+      throw .unwritable(path, error)
     }
     let isTaken = Polling.wait(upTo: .seconds(10)) {
       var request = flock()
@@ -64,7 +65,7 @@ package final class InvitationStore {
 
   package func removeAll() throws(Fault) {
     for path in invitations.map({ "\(folder)/\($0.identifier)" }) where unlink(path) != 0 {
-      throw Fault(.cannotWrite, ["file": path, "reason": String(cString: strerror(errno))], at: path)
+      throw Fault.unwritable(path)
     }
     invitations = []
   }

@@ -64,7 +64,7 @@ package struct PastedText {
     switch scalar {
     case "\u{2010}", "\u{2011}", "\u{2013}", "\u{2212}": Array("-".utf8)
     case "\u{2014}": Array("--".utf8)
-    case _ where scalar == ":" || scalar.isASCII && Base64URL.value(of: UInt8(scalar.value)) != nil:
+    case _ where scalar == ":" || scalar.isASCII && Base64URL.isDigit(UInt8(scalar.value)):
       [UInt8(scalar.value)]
     default: []
     }

@@ -119,7 +119,7 @@ package struct DeployedTree: Sendable {
     try FolderRemoval.remove(staged + "/.mesh-backup")
     for name in try FolderWalk.names(in: source) where !TreeListing.roots.contains(name) {
       guard symlink("\(source)/\(name)", "\(staged)/\(name)") == 0 || errno == EEXIST else {
-        throw TreeWriter.failure("\(staged)/\(name)")
+        throw Fault.unwritable("\(staged)/\(name)")
       }
     }
     let program = "\(staged)/\(ReleasePath.program)"
@@ -143,7 +143,7 @@ package struct DeployedTree: Sendable {
         chmod(object, 0o700)
       }
       try PrivateFile.makeFolder(PrivateFile.folder(of: path))
-      guard link(object, path) == 0 || errno == EEXIST else { throw TreeWriter.failure(path) }
+      guard link(object, path) == 0 || errno == EEXIST else { throw Fault.unwritable(path) }
     }
   }
 
@@ -152,7 +152,7 @@ package struct DeployedTree: Sendable {
     let areFolders = [new, old].map { status($0).st_mode & S_IFMT == S_IFDIR }
     guard areFolders == [true, true] else {
       if areFolders.contains(true) { try FolderRemoval.remove(old) }
-      guard rename(new, old) == 0 else { throw TreeWriter.failure(old) }
+      guard rename(new, old) == 0 else { throw Fault.unwritable(old) }
       return
     }
     let names = try FolderWalk.names(in: new)

@@ -92,7 +92,7 @@ package struct ReleaseInstaller: Sendable {
       let path = "\(staging)/\(file.path)"
       let folder = PrivateFile.folder(of: path)
       if folders.insert(folder).inserted { try PrivateFile.makeFolder(folder) }
-      guard link(store.path(of: file.address), path) == 0 else { throw TreeWriter.failure(path) }
+      guard link(store.path(of: file.address), path) == 0 else { throw Fault.unwritable(path) }
     }
     let copy = try RuleCopy(from: staging, to: root, interConfiguration: interConfiguration)
     // An absolute path is a file that this host's own configuration imports.
@@ -129,6 +129,6 @@ package enum FolderRemoval {
   package static func remove(_ path: String) throws(Fault) {
     guard unlink(path) != 0, errno != ENOENT else { return }
     for name in try FolderWalk.names(in: path) { try remove("\(path)/\(name)") }
-    guard rmdir(path) == 0 else { throw TreeWriter.failure(path) }
+    guard rmdir(path) == 0 else { throw Fault.unwritable(path) }
   }
 }

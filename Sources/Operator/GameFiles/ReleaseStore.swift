@@ -3,6 +3,7 @@ import Glibc
 package import Hashing
 import KeyStore
 import RathenaTree
+import SystemPackage
 package import Wire
 import WorldData
 
@@ -108,11 +109,10 @@ package struct ReleaseStore: Sendable {
 
   /// `nil` unless the object has all of these bytes.
   func read(_ piece: FilePiece) -> [UInt8]? {
-    let descriptor = open(path(of: piece.address), O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    var bytes = [UInt8](repeating: 0, count: piece.count)
-    return pread(descriptor, &bytes, piece.count, piece.offset) == piece.count ? bytes : nil
+    let bytes = try? FileDescriptor.reading(path(of: piece.address), .noFollow) {
+      try $0.bytes(upTo: piece.count, at: piece.offset)
+    }
+    return bytes?.count == piece.count ? bytes : nil
   }
 
   // MARK: The host's tree

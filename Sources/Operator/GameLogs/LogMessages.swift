@@ -29,14 +29,14 @@ package struct LogRow: Hashable, Sendable {
     return exact.reduce(stock) { $0 + 4 + $1.key.utf8.count + $1.value.count }
   }
 
-  /// In hexadecimal.
+  /// In upper-case hexadecimal, as SQL's `HEX()` returns it.
   static func digest(of values: [String]) -> String {
     var hash = Blake2b(outputSize: digestSize)
     for value in values {
       hash.update(UInt64(value.utf8.count))
       hash.update(Array(value.utf8))
     }
-    return SQL.hexadecimal(hash.finish())
+    return hash.finish().hex.uppercased()
   }
 }
 

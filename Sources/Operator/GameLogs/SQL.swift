@@ -1,16 +1,13 @@
 import Database
 import RathenaTree
+import Wire
 
 /// Literals for multi-row statements. Values are written in hexadecimal, so no content, character set or SQL mode can end
 /// a literal early. Bound parameters would need one prepared statement for every number of rows.
 enum SQL {
   static func text(_ value: String) -> String { "CONVERT(\(bytes(value.utf8)) USING utf8mb4)" }
 
-  static func bytes(_ value: some Sequence<UInt8>) -> String { "x'\(hexadecimal(value))'" }
-
-  static func hexadecimal(_ value: some Sequence<UInt8>) -> String {
-    String(decoding: value.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 0xf)]] }, as: UTF8.self)
-  }
+  static func bytes(_ value: some Sequence<UInt8>) -> String { Quoting.sqlBytes(value) }
 
   /// What a map-server's own literal would store. MySQL converts invalid text to NULL.
   static func text(_ value: [UInt8], in codePage: CodePage) -> String {
@@ -27,10 +24,8 @@ enum SQL {
   /// The text in a result of `HEX()`.
   static func text(hexadecimal: String) -> String { String(decoding: bytes(hexadecimal: hexadecimal), as: UTF8.self) }
 
-  static func bytes(hexadecimal: String) -> [UInt8] {
-    let nibbles = hexadecimal.utf8.map { $0 > UInt8(ascii: "9") ? ($0 & 0xf) &+ 9 : $0 & 0xf }
-    return stride(from: 1, to: nibbles.count, by: 2).map { nibbles[$0 - 1] << 4 | nibbles[$0] }
-  }
+  /// The bytes in a result of `HEX()`, which is always well-formed.
+  static func bytes(hexadecimal: String) -> [UInt8] { [UInt8](hexadecimal: hexadecimal) ?? [] }
 
   static func names(_ names: [String]) -> String { names.map(Quoting.sqlName).joined(separator: ", ") }
 
@@ -38,8 +33,6 @@ enum SQL {
   static func tuples(_ rows: [[String]]) -> String {
     rows.map { "(\($0.joined(separator: ", ")))" }.joined(separator: ", ")
   }
-
-  private static let digits: [UInt8] = Array("0123456789ABCDEF".utf8)
 }
 
 extension DatabaseConnection {

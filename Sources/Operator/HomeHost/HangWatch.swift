@@ -1,4 +1,6 @@
+import Control
 import Glibc
+import SystemPackage
 
 /// Tells a server that hangs from one that waits for the database, the disk or a processor.
 ///
@@ -29,9 +31,7 @@ package struct HangWatch {
 
   /// Of the main thread.
   private func read(_ name: String) -> String {
-    let file = open("/proc/\(process)/task/\(process)/\(name)", O_RDONLY | O_CLOEXEC)
-    guard file >= 0 else { return "" }
-    defer { close(file) }
-    return String(unsafeUninitializedCapacity: 1_024) { max(0, Glibc.read(file, $0.baseAddress, $0.count)) }
+    let bytes = try? FileDescriptor.reading("/proc/\(process)/task/\(process)/\(name)") { try $0.bytes(upTo: 1_024) }
+    return String(decoding: bytes ?? [], as: UTF8.self)
   }
 }

@@ -3,6 +3,7 @@ import Glibc
 package import HostSetup
 package import KeyStore
 import RathenaTree
+import SystemPackage
 
 /// What `home enable` and `home undo` keep on disk until they have ended, for `home recover`. All methods block.
 ///
@@ -24,8 +25,10 @@ package struct HomeChange {
   /// Returns the lock's descriptor, or nil while another process changes home.
   package func lock() throws(Fault) -> Int32? {
     let file = folder.dataFolder + "/home-change.lock"
-    let descriptor = open(file, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0o600)
-    guard descriptor >= 0 else { throw TreeWriter.failure(file) }
+    let descriptor: Int32
+    do { descriptor = try FileDescriptor.creating(file, .readWrite, .noFollow).rawValue } catch {
+      throw .unwritable(file, error)
+    }
     if flock(descriptor, LOCK_EX | LOCK_NB) == 0 { return descriptor }
     close(descriptor)
     return nil

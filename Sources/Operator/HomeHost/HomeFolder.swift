@@ -2,6 +2,7 @@ package import Control
 import Glibc
 package import HomeFailover
 import KeyStore
+import SystemPackage
 import Wire
 
 /// The files of a home host. All methods block.
@@ -84,7 +85,7 @@ package struct HomeFolder: Sendable {
 
   /// Waits until no `mesh-home` uses the folder, which may still be stopping its database. Returns the lock's descriptor.
   package func lock() -> Int32 {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+    let descriptor = (try? FileDescriptor.open(path, .readOnly, options: .closeOnExec))?.rawValue ?? -1
     flock(descriptor, LOCK_EX)
     return descriptor
   }

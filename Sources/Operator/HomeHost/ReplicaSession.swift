@@ -1,7 +1,9 @@
 import Configuration
+import Control
 package import Database
 import Glibc
 package import HomeFailover
+import SystemPackage
 
 /// The statements with which `mesh-home` steers its MariaDB server. All methods block.
 ///
@@ -149,11 +151,12 @@ package struct ReplicaSession {
     // Before 10.5, there is a second file.
     for number in 0...1 {
       let path: String = "\(server.folder.path)/database/ib_logfile\(number)"
-      let descriptor: Int32 = open(path, O_RDONLY | O_CLOEXEC)
-      if descriptor < 0, number > 0, errno == ENOENT { continue }
-      defer { if descriptor >= 0 { close(descriptor) } }
-      guard descriptor >= 0, fdatasync(descriptor) == 0 else {
-        throw DatabaseFailure("cannot sync \(path): \(String(cString: strerror(errno)))")
+      do {
+        try FileDescriptor.reading(path) { if fdatasync($0.rawValue) != 0 { throw Errno.last } }
+      } catch {
+        guard number > 0, Errno.noSuchFileOrDirectory ~= error else {
+          throw DatabaseFailure("cannot sync \(path): \(error)")
+        }
       }
     }
   }

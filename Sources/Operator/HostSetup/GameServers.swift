@@ -115,7 +115,7 @@ package struct GameServers {
     guard try !isRunning(server) else { return }
     let process = try SQLErrorLibrary.withSetting(
       isWanted: !isPlain && [.login, .char].contains(server),
-      keeping: preloads[server] ?? getenv("LD_PRELOAD").map { String(cString: $0) } ?? ""
+      keeping: preloads[server] ?? Environment.variables["LD_PRELOAD"] ?? ""
     ) { setting throws(Fault) in try launch(server, with: setting) }
     // While the process is still `env`, the next start would miss it. Two login-servers share the port and refuse logins.
     _ = Polling.wait(upTo: .seconds(10), every: .milliseconds(5)) {

@@ -23,7 +23,7 @@ package struct HomeTimeZone {
       return
     }
     let found = TimeZoneLookup.name(
-      forVariable: try servers.environment(of: .map).map { $0["TZ"] } ?? TimeZoneLookup.variable("TZ"))
+      forVariable: try servers.environment(of: .map).map { $0["TZ"] } ?? Environment.variables["TZ"])
     let isKnown = TimeZoneLookup.isKnown(found)
     name = isKnown ? found : "UTC0"
     warning =

@@ -92,7 +92,7 @@ package struct NodeConfigurationFile {
   /// Empty for a missing file.
   private static func text(of path: String) throws(Fault) -> String {
     switch SystemFiles().read(path, limit: 4 << 20) {
-    case .found(_, let bytes): String(decoding: SavedText.normalized(bytes), as: UTF8.self)
+    case .found(_, let bytes): String(decoding: try SavedText.decoded(bytes, of: path), as: UTF8.self)
     case .missing: ""
     case .failed(let reason): throw Fault(.cannotRead, ["file": path, "reason": reason], at: path)
     }

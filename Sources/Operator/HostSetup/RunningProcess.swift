@@ -2,6 +2,7 @@ import Configuration
 import Control
 import Glibc
 import KeyStore
+import SystemPackage
 
 /// A process that is not necessarily a child of this one, as /proc shows it.
 struct RunningProcess: Hashable {
@@ -77,7 +78,7 @@ struct RunningProcess: Hashable {
 
   func terminate() throws(Fault) {
     let code = try Account.root.run { kill(identifier, SIGTERM) == 0 || errno == ESRCH ? 0 : errno }
-    guard code == 0 else { throw stopFailure(String(cString: strerror(code))) }
+    guard code == 0 else { throw stopFailure("\(Errno(rawValue: code))") }
   }
 
   func awaitEnd(within limit: Duration) throws(Fault) {

@@ -1,6 +1,6 @@
 import Control
-import Glibc
 import KeyStore
+import SystemPackage
 
 /// Tells the bridge of the login-server's and the char-server's SQL errors; see `Sources/Programs/mesh-sql-errors`.
 package enum SQLErrorLibrary {
@@ -19,10 +19,10 @@ package enum SQLErrorLibrary {
     var libraries = earlier.split { $0 == ":" || $0 == " " }.map(String.init).filter {
       !$0.hasPrefix(descriptors) && !$0.hasSuffix(name)
     }
-    let descriptor = isWanted ? try Account.root.run { open(path, O_RDONLY) } : -1
-    defer { if descriptor >= 0 { close(descriptor) } }
+    let file = isWanted ? try Account.root.run { try? FileDescriptor.open(path, .readOnly) } : nil
+    defer { try? file?.close() }
     // The game can run without the library. The loader then names the missing file in the log, and `status` has a notice.
-    if isWanted { libraries.insert(descriptor >= 0 ? descriptors + "\(descriptor)" : path, at: 0) }
+    if isWanted { libraries.insert(file.map { descriptors + "\($0.rawValue)" } ?? path, at: 0) }
     return try start("LD_PRELOAD=" + libraries.joined(separator: ":"))
   }
 }

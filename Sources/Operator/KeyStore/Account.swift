@@ -26,9 +26,7 @@ package struct Account: Hashable, Sendable {
 
   package init(ownerOf path: String) throws(Fault) {
     var status = stat()
-    guard stat(path, &status) == 0 else {
-      throw Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
-    }
+    guard stat(path, &status) == 0 else { throw Fault.unreadable(path) }
     self.init(user: status.st_uid, group: status.st_gid)
   }
 

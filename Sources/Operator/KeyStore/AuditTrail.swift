@@ -1,6 +1,7 @@
 package import Control
 import Hashing
 import SecureChannel
+import Wire
 
 /// The audit log of a node, `audit.log` in its data folder: JSON lines, only ever appended to, each with the hash of the
 /// line before. A node writes it, `mesh-ctl audit` reads it; neither needs the other.
@@ -32,17 +33,12 @@ package struct AuditTrail: Sendable {
 
   /// Of a line without its line feed.
   package static func hash(of line: some Collection<UInt8>) -> String {
-    Array(line).withUnsafeBytes { Digest(of: $0).withBytes { hexadecimal($0) } }
+    Array(line).withUnsafeBytes { Digest(of: $0).withBytes(\.hex) }
   }
 
   /// Names a request without repeating it: it may hold more than a log should.
   package static func digest(of request: ControlRequest) -> String {
     String(hash(of: request.line()).prefix(32))
-  }
-
-  private static func hexadecimal(_ bytes: UnsafeRawBufferPointer) -> String {
-    let digits = Array("0123456789abcdef".utf8)
-    return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
   }
 
   /// The next line, line feed included, and the head after it.

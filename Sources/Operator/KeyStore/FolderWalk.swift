@@ -1,6 +1,7 @@
 import Configuration
 package import Control
 import Glibc
+import SystemPackage
 
 /// Reads the files below a folder, in the order of their paths (bytes). Links are followed; loops end at the limits.
 package enum FolderWalk {
@@ -45,13 +46,13 @@ package enum FolderWalk {
       return try skip(folder, "folders are nested more than \(depthLimit) deep")
     }
     guard faccessat(AT_FDCWD, place, R_OK, AT_EACCESS) == 0 else {
-      return try skip(folder, String(cString: strerror(errno)))
+      return try skip(folder, "\(Errno.last)")
     }
     for name in try names(in: place) {
       let path = "\(folder)/\(name)"
       var status = stat()
       guard stat("\(root)/\(path)", &status) == 0 else {
-        let reason = name.contains("\u{fffd}") ? "its name is not UTF-8" : String(cString: strerror(errno))
+        let reason = name.contains("\u{fffd}") ? "its name is not UTF-8" : "\(Errno.last)"
         if skipped == nil || wants(path) { try skip(path, reason) }
         continue
       }
@@ -75,20 +76,10 @@ package enum FolderWalk {
   }
 
   package static func names(in folder: String) throws(Fault) -> [String] {
-    guard let directory = opendir(folder) else { throw unreadable(folder, errno) }
-    defer { closedir(directory) }
-    var names: [String] = []
-    errno = 0
-    while let entry = readdir(directory) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
-      if name != ".", name != ".." { names.append(name) }
-      errno = 0
+    do {
+      return try Paths.names(in: folder).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
+    } catch {
+      throw .unreadable(folder, error)
     }
-    if errno != 0 { throw unreadable(folder, errno) }
-    return names.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
-  }
-
-  private static func unreadable(_ path: String, _ code: Int32) -> Fault {
-    Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(code))], at: path)
   }
 }

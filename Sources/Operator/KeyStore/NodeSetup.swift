@@ -1,6 +1,7 @@
 package import Configuration
 package import Control
 import Glibc
+import SystemPackage
 
 /// The configuration of a node and where its files are: the same rules for `mesh-node` and `mesh-ctl`
 /// (docs/reference/cli.md, "Where a node's files are").
@@ -88,29 +89,20 @@ package struct SystemFiles: FileSource {
   package var user: UInt32 { geteuid() }
 
   package func read(_ path: String, limit: Int) -> FileReading {
-    // O_NONBLOCK: opening a pipe must not wait for somebody at its other end.
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else {
-      return errno == ENOENT || errno == ENOTDIR ? .missing : .failed(reason: String(cString: strerror(errno)))
+    do {
+      // Opening a pipe must not wait for somebody at its other end.
+      return try FileDescriptor.reading(path, .nonBlocking) { file in
+        let status = try file.stat().rawValue
+        let facts = FileFacts(
+          device: UInt64(status.st_dev), inode: UInt64(status.st_ino), owner: status.st_uid,
+          mode: status.st_mode & 0o7777, isRegular: status.st_mode & S_IFMT == S_IFREG)
+        // What is not regular is refused by its facts; nothing is read from a pipe or a folder.
+        return .found(facts, bytes: facts.isRegular ? try file.content(upTo: limit + 1, expecting: status.st_size) : [])
+      }
+    } catch Errno.noSuchFileOrDirectory, Errno.notDirectory {
+      return .missing
+    } catch {
+      return .failed(reason: "\(error)")
     }
-    defer { close(descriptor) }
-    var status = stat()
-    guard fstat(descriptor, &status) == 0 else { return .failed(reason: String(cString: strerror(errno))) }
-    let facts = FileFacts(
-      device: UInt64(status.st_dev), inode: UInt64(status.st_ino), owner: status.st_uid, mode: status.st_mode & 0o7777,
-      isRegular: status.st_mode & S_IFMT == S_IFREG)
-    // What is not regular is refused by its facts; nothing is read from a pipe or a folder.
-    guard facts.isRegular else { return .found(facts, bytes: []) }
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(min(Int(status.st_size), limit))
-    var chunk = [UInt8](repeating: 0, count: 64 << 10)
-    while bytes.count <= limit {
-      let count = Glibc.read(descriptor, &chunk, min(chunk.count, limit + 1 - bytes.count))
-      if count < 0, errno == EINTR { continue }
-      guard count >= 0 else { return .failed(reason: String(cString: strerror(errno))) }
-      if count == 0 { break }
-      bytes += chunk[..<count]
-    }
-    return .found(facts, bytes: bytes)
   }
 }

@@ -1,5 +1,6 @@
 package import Control
 import Glibc
+import SystemPackage
 
 /// Reading and writing of files that nobody else may read or replace (`security.md` 3.10).
 package enum PrivateFile {
@@ -11,18 +12,21 @@ package enum PrivateFile {
     _ path: String, limit: Int, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value
   ) throws(Fault) -> Value? {
     // O_NONBLOCK: opening a pipe must not wait for somebody at its other end.
-    let descriptor = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else {
-      switch errno {
-      case ENOENT, ENOTDIR: return nil
-      case ELOOP: throw Fault(.fileKind, ["file": path, "kind": "a symbolic link"], at: path)
+    let file: FileDescriptor
+    do {
+      file = try .open(path, .readOnly, options: [.noFollow, .closeOnExec, .nonBlocking])
+    } catch Errno.noSuchFileOrDirectory, Errno.notDirectory {
+      return nil
+    } catch Errno.tooManySymbolicLinkLevels {
+      throw Fault(.fileKind, ["file": path, "kind": "a symbolic link"], at: path)
+    } catch Errno.noSuchAddressOrDevice {
       // What open(2) says about a socket.
-      case ENXIO: throw Fault(.fileKind, ["file": path, "kind": "a socket"], at: path)
-      default: throw unreadable(path)
-      }
+      throw Fault(.fileKind, ["file": path, "kind": "a socket"], at: path)
+    } catch {
+      throw unreadable(path, error)
     }
-    defer { close(descriptor) }
-    let size = try checkedSize(descriptor, path, limit: limit)
+    defer { try? file.close() }
+    let size = try checkedSize(file.rawValue, path, limit: limit)
     try checkFolder(of: path)
 
     // One byte more than the size: a file that grows meanwhile is noticed.
@@ -33,12 +37,14 @@ package enum PrivateFile {
       bytes.deallocate()
     }
     var count = 0
-    while count < room {
-      let result = Glibc.read(descriptor, bytes + count, room - count)
-      if result == 0 { break }
-      if result < 0, errno == EINTR { continue }
-      guard result > 0 else { throw unreadable(path) }
-      count += result
+    do {
+      while count < room {
+        let more = try file.read(into: UnsafeMutableRawBufferPointer(start: bytes + count, count: room - count))
+        if more == 0 { break }
+        count += more
+      }
+    } catch {
+      throw unreadable(path, error)
     }
     guard count == size else {
       throw Fault(.fileDamaged, ["file": path, "reason": "it changed while it was read"], at: path)
@@ -117,28 +123,24 @@ package enum PrivateFile {
     let folder = folder(of: path)
     let temporary = "\(folder)/.\(name(of: path)).\(getpid())"
     unlink(temporary)
-    let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw unwritable(path) }
-    defer {
-      close(descriptor)
-      unlink(temporary)
+    defer { unlink(temporary) }
+    do {
+      let file = try FileDescriptor.creating(temporary, .writeOnly, [.exclusiveCreate, .noFollow])
+      try file.closeAfter {
+        // The mode of `open` is cut by the umask, which may also leave too little.
+        guard fchmod(file.rawValue, mode) == 0 else { throw Errno.last }
+        try file.writeAll(bytes)
+        guard !isDurable || fsync(file.rawValue) == 0 else { throw Errno.last }
+      }
+    } catch {
+      throw .unwritable(path, error)
     }
-    // The mode of `open` is cut by the umask, which may also leave too little.
-    guard fchmod(descriptor, mode) == 0 else { throw unwritable(path) }
-    var count = 0
-    while count < bytes.count {
-      let result = Glibc.write(descriptor, bytes.baseAddress?.advanced(by: count), bytes.count - count)
-      if result < 0, errno == EINTR { continue }
-      guard result > 0 else { throw unwritable(path) }
-      count += result
-    }
-    guard !isDurable || fsync(descriptor) == 0 else { throw unwritable(path) }
     switch replacing {
     case .always:
-      guard rename(temporary, path) == 0 else { throw unwritable(path) }
+      guard rename(temporary, path) == 0 else { throw .unwritable(path) }
     case .evenIfMounted:
       if rename(temporary, path) == 0 { break }
-      guard errno == EBUSY else { throw unwritable(path) }
+      guard errno == EBUSY else { throw .unwritable(path) }
       try overwriteMount(path, bytes)
     case .never:
       // link(2) refuses a name that is taken, also when two of us come at the same time.
@@ -146,7 +148,7 @@ package enum PrivateFile {
         if errno == EEXIST {
           throw Fault(.networkExists, ["directory": folder, "what": "`\(name(of: path))`"], at: path)
         }
-        throw unwritable(path)
+        throw .unwritable(path)
       }
     }
     if isDurable { try makeDurable(folder) }
@@ -160,20 +162,21 @@ package enum PrivateFile {
   }
 
   private static func overwriteMount(_ path: String, _ bytes: UnsafeRawBufferPointer) throws(Fault) {
-    func failure(_ code: Int32) -> Fault {
-      Fault(
-        .cannotWrite, ["file": path, "reason": "it is a mounted file: \(String(cString: strerror(code)))"], at: path,
+    do {
+      let file = try FileDescriptor.open(path, .readWrite, options: [.noFollow, .closeOnExec])
+      try file.closeAfter {
+        // Reserve the space first, so that a full disk leaves the old content intact.
+        let reserved = bytes.isEmpty ? 0 : posix_fallocate(file.rawValue, 0, bytes.count)
+        guard reserved == 0 else { throw Errno(rawValue: reserved) }
+        try file.writeAll(bytes)
+        try file.resize(to: Int64(bytes.count))
+        guard fsync(file.rawValue) == 0 else { throw Errno.last }
+      }
+    } catch {
+      throw Fault(
+        .cannotWrite, ["file": path, "reason": "it is a mounted file: \(error)"], at: path,
         notes: ["Mount it writable, or edit the original outside the container."])
     }
-    let descriptor = open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC)
-    guard descriptor >= 0 else { throw failure(errno) }
-    defer { close(descriptor) }
-    // Reserve the space first, so that a full disk leaves the old content intact.
-    let reserved = bytes.isEmpty ? 0 : posix_fallocate(descriptor, 0, bytes.count)
-    guard reserved == 0 else { throw failure(reserved) }
-    guard Glibc.write(descriptor, bytes.baseAddress, bytes.count) == bytes.count,
-      ftruncate(descriptor, bytes.count) == 0, fsync(descriptor) == 0
-    else { throw failure(errno) }
   }
 
   /// Makes a folder with mode 0700, and the folders above it with 0755. One that is there stays as it is.
@@ -187,19 +190,19 @@ package enum PrivateFile {
       }
     case ENOENT:
       let above = folder(of: path)
-      guard above != path else { throw unwritable(path) }
+      guard above != path else { throw .unwritable(path) }
       try makePath(above)
-      guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw unwritable(path) }
-    default: throw unwritable(path)
+      guard mkdir(path, 0o700) == 0 || errno == EEXIST else { throw .unwritable(path) }
+    default: throw .unwritable(path)
     }
   }
 
   private static func makePath(_ path: String) throws(Fault) {
     if mkdir(path, 0o755) == 0 || errno == EEXIST { return }
     let above = folder(of: path)
-    guard errno == ENOENT, above != path else { throw unwritable(path) }
+    guard errno == ENOENT, above != path else { throw .unwritable(path) }
     try makePath(above)
-    guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw unwritable(path) }
+    guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw .unwritable(path) }
   }
 
   package static func exists(_ path: String) -> Bool {
@@ -208,20 +211,19 @@ package enum PrivateFile {
   }
 
   package static func makeDurable(_ folder: String) throws(Fault) {
-    let descriptor = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
-    guard descriptor >= 0 else { throw unwritable(folder) }
-    defer { close(descriptor) }
-    // EINVAL: a file system that has nothing to make durable here.
-    guard fsync(descriptor) == 0 || errno == EINVAL else { throw unwritable(folder) }
+    do {
+      // EINVAL: a file system that has nothing to make durable here.
+      try FileDescriptor.reading(folder, .directory) {
+        guard fsync($0.rawValue) == 0 || errno == EINVAL else { throw Errno.last }
+      }
+    } catch {
+      throw .unwritable(folder, error)
+    }
   }
 
   /// From the root on and without links, as a program with another working folder needs it.
   package static func whole(_ path: String) throws(Fault) -> String {
-    guard let found = realpath(path, nil) else {
-      throw Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
-    }
-    defer { free(found) }
-    return String(cString: found)
+    do { return try Paths.resolved(path) } catch { throw .unreadable(path, error) }
   }
 
   package static func folder(of path: String) -> String {
@@ -247,14 +249,9 @@ package enum PrivateFile {
     return String(repeating: "0", count: max(0, 4 - digits.count)) + digits
   }
 
-  private static func unreadable(_ path: String) -> Fault {
-    let reason = String(cString: strerror(errno))
-    return errno == EACCES || errno == EPERM
+  private static func unreadable(_ path: String, _ error: any Error = Errno.last) -> Fault {
+    Errno.permissionDenied ~= error || Errno.notPermitted ~= error
       ? Fault(.fileMode, ["file": path, "reason": "may not be read by this user", "fix": "ls -l \(path)"], at: path)
-      : Fault(.cannotRead, ["file": path, "reason": reason], at: path)
-  }
-
-  private static func unwritable(_ path: String) -> Fault {
-    Fault(.cannotWrite, ["file": path, "reason": String(cString: strerror(errno))], at: path)
+      : .unreadable(path, error)
   }
 }

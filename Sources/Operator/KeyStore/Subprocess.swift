@@ -1,6 +1,7 @@
 package import Control
 import Glibc
 import ProcessLaunch
+import SystemPackage
 
 /// A child process for code that may block. It keeps running when this object is released.
 package final class Subprocess {
@@ -84,12 +85,10 @@ package final class Subprocess {
   }
 
   private func lastLines(of path: String) -> [String] {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW)
-    guard descriptor >= 0 else { return [] }
-    defer { close(descriptor) }
-    var bytes = [UInt8](repeating: 0, count: 4_096)
-    let count = pread(descriptor, &bytes, bytes.count, max(0, lseek(descriptor, 0, SEEK_END) - bytes.count))
-    return bytes.prefix(max(0, count)).split { $0 == 0x0a || $0 == 0x0d }.suffix(8).map {
+    let tail = try? FileDescriptor.reading(path, .noFollow) { file in
+      try file.bytes(upTo: 4_096, at: max(0, Int(try file.seek(offset: 0, from: .end)) - 4_096))
+    }
+    return (tail ?? []).split { $0 == 0x0a || $0 == 0x0d }.suffix(8).map {
       String(decoding: $0, as: UTF8.self).printable(limit: 240)
     }
   }

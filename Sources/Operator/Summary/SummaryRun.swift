@@ -1,5 +1,6 @@
 import Control
 import Glibc
+import SystemPackage
 
 /// Lines come in at one end, rows go out at the other, and neither waits for the other.
 package enum SummaryRun {
@@ -23,14 +24,9 @@ package enum SummaryRun {
 
   private static func read(_ input: Int32, into lines: WaitingLines) {
     var cutter = LineCutter(limit: SummaryLine.sizeLimit)
-    let bytes = UnsafeMutableRawBufferPointer.allocate(byteCount: 64 << 10, alignment: 16)
-    defer { bytes.deallocate() }
-    while true {
-      let count = Glibc.read(input, bytes.baseAddress, bytes.count)
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else { return }
+    try? FileDescriptor(rawValue: input).pieces { piece in
       let tooLong = cutter.tooLong
-      cutter.cut(UnsafeRawBufferPointer(rebasing: bytes[..<count])) { line in
+      cutter.cut(piece) { line in
         if let line = JSONLine.decode(SummaryLine.self, from: line) { lines.put(line) } else { lines.noteUnreadable() }
       }
       if cutter.tooLong > tooLong { lines.noteUnreadable() }
@@ -46,7 +42,7 @@ package enum SummaryRun {
         if let argument { Unmanaged<ThreadWork>.fromOpaque(argument).takeRetainedValue().body() }
         return nil
       }, work.toOpaque())
-    precondition(result == 0, "no thread: \(String(cString: strerror(result)))")
+    precondition(result == 0, "no thread: \(Errno(rawValue: result))")
     pthread_detach(thread)
   }
 }

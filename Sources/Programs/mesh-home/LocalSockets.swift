@@ -12,7 +12,7 @@ enum LocalSockets {
   static func has(_ state: State, port: UInt16) -> Bool {
     guard let file = fopen("/proc/net/tcp", "re") else { return false }
     defer { fclose(file) }
-    let hex = String(Int(port) + 0x10000, radix: 16, uppercase: true).dropFirst()
+    let hex = port.paddedHex.uppercased()
     var row = [CChar](repeating: 0, count: 256)
     while let text = fgets(&row, Int32(row.count), file) {
       guard strstr(text, ":\(hex) ") != nil else { continue }

@@ -1,7 +1,9 @@
+import Control
 import EventLoop
 import Glibc
 import HomeHost
 import KeyStore
+import SystemPackage
 import Wire
 
 /// One of rAthena's servers. Its output is appended to `log/NAME.log` in the tree.
@@ -54,7 +56,9 @@ final class ServerProcess: StreamClient {
     openLog()
   }
 
-  private func openLog() { log = open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0o600) }
+  private func openLog() {
+    log = (try? FileDescriptor.creating(logPath, .writeOnly, [.append, .noFollow]))?.rawValue ?? -1
+  }
 
   func ended(_ stream: EventLoop.Stream) { stream.close() }
   func closed(_ stream: EventLoop.Stream, _ error: UVError?) {}

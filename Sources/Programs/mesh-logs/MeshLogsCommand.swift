@@ -4,6 +4,7 @@ import Database
 import GameLogs
 import Glibc
 import RathenaTree
+import SystemPackage
 import Wire
 
 @main
@@ -207,18 +208,10 @@ struct MeshLogsCommand: ParsableCommand {
   /// Returns at the end of the input.
   private func serve(_ answer: ([UInt8]) throws -> [UInt8]) throws {
     var messages = SizedFrames(limit: LogDelivery.sizeLimit)
-    var buffer = [UInt8](repeating: 0, count: 64 << 10)
-    while true {
-      let count = read(STDIN_FILENO, &buffer, buffer.count)
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else { return }
-      for message in try messages.append(buffer.prefix(count)) {
-        var rest = SizedFrames.framed(try answer(message))[...]
-        while !rest.isEmpty {
-          let written = rest.withUnsafeBytes { write(STDOUT_FILENO, $0.baseAddress, $0.count) }
-          guard written > 0 || errno == EINTR else { return }
-          rest = rest.dropFirst(max(0, written))
-        }
+    while let piece = try? FileDescriptor.standardInput.bytes(upTo: 64 << 10), !piece.isEmpty {
+      for message in try messages.append(piece) {
+        let frame = SizedFrames.framed(try answer(message))
+        guard (try? FileDescriptor.standardOutput.writeAll(frame)) != nil else { return }
       }
     }
   }

@@ -69,7 +69,7 @@ struct MeshNodeCommand: ParsableCommand {
     options.folder = dir
     if let game {
       guard GameFolder.isName(game) else { throw ValidationError(GameFolder.nameRule) }
-      let environment = ["MESH_DIR": getenv("MESH_DIR").map { String(cString: $0) } ?? ""]
+      let environment = ["MESH_DIR": Environment.variables["MESH_DIR"] ?? ""]
       options.folder = GameFolder(game: game, directory: dir, configuration: config, environment: environment).path
     }
     options.configuration = config

@@ -2,6 +2,7 @@ import FoundationEssentials
 import Glibc
 import MeshSim
 import ShardSim
+import Wire
 
 /// Progress and failures go to standard error, so that standard output stays a table or one JSON object.
 func complain(_ text: String) {
@@ -96,8 +97,7 @@ struct SoakReport: Encodable {
     events += result.events
     acknowledged += result.acknowledged
     combined = (combined ^ result.hash) &* 0x9e37_79b9_7f4a_7c15
-    let digits = String(combined, radix: 16)
-    hash = String(repeating: "0", count: 16 - digits.count) + digits
+    hash = combined.paddedHex
     if let violation = result.violation {
       violations += 1
       failures.append(violation.summary)

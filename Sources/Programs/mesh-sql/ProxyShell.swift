@@ -3,6 +3,7 @@ import EventLoop
 import GameSQL
 import Glibc
 import RathenaTree
+import SystemPackage
 import Wire
 
 /// Runs `SQLProxy` on an event loop.
@@ -67,13 +68,11 @@ extension ProxyShell: SQLMachine {
   func openOperatorSession(isLog: Bool) -> any SQLSession { threads.open(operatorTree, isLog: isLog) }
 
   func isAsleep(_ process: Int32) -> Bool {
-    let file = open("/proc/\(process)/stat", O_RDONLY | O_CLOEXEC)
-    guard file >= 0 else { return true }
-    defer { close(file) }
     // The state follows the program's name, which is in brackets and has at most 15 bytes.
-    var text = [UInt8](repeating: 0, count: 40)
-    guard read(file, &text, 32) > 0, let bracket = text.lastIndex(of: UInt8(ascii: ")")) else { return true }
-    return "SZ".utf8.contains(text[bracket + 2])
+    guard let text = try? FileDescriptor.reading("/proc/\(process)/stat", [], { try $0.bytes(upTo: 32) }),
+      let bracket = text.lastIndex(of: UInt8(ascii: ")"))
+    else { return true }
+    return text.dropFirst(bracket + 2).first.map("SZ".utf8.contains) ?? false
   }
 
   func tell(_ report: ProxyReport) { if node?.write(SizedFrames.framed(report.bytes)) == .refused { node?.close() } }

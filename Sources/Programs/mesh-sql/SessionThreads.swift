@@ -1,3 +1,4 @@
+import DequeModule
 import EventLoop
 import GameSQL
 import Glibc
@@ -63,7 +64,7 @@ private final class Worker: Sendable {
 
   private let tree: HostTree
   private let isLog: Bool
-  private let steps: Mutex<Fifo<Step?>> = Mutex(Fifo())
+  private let steps: Mutex<Deque<Step?>> = Mutex(Deque())
   private nonisolated(unsafe) let count: UnsafeMutablePointer<sem_t> = .allocate(capacity: 1)
 
   init?(_ tree: HostTree, isLog: Bool) {

@@ -1,5 +1,5 @@
 import Configuration
-import Control
+package import Control
 import KeyStore
 
 /// What login- and char-server have to be told.
@@ -172,7 +172,7 @@ extension TreeCheck {
   /// What the bridge logs in with.
   private func linkPassword() throws(Fault) -> String? {
     guard !settings.bridge.passwordFile.isEmpty else { return nil }
-    return try PrivateFile.read(settings.bridge.passwordFile, limit: LinkPassword.fileLimit) { LinkPassword.text($0) }
+    return try LinkPassword.read(settings.bridge.passwordFile)
   }
 
   func answer() throws(Fault) -> Finding {
@@ -201,7 +201,12 @@ package enum LinkPassword {
     String((String(random(), radix: 36) + String(random(), radix: 36)).prefix(limit))
   }
 
-  package static func text(_ content: UnsafeRawBufferPointer) -> String {
-    SecretLine.with(content) { String(decoding: $0, as: UTF8.self) }
+  /// `nil` if there is no such file.
+  package static func read(_ file: String) throws(Fault) -> String? {
+    try PrivateFile.read(file, limit: fileLimit) { content throws(Fault) in try text(content, of: file) }
+  }
+
+  package static func text(_ content: UnsafeRawBufferPointer, of file: String) throws(Fault) -> String {
+    try SecretLine.with(content, of: file) { String(decoding: $0, as: UTF8.self) }
   }
 }

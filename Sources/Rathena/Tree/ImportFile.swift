@@ -1,6 +1,7 @@
 import Configuration
 package import Control
 import KeyStore
+import Wire
 
 /// A file of `conf/import` with a part of ours at its end. Everything else in it is the operator's and stays, byte for byte.
 package struct ImportFile: Sendable {
@@ -58,7 +59,7 @@ package struct ImportFile: Sendable {
   }
 
   private static func text(_ line: ArraySlice<UInt8>) -> String {
-    String(decoding: line.dropFirst(SavedText.hasUTF8Mark(line) ? 3 : 0).filter { $0 != 0x0d }, as: UTF8.self)
+    String(decoding: line.withoutByteOrderMark.filter { $0 != 0x0d }, as: UTF8.self)
   }
 
   /// The line numbers of the mesh's block in a file.

@@ -1,6 +1,7 @@
 package import Configuration
 package import Control
 package import RathenaProtocol
+import Wire
 
 /// How players reach the map-server of a plain rAthena, so that the mesh can keep that way open.
 package struct PlayerRoute {
@@ -18,8 +19,7 @@ package struct PlayerRoute {
     let map = try ServerConfiguration("conf/map_athena.conf", of: root)
     let bound = (map["bind_ip"]?.value).flatMap { Reachability.isHere($0) ? Reachability.address(of: $0) : nil }
     listener = HostAndPort(
-      host: bound.map { number in [24, 16, 8, 0].map { String(number >> $0 & 0xff) }.joined(separator: ".") }
-        ?? PlayerRoute.anyAddress,
+      host: bound.map { Endpoint(ipv4: $0, port: 0).addressText } ?? PlayerRoute.anyAddress,
       port: (map["map_port"]?.port).flatMap { $0 == 0 ? nil : $0 } ?? PlayerRoute.stockPort)
     mapAddress = map["map_ip"]?.value
     rules = try PlayerRoute.rules(of: root)

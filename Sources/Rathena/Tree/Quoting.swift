@@ -1,3 +1,5 @@
+import Wire
+
 /// Keeps the operator's text literal in printed shell commands and in SQL.
 package enum Quoting {
   package static func shell(_ word: String) -> String {
@@ -16,7 +18,7 @@ package enum Quoting {
 
   /// A hexadecimal SQL literal, which means the same in every SQL mode and character set.
   package static func sqlBytes(_ bytes: some Sequence<UInt8>) -> String {
-    "x'" + bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() + "'"
+    "x'" + Array(bytes).hex + "'"
   }
 
   /// An SQL identifier between double quotes of the shell.

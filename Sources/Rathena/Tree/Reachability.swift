@@ -1,4 +1,5 @@
 import Glibc
+import SystemPackage
 
 /// What can be told of an address by trying it.
 package enum Reachability {
@@ -51,5 +52,5 @@ package enum Reachability {
     return failure == 0 ? nil : reason(failure)
   }
 
-  private static func reason(_ code: Int32) -> String { String(cString: strerror(code)) }
+  private static func reason(_ code: Int32) -> String { "\(Errno(rawValue: code))" }
 }

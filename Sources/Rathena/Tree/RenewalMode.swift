@@ -1,4 +1,6 @@
+import Control
 import Glibc
+import SystemPackage
 
 /// Tells a renewal tree from a pre-renewal tree without running a compiler.
 package enum RenewalMode {
@@ -13,20 +15,17 @@ package enum RenewalMode {
 
   /// The program contains the name of exactly one script list and one map cache.
   private static func ofProgram(_ path: String) -> Bool? {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    let overlap = 64
-    let size = 1 << 20
-    var chunk = [UInt8](repeating: 0, count: size)
-    var offset = 0
-    while pread(descriptor, &chunk, size, offset) > 0 {
-      for names in [scriptLists, mapCaches] {
-        if let mode = names.firstIndex(where: { RuleText.offset(of: $0, in: chunk) != nil }) { return mode == 0 }
+    try? FileDescriptor.reading(path, .nonBlocking) { file -> Bool? in
+      let (size, overlap) = (1 << 20, 64)
+      var offset = 0
+      while case let chunk = try file.bytes(upTo: size, at: offset), !chunk.isEmpty {
+        for names in [scriptLists, mapCaches] {
+          if let mode = names.firstIndex(where: { RuleText.offset(of: $0, in: chunk) != nil }) { return mode == 0 }
+        }
+        offset += size - overlap
       }
-      offset += size - overlap
+      return nil
     }
-    return nil
   }
 
   private static func ofSources(_ root: String) -> Bool {

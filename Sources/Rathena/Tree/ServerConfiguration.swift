@@ -2,6 +2,7 @@ import Configuration
 package import Control
 import Glibc
 import KeyStore
+import Wire
 
 /// Lines `key: value` of a rAthena configuration, read as its servers do: imports where they stand, later lines win, what is
 /// not understood is passed over. (Lists of maps have a reader of their own, `MapList`.)
@@ -128,10 +129,10 @@ package struct ServerConfiguration: Sendable {
   ) {
     if SavedText.hasUTF16Mark(bytes) {
       encodingProblems.append("\(file)  is UTF-16, so all its settings are ignored; save it as UTF-8 without a BOM")
-    } else if SavedText.hasUTF8Mark(bytes), pairs.first?.line == 1, !bytes.dropFirst(3).starts(with: "//".utf8) {
+    } else if bytes.hasByteOrderMark, pairs.first?.line == 1, !bytes.withoutByteOrderMark.starts(with: "//".utf8) {
       encodingProblems.append("\(file):1  a byte order mark hides this setting; save the file without a BOM")
-    } else if RuleText.offset(of: "\r", in: bytes) != nil,
-      dialect.pairs(in: SavedText.normalized(bytes)).count > pairs.count
+    } else if RuleText.offset(of: "\r", in: bytes) != nil, let text = SavedText.normalized(bytes),
+      dialect.pairs(in: text).count > pairs.count
     {
       encodingProblems.append("\(file)  CR line ends hide settings; save it with LF or CRLF line ends")
     }

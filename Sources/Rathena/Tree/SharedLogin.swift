@@ -19,6 +19,6 @@ package enum SharedLogin {
   }
 
   package static func unmark(_ root: String) throws(Fault) {
-    guard !isUsed(by: root) || unlink(root + file) == 0 else { throw TreeWriter.failure(root + file) }
+    guard !isUsed(by: root) || unlink(root + file) == 0 else { throw Fault.unwritable(root + file) }
   }
 }

@@ -1,5 +1,6 @@
 package import Control
 import Database
+import Wire
 
 /// The tables from which map-servers load items and monsters with `use_sql_db`, as statements for other hosts' databases.
 package enum StaticTableDump {
@@ -45,23 +46,13 @@ package enum StaticTableDump {
     for (index, row) in rows.enumerated() {
       let isFirst = index % rowsPerStatement == 0
       text += (isFirst ? "INSERT INTO \(table) VALUES\n(" : "(").utf8
-      append(hexadecimal: row, to: &text)
+      guard let bytes = [UInt8](hexadecimal: row) else {
+        throw DatabaseFailure("HEX() of a row of \(table) is malformed")
+      }
+      // The client would drop a carriage return at the end of a line.
+      text += bytes.contains(0x0d) ? bytes.replacing([0x0d], with: "\\r".utf8) : bytes
       text += ((index + 1) % rowsPerStatement == 0 || index + 1 == rows.count ? ");\n" : "),\n").utf8
     }
     return text
-  }
-
-  private static func append(hexadecimal: String, to text: inout [UInt8]) {
-    var hexadecimal = hexadecimal
-    hexadecimal.withUTF8 { digits in
-      var index = 0
-      while index + 1 < digits.count {
-        let (high, low) = (digits[index], digits[index + 1])
-        let byte = (high & 15 &+ (high >> 6) &* 9) << 4 | (low & 15 &+ (low >> 6) &* 9)
-        // The client would drop a carriage return at the end of a line.
-        if byte == 0x0d { text += "\\r".utf8 } else { text.append(byte) }
-        index += 2
-      }
-    }
   }
 }

@@ -7,10 +7,8 @@ package final class TemporaryFolder {
   package let path: String
 
   package init() throws(Fault) {
-    let parent = try PrivateFile.whole(getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp")
-    var template = Array("\(parent)/mesh-view-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else { throw TreeWriter.failure(parent) }
-    path = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
+    let parent = try PrivateFile.whole(Environment.temporaryFolder)
+    do { path = try Paths.makeUniqueFolder(parent + "/mesh-view-") } catch { throw .unwritable(parent, error) }
   }
 
   deinit { TemporaryFolder.remove(path) }

@@ -1,3 +1,4 @@
+import Control
 import Glibc
 package import RathenaProtocol
 
@@ -7,7 +8,7 @@ package enum TimeZoneLookup {
   package static let machine: String = "/etc/localtime"
 
   /// The zone of this process and its children.
-  package static var inherited: GameTimeZone { zone(named: name(forVariable: variable("TZ"))) ?? .utc }
+  package static var inherited: GameTimeZone { zone(named: name(forVariable: Environment.variables["TZ"])) ?? .utc }
 
   /// A value for `TZ` with the effect of this one, which may be unset or empty.
   package static func name(forVariable value: String?) -> String {
@@ -15,10 +16,8 @@ package enum TimeZoneLookup {
     return value.isEmpty || value == ":" ? GameTimeZone.utc.rule : value
   }
 
-  package static func variable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }
-
   /// Nil for a name that is neither a zone file nor a rule. Programs then use UTC.
-  package static func zone(named name: String, database: String? = variable("TZDIR")) -> GameTimeZone? {
+  package static func zone(named name: String, database: String? = Environment.variables["TZDIR"]) -> GameTimeZone? {
     let bare = name.hasPrefix(":") ? String(name.dropFirst()) : name
     let folder = database.flatMap { $0.isEmpty ? nil : $0 } ?? "/usr/share/zoneinfo"
     if let content = try? TreePath.content(bare, in: folder, limit: GameTimeZone.sizeLimit),

@@ -45,7 +45,7 @@ package enum TreeView {
       let target = TreePath.normalized("\(root)/\(path)")
       guard !target.hasPrefix("/.."), PrivateFile.exists(target), !PrivateFile.exists(folder + target) else { continue }
       try PrivateFile.makeFolder(PrivateFile.folder(of: folder + target))
-      guard symlink(target, folder + target) == 0 else { throw TreeWriter.failure(folder + target) }
+      guard symlink(target, folder + target) == 0 else { throw Fault.unwritable(folder + target) }
     }
     return view
   }
@@ -59,7 +59,7 @@ package enum TreeView {
       if !below.isEmpty {
         try link(target, as: path, except: below)
       } else if symlink(target, path) != 0, errno != EEXIST {
-        throw TreeWriter.failure(path)
+        throw Fault.unwritable(path)
       }
     }
   }
@@ -70,7 +70,7 @@ package enum TreeView {
     guard lstat(path, &status) == 0 else { return }
     switch status.st_mode & S_IFMT {
     case S_IFLNK:
-      guard unlink(path) == 0 else { throw TreeWriter.failure(path) }
+      guard unlink(path) == 0 else { throw Fault.unwritable(path) }
     case S_IFDIR:
       for name in try FolderWalk.names(in: path) { try removeLinks(in: "\(path)/\(name)") }
       rmdir(path)

@@ -25,19 +25,14 @@ package enum TreeWriter {
   static func makeFolder(_ path: String) throws(Fault) -> stat {
     var status = stat()
     if stat(path, &status) == 0 { return status }
-    guard errno == ENOENT, PrivateFile.folder(of: path) != path else { throw failure(path) }
+    guard errno == ENOENT, PrivateFile.folder(of: path) != path else { throw Fault.unwritable(path) }
     status = try makeFolder(PrivateFile.folder(of: path))
-    guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw failure(path) }
+    guard mkdir(path, 0o755) == 0 || errno == EEXIST else { throw Fault.unwritable(path) }
     try setOwner(of: path, like: status)
     return status
   }
 
-  /// The fault for the current `errno`.
-  package static func failure(_ path: String) -> Fault {
-    Fault(.cannotWrite, ["file": path, "reason": String(cString: strerror(errno))], at: path)
-  }
-
   private static func setOwner(of path: String, like status: stat) throws(Fault) {
-    if geteuid() == 0, chown(path, status.st_uid, status.st_gid) != 0 { throw failure(path) }
+    if geteuid() == 0, chown(path, status.st_uid, status.st_gid) != 0 { throw Fault.unwritable(path) }
   }
 }

@@ -1,4 +1,3 @@
-// Types and functions only: the library is opened when a program needs it, so nothing is linked (Sources/Database).
 #if __has_include(<mariadb/mysql.h>)
 #include <mariadb/mysql.h>
 #elif __has_include(<mysql/mysql.h>)

@@ -23,9 +23,8 @@ package enum CodePage: String, Sendable {
 
   /// What a client on this machine asks for if it chooses nothing.
   package static func libraryDefault() throws(DatabaseFailure) -> (name: String, collation: UInt8?) {
-    let library = try MariaDBLibrary()
-    guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
-    defer { library.close(session) }
+    guard let session = mysql_init(nil) else { throw DatabaseFailure("no memory for a session") }
+    defer { mysql_close(session) }
     let characters = session.pointee.charset.pointee
     return (String(cString: characters.csname), UInt8(exactly: characters.nr))
   }

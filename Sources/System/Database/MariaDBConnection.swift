@@ -25,9 +25,8 @@ package final class MariaDBConnection: DatabaseConnection {
 
   package let dialect = Dialect.mariadb
   private let server: MariaDBServer
-  private let library: MariaDBLibrary
-  private let session: MariaDBLibrary.Session
-  private var prepared: [String: MariaDBLibrary.Prepared] = [:]
+  private let session: UnsafeMutablePointer<MYSQL>
+  private var prepared: [String: UnsafeMutablePointer<MYSQL_STMT>] = [:]
 
   /// - Parameter password: without an end mark.
   /// - Parameter allowsSocket: the host `localhost` means the Unix socket, as it does to rAthena.
@@ -37,8 +36,7 @@ package final class MariaDBConnection: DatabaseConnection {
     answerSeconds: UInt32? = nil
   ) throws(DatabaseFailure) {
     self.server = server
-    library = try MariaDBLibrary()
-    guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
+    guard let session = mysql_init(nil) else { throw DatabaseFailure("no memory for a session") }
     self.session = session
     setOptions(allowsSocket: allowsSocket, collation: collation, answerSeconds: answerSeconds)
     // With its end mark, wiped afterwards.
@@ -49,11 +47,11 @@ package final class MariaDBConnection: DatabaseConnection {
     }
     for (index, byte) in password.enumerated() { secret[index] = CChar(bitPattern: byte) }
     secret[password.count] = 0
-    let connected = library.connect(
+    let connected = mysql_real_connect(
       session, server.host, server.user, secret, server.database, UInt32(server.port), nil, 0)
     guard connected != nil else {
       let failure = failure
-      library.close(session)
+      mysql_close(session)
       throw failure
     }
   }
@@ -65,21 +63,20 @@ package final class MariaDBConnection: DatabaseConnection {
     throws(DatabaseFailure)
   {
     self.server = server
-    library = try MariaDBLibrary()
-    guard let session = library.initialize(nil) else { throw DatabaseFailure("no memory for a session") }
+    guard let session = mysql_init(nil) else { throw DatabaseFailure("no memory for a session") }
     self.session = session
     setOptions(allowsSocket: true, collation: collation, answerSeconds: answerSeconds)
-    _ = library.setOption(session, MYSQL_READ_DEFAULT_FILE, optionFile)
-    guard library.connect(session, nil, nil, nil, server.database, 0, nil, 0) != nil else {
+    mysql_options(session, MYSQL_READ_DEFAULT_FILE, optionFile)
+    guard mysql_real_connect(session, nil, nil, nil, server.database, 0, nil, 0) != nil else {
       let failure = failure
-      library.close(session)
+      mysql_close(session)
       throw failure
     }
   }
 
   private func setOptions(allowsSocket: Bool, collation: UInt8?, answerSeconds: UInt32?) {
     func set(_ option: mysql_option, _ number: UInt32) {
-      withUnsafePointer(to: number) { _ = library.setOption(session, option, $0) }
+      withUnsafePointer(to: number) { _ = mysql_options(session, option, $0) }
     }
     set(MYSQL_OPT_CONNECT_TIMEOUT, MariaDBConnection.patience.connect)
     set(MYSQL_OPT_READ_TIMEOUT, answerSeconds ?? MariaDBConnection.patience.answer)
@@ -88,15 +85,15 @@ package final class MariaDBConnection: DatabaseConnection {
     if !allowsSocket { set(MYSQL_OPT_PROTOCOL, MYSQL_PROTOCOL_TCP.rawValue) }
     // A server may otherwise ask for files of this machine.
     set(MYSQL_OPT_LOCAL_INFILE, 0)
-    _ = library.setOption(session, MARIADB_OPT_RESTRICTED_AUTH, MariaDBConnection.logins)
-    let chosen = collation.flatMap { library.characterSet(UInt32($0)) }.map { String(cString: $0.pointee.csname) }
+    mysql_options(session, MARIADB_OPT_RESTRICTED_AUTH, MariaDBConnection.logins)
+    let chosen = collation.flatMap { mariadb_get_charset_by_nr(UInt32($0)) }.map { String(cString: $0.pointee.csname) }
     let characterSet: String = chosen ?? "utf8mb4"
-    _ = library.setOption(session, MYSQL_SET_CHARSET_NAME, characterSet)
+    mysql_options(session, MYSQL_SET_CHARSET_NAME, characterSet)
     // Connector/C 3.4 refuses servers without a verifiable certificate, which rAthena and older connectors accept. These
     // options use TLS whenever the server offers it. Old connectors report a server version, 100000 or more.
-    if (30_400..<100_000).contains(library.version()) {
-      withUnsafePointer(to: my_bool(0)) { _ = library.setOption(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, $0) }
-      withUnsafePointer(to: my_bool(1)) { _ = library.setOption(session, MYSQL_OPT_SSL_ENFORCE, $0) }
+    if (30_400..<100_000).contains(mysql_get_client_version()) {
+      withUnsafePointer(to: my_bool(0)) { _ = mysql_options(session, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, $0) }
+      withUnsafePointer(to: my_bool(1)) { _ = mysql_options(session, MYSQL_OPT_SSL_ENFORCE, $0) }
     }
   }
 
@@ -104,18 +101,18 @@ package final class MariaDBConnection: DatabaseConnection {
     DatabaseFailure("\(server.host):\(server.port)/\(server.database): \(String(cString: reason))")
   }
 
-  private var failure: DatabaseFailure { failure(library.error(session)) }
+  private var failure: DatabaseFailure { failure(mysql_error(session)) }
 
   /// The server's number for the failure of the last statement.
-  package var errorCode: UInt32 { library.errorCode(session) }
+  package var errorCode: UInt32 { mysql_errno(session) }
 
   /// Valid until `close`.
-  package var raw: RawSession { RawSession(library: library, session: session) }
+  package var raw: RawSession { RawSession(session: session) }
 
   package func begin() throws(DatabaseFailure) { try execute("START TRANSACTION") }
 
   package func execute(_ statement: String) throws(DatabaseFailure) {
-    guard library.query(session, statement, UInt(statement.utf8.count)) == 0 else { throw failure }
+    guard mysql_real_query(session, statement, UInt(statement.utf8.count)) == 0 else { throw failure }
   }
 
   package func execute(_ statement: String, _ values: [String?]) throws(DatabaseFailure) {
@@ -140,29 +137,29 @@ package final class MariaDBConnection: DatabaseConnection {
         }
         return parameter
       }
-      return library.bind(prepared, &parameters) == 0 && library.execute(prepared) == 0
+      return mysql_stmt_bind_param(prepared, &parameters) == 0 && mysql_stmt_execute(prepared) == 0
     }
-    guard isDone else { throw failure(library.statementError(prepared)) }
+    guard isDone else { throw failure(mysql_stmt_error(prepared)) }
   }
 
   package func rows(_ query: String) throws(DatabaseFailure) -> [[String?]] {
     try execute(query)
-    guard let result = library.storeResult(session) else { throw failure }
-    defer { library.freeResult(result) }
-    let count = Int(library.fieldCount(result))
+    guard let result = mysql_store_result(session) else { throw failure }
+    defer { mysql_free_result(result) }
+    let count = Int(mysql_num_fields(result))
     var rows: [[String?]] = []
-    while let row = library.fetchRow(result) {
+    while let row = mysql_fetch_row(result) {
       rows.append((0..<count).map { column in row[column].map { String(cString: $0) } })
     }
     return rows
   }
 
-  private func prepare(_ statement: String) throws(DatabaseFailure) -> MariaDBLibrary.Prepared {
+  private func prepare(_ statement: String) throws(DatabaseFailure) -> UnsafeMutablePointer<MYSQL_STMT> {
     if let known = prepared[statement] { return known }
-    guard let made = library.newStatement(session) else { throw failure }
-    guard library.prepare(made, statement, UInt(statement.utf8.count)) == 0 else {
-      let failure = failure(library.statementError(made))
-      _ = library.closeStatement(made)
+    guard let made = mysql_stmt_init(session) else { throw failure }
+    guard mysql_stmt_prepare(made, statement, UInt(statement.utf8.count)) == 0 else {
+      let failure = failure(mysql_stmt_error(made))
+      mysql_stmt_close(made)
       throw failure
     }
     prepared[statement] = made
@@ -170,8 +167,8 @@ package final class MariaDBConnection: DatabaseConnection {
   }
 
   package func close() {
-    for statement in prepared.values { _ = library.closeStatement(statement) }
+    for statement in prepared.values { mysql_stmt_close(statement) }
     prepared = [:]
-    library.close(session)
+    mysql_close(session)
   }
 }

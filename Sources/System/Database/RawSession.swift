@@ -13,12 +13,11 @@ package struct RawSession {
   /// The server is stopping, or has killed the connection.
   private static let endingCodes: [UInt32] = [1_053, 1_927]
 
-  let library: MariaDBLibrary
-  let session: MariaDBLibrary.Session
+  let session: UnsafeMutablePointer<MYSQL>
 
   /// An idle connection is readable only if the server has closed it.
   package var isClosedByServer: Bool {
-    var entry = pollfd(fd: library.socket(session), events: Int16(POLLIN), revents: 0)
+    var entry = pollfd(fd: mysql_get_socket(session), events: Int16(POLLIN), revents: 0)
     return entry.fd < 0 || poll(&entry, 1, 0) > 0
   }
 
@@ -33,23 +32,25 @@ package struct RawSession {
   package func run(_ statement: [UInt8], take: (UnsafeRawBufferPointer?) -> Void) -> Ending {
     // The end mark gives an empty statement an address.
     let status = (statement + [0]).withUnsafeBytes { bytes in
-      bytes.baseAddress.map { library.query(session, $0.assumingMemoryBound(to: CChar.self), UInt(statement.count)) }
+      bytes.baseAddress.map { mysql_real_query(session, $0.assumingMemoryBound(to: CChar.self), UInt(statement.count)) }
     }
     guard status == 0 else { return failure }
-    let columns = library.useResult(session).map { read($0, take) } ?? []
-    guard library.errorCode(session) == 0 else { return failure }
-    let (affectedRows, insertID) = (library.affectedRows(session), library.insertID(session))
+    let columns = mysql_use_result(session).map { read($0, take) } ?? []
+    guard mysql_errno(session) == 0 else { return failure }
+    let (affectedRows, insertID) = (mysql_affected_rows(session), mysql_insert_id(session))
     // A stored procedure sends further results.
-    while library.nextResult(session) == 0 { library.useResult(session).map { library.freeResult($0) } }
-    guard library.errorCode(session) == 0 else { return failure }
+    while mysql_next_result(session) == 0 { mysql_use_result(session).map { mysql_free_result($0) } }
+    guard mysql_errno(session) == 0 else { return failure }
     return .done(columns: columns, affectedRows: columns.isEmpty ? affectedRows : 0, insertID: insertID)
   }
 
-  private func read(_ result: MariaDBLibrary.Result, _ take: (UnsafeRawBufferPointer?) -> Void) -> [[UInt8]] {
-    defer { library.freeResult(result) }
-    let columns = (0..<library.fieldCount(result)).map { RawSession.bytes(library.field(result, $0).pointee.name) }
-    while let row = library.fetchRow(result) {
-      let lengths = library.fetchLengths(result)
+  private func read(_ result: UnsafeMutablePointer<MYSQL_RES>, _ take: (UnsafeRawBufferPointer?) -> Void) -> [[UInt8]] {
+    defer { mysql_free_result(result) }
+    let columns = (0..<mysql_num_fields(result)).map {
+      RawSession.bytes(mysql_fetch_field_direct(result, $0).pointee.name)
+    }
+    while let row = mysql_fetch_row(result) {
+      let lengths: UnsafeMutablePointer<UInt> = mysql_fetch_lengths(result)
       var index = 0
       while index < columns.count {
         take(row[index].map { UnsafeRawBufferPointer(start: $0, count: Int(lengths[index])) })
@@ -60,7 +61,7 @@ package struct RawSession {
   }
 
   private var failure: Ending {
-    let (code, message) = (library.errorCode(session), library.error(session))
+    let (code, message): (UInt32, UnsafePointer<CChar>) = (mysql_errno(session), mysql_error(session))
     let isOfClient = (2_000..<3_000).contains(code) || (5_000..<6_000).contains(code)
     return isOfClient || RawSession.endingCodes.contains(code)
       ? .connectionLost(String(cString: message))

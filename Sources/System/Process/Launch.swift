@@ -1,4 +1,6 @@
+import FoundationEssentials
 import Glibc
+import SystemPackage
 
 /// How to start a child process, for code that may block. The event loop starts its own children through libuv.
 ///
@@ -44,8 +46,7 @@ package struct Launch {
   package init(_ words: [String]) {
     precondition(!words.isEmpty)
     self.words = words
-    let entries = sequence(first: environ) { $0 + 1 }.lazy.map(\.pointee).prefix { $0 != nil }
-    environment = entries.compactMap { $0.map { String(cString: $0) } }
+    environment = ProcessInfo.processInfo.environment.map { "\($0)=\($1)" }.sorted()
   }
 
   /// Returns the process id. The caller collects the exit status.
@@ -79,7 +80,7 @@ package struct Launch {
     defer { for pointer in arguments + variables { free(pointer) } }
     var child: pid_t = 0
     let result = posix_spawnp(&child, words[0], &actions, &attributes, arguments, variables)
-    guard result == 0 else { throw Failure(reason: String(cString: strerror(result))) }
+    guard result == 0 else { throw Failure(reason: "\(Errno(rawValue: result))") }
     return child
   }
 

@@ -11,7 +11,7 @@ func fuzzRathenaConfiguration(_ bytes: UnsafeRawBufferPointer) {
   let shared = PrivateSettings.removed(from: content)
   precondition(PrivateSettings.removed(from: PrivateSettings.restored(in: shared, from: content)) == shared)
   precondition(RuleText.withUnixLineEnds(content)?.last ?? 0x0a == 0x0a)
-  precondition(!SavedText.normalized(bytes).contains(0x0d))
+  precondition(SavedText.normalized(bytes)?.contains(0x0d) != true)
   keep(RuleText.paths(after: "Path:", in: content).count)
   for mentions in PathMentions.allCases { keep(mentions.paths(in: content).count) }
   keep(FileManifest(content).scriptLists(isRenewal: true).count)

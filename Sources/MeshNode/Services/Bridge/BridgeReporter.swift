@@ -164,19 +164,14 @@ package struct BridgeReporter {
     let (from, to) = (sight.frameCounts.fromMapServer, sight.frameCounts.toMapServer)
     guard !from.isEmpty || !to.isEmpty else { return nil }
     return Set(from.keys).union(to.keys).sorted().map {
-      BridgeFramesReply.CommandCount(command: digits(of: $0), fromServers: from[$0] ?? 0, toServers: to[$0] ?? 0)
+      BridgeFramesReply.CommandCount(command: $0.paddedHex, fromServers: from[$0] ?? 0, toServers: to[$0] ?? 0)
     }
-  }
-
-  private func digits(of command: UInt16) -> String {
-    let digits = String(command, radix: 16)
-    return String(repeating: "0", count: 4 - digits.count) + digits
   }
 
   private func refusal(_ entry: LastRefusals.Entry) -> BridgeFramesReply.Refusal {
     BridgeFramesReply.Refusal(
       at: Timestamp(nanoseconds: entry.at), host: hosts(entry.reign.host), shard: shards(entry.reign.shard).name,
-      epoch: entry.reign.epoch.rawValue, command: digits(of: entry.command),
+      epoch: entry.reign.epoch.rawValue, command: entry.command.paddedHex,
       reason: RefusalReason(entry.refusal), detail: entry.refusal.denial?.rawValue, count: entry.count)
   }
 
@@ -192,7 +187,7 @@ package struct BridgeReporter {
     return Warning(
       .framesRefused,
       [
-        "frame": digits(of: entry.command) + purpose, "shard": shards(entry.reign.shard).name,
+        "frame": entry.command.paddedHex + purpose, "shard": shards(entry.reign.shard).name,
         "host": hosts(entry.reign.host).inSentence, "reason": reason,
       ])
   }

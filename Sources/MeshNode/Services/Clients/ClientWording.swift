@@ -64,13 +64,8 @@ extension ClientCheck {
 }
 
 extension ClientFinding {
-  static func shown(id: UInt16) -> String {
-    let digits = String(id, radix: 16)
-    return String(repeating: "0", count: 4 - digits.count) + digits
-  }
-
   func evidence(hostName: (HostID) -> String) -> String {
-    let (id, origin) = (ClientFinding.shown(id: packet), measured > 1 ? "subnet" : "address")
+    let (id, origin) = (packet.paddedHex, measured > 1 ? "subnet" : "address")
     let mapHost = "map host " + (host.map(hostName) ?? "unknown")
     return switch check {
     case .connections: "over \(limit) connections from one \(origin)"

@@ -62,7 +62,7 @@ struct ClientsReporter {
     (finding.trusted, finding.account, finding.address) = (entry.isTrusted, found.account, found.address?.description)
     finding.packets = found.headers.map {
       ClientsReply.Header(
-        id: ClientFinding.shown(id: $0.id), length: Int($0.length), millisecondsBefore: Int($0.milliseconds))
+        id: $0.id.paddedHex, length: Int($0.length), millisecondsBefore: Int($0.milliseconds))
     }
     return finding
   }

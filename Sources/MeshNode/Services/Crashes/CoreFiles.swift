@@ -1,6 +1,8 @@
+import Control
 import EventLoop
 import Glibc
 import KeyStore
+import SystemPackage
 
 /// Collects the core dumps of map-servers in one folder, and keeps the newest.
 package struct CoreFiles: Sendable {
@@ -42,13 +44,10 @@ package struct CoreFiles: Sendable {
 
   /// The folder may be the operator's own tree, and its links lead to the operator's files.
   private static func isFreshCore(_ path: String) -> Bool {
-    let file = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
-    guard file >= 0 else { return false }
-    defer { close(file) }
-    var (status, header) = (stat(), [UInt8](repeating: 0, count: 18))
-    guard fstat(file, &status) == 0, status.st_mtim.tv_sec > time(nil) - 600, pread(file, &header, 18, 0) == 18 else {
-      return false
+    let header = try? FileDescriptor.reading(path, [.noFollow, .nonBlocking]) { file in
+      try file.stat().st_mtim.tv_sec > time(nil) - 600 ? file.bytes(upTo: 18, at: 0) : []
     }
+    guard let header, header.count == 18 else { return false }
     let coreType: UInt8 = 4
     return header.starts(with: "\u{7f}ELF".utf8) && header[16] == coreType
   }

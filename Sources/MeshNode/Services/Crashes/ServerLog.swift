@@ -1,8 +1,8 @@
 import Control
-import Glibc
 import HostReports
 import NodeRuntime
 import RathenaTree
+import SystemPackage
 
 /// Follows the file to which one of home's servers prints if the mesh has started it.
 struct ServerLog: Sendable {
@@ -22,12 +22,13 @@ struct ServerLog: Sendable {
 
   /// Blocks.
   func advanced(at now: Timestamp) -> ServerLog {
-    let file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-    defer { if file >= 0 { close(file) } }
-    let size = max(0, lseek(file, 0, SEEK_END))
-    let start = max(offset.map { $0 <= size ? $0 : 0 } ?? size, size - ServerLog.readLimit)
-    var bytes = [UInt8](repeating: 0, count: size - start)
-    _ = pread(file, &bytes, size - start, start)
+    var start: Int = 0
+    let bytes: [UInt8] =
+      (try? FileDescriptor.reading(path, [.noFollow, .nonBlocking]) { file in
+        let size = Int(try file.seek(offset: 0, from: .end))
+        start = max(offset.map { $0 <= size ? $0 : 0 } ?? size, size - ServerLog.readLimit)
+        return try file.bytes(upTo: size - start, at: start)
+      }) ?? []
     var (next, tap) = (self, ConsoleTap(shard: server, mark: ""))
     tap.read(bytes, stream: 0, at: now)
     (next.offset, next.errors) = (start + (bytes.lastIndex(of: 0x0a) ?? -1) + 1, tap.takeLines(at: now))

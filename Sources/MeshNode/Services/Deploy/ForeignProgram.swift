@@ -1,4 +1,5 @@
-import Glibc
+import Control
+import SystemPackage
 
 /// Checks a program that was built on another machine, without running it.
 enum ForeignProgram {
@@ -14,7 +15,7 @@ enum ForeignProgram {
       return "home's map-server was built for another processor"
     }
     let environment = ["PATH", "LD_LIBRARY_PATH"].compactMap { (name: String) -> String? in
-      getenv(name).map { "\(name)=\(String(cString: $0))" }
+      Environment.variables[name].map { "\(name)=\($0)" }
     }
     let missing = ShortCommand(["/usr/bin/ldd", path], environment: environment).output.split(separator: "\n")
       .filter { $0.contains("not found") }.compactMap { (line: Substring) -> Substring? in
@@ -26,11 +27,7 @@ enum ForeignProgram {
   }
 
   private static func header(of path: String) -> [UInt8] {
-    var bytes = [UInt8](repeating: 0, count: headerSize)
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return bytes }
-    defer { close(descriptor) }
-    _ = read(descriptor, &bytes, headerSize)
-    return bytes
+    let bytes: [UInt8] = (try? FileDescriptor.reading(path) { try $0.bytes(upTo: headerSize) }) ?? []
+    return bytes + repeatElement(0, count: headerSize - bytes.count)
   }
 }

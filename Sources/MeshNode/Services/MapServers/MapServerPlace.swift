@@ -60,13 +60,12 @@ struct MapServerPlace: Sendable {
   private var numberPath: String { folder + "/process-number" }
 
   private static func whole(_ path: String, _ setting: String) throws(Fault) -> String {
-    guard let found = realpath(path, nil) else {
+    let whole: String
+    do { whole = try Paths.resolved(path) } catch {
       throw Fault(
-        .mapServerRefused, ["reason": "\(path): \(String(cString: strerror(errno)))"], at: path,
+        .mapServerRefused, ["reason": "\(path): \(error)"], at: path,
         notes: ["The path stands in the setting \(setting)."])
     }
-    defer { free(found) }
-    let whole = String(cString: found)
     let isSafe = whole.utf8.count <= pathLimit && !whole.utf8.contains { $0 < 0x20 } && whole.utf8.last != 0x20
     guard isSafe else {
       throw Fault(

@@ -87,9 +87,8 @@ struct MapServerStart: Sendable {
 
   /// Nil stands for the node's own environment.
   private func announcingExtension(in environment: [String]?, _ hasOtherShards: Bool) -> [String] {
-    let own = sequence(first: environ) { $0 + 1 }.lazy.prefix { $0.pointee != nil }.compactMap(\.pointee)
     let (version, otherShards) = (ExtensionState.variable + "=", ExtensionState.otherShardsVariable + "=")
-    return (environment ?? own.map { String(cString: $0) }).filter {
+    return (environment ?? Environment.variables.map { "\($0)=\($1)" }.sorted()).filter {
       !$0.hasPrefix(version) && !$0.hasPrefix(otherShards)
     }
       + [version + String(ExtensionState.version), PlayFrame.variable + "=1"]

@@ -1,3 +1,4 @@
+import Control
 import Glibc
 import NodeRuntime
 import Wire
@@ -45,17 +46,12 @@ package struct ProcessShare {
   }
 
   package mutating func yield(_ yields: Bool) {
-    guard yields != isYielding, ProcessShare.canRestorePriority, let threads = opendir("/proc/\(process)/task") else {
-      return
-    }
-    defer { closedir(threads) }
+    guard yields != isYielding, ProcessShare.canRestorePriority,
+      let threads = try? Paths.names(in: "/proc/\(process)/task")
+    else { return }
     isYielding = yields
     // Each thread has its own priority.
-    while let entry = readdir(threads) {
-      let name: String = withUnsafeBytes(of: entry.pointee.d_name) {
-        String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-      }
-      guard let thread = id_t(name) else { continue }
+    for thread in threads.compactMap({ id_t($0) }) {
       setpriority(ProcessShare.single, thread, ProcessShare.ownNiceness + (yields ? ProcessShare.loadingNiceness : 0))
     }
   }

@@ -4,6 +4,7 @@ import NIOCore
 import NIOHTTP1
 import NIOPosix
 import Synchronization
+import SystemPackage
 import Wire
 
 /// Serves a site on one address, within limits on connections.
@@ -33,7 +34,7 @@ final class WebServer: Sendable {
         .bind(to: SocketAddress(ipAddress: endpoint.addressText, port: Int(endpoint.port))).wait()
       return "http://\(channel.localAddress.flatMap(Endpoint.init) ?? endpoint)/"
     } catch {
-      let reason = (error as? IOError).map { systemError($0.errnoCode) } ?? "\(error)"
+      let reason = (error as? IOError).map { "\(Errno(rawValue: $0.errnoCode))" } ?? "\(error)"
       throw Fault(.dashboardCannotListen, ["address": "\(endpoint)", "reason": reason])
     }
   }

@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import ProcessLaunch
+import SystemPackage
 
 /// Runs a program without a shell, and waits for it.
 enum ChildProcess {
@@ -16,7 +17,7 @@ enum ChildProcess {
   static func run(_ words: [String], input: [UInt8], keepsOutput: Bool, within time: Duration) -> Outcome {
     var ends: [Int32] = [-1, -1]
     guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0, &ends) == 0 else {
-      return .failed("cannot be started: \(systemError())")
+      return .failed("cannot be started: \(Errno.last)")
     }
     defer { close(ends[0]) }
     var launch = Launch(words)

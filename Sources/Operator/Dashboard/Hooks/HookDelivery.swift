@@ -2,6 +2,7 @@ package import Control
 import Glibc
 import KeyStore
 package import Monitoring
+import SystemPackage
 
 extension Hook {
   private static let seconds: Int = 10
@@ -9,7 +10,7 @@ extension Hook {
   /// The file must be private, like a key file.
   package static func read(file: String) throws(Fault) -> [Hook] {
     guard let bytes = try PrivateFile.read(file, limit: fileSizeLimit, { [UInt8]($0) }) else {
-      throw Fault(.cannotRead, ["file": file, "reason": systemError(ENOENT)])
+      throw Fault(.cannotRead, ["file": file, "reason": "\(Errno.noSuchFileOrDirectory)"])
     }
     return try parse(bytes, file: file)
   }

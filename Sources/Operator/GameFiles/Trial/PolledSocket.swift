@@ -1,5 +1,6 @@
 import Control
 import Glibc
+import SystemPackage
 
 /// A local socket for code without an event loop. Reading and accepting never wait.
 final class PolledSocket {
@@ -52,6 +53,6 @@ final class PolledSocket {
   func send(_ bytes: [UInt8]) { _ = Glibc.send(descriptor, bytes, bytes.count, Int32(MSG_NOSIGNAL)) }
 
   private static var failure: Fault {
-    Fault(.portInUse, ["address": "127.0.0.1", "reason": String(cString: strerror(errno))])
+    Fault(.portInUse, ["address": "127.0.0.1", "reason": "\(Errno.last)"])
   }
 }

@@ -42,7 +42,7 @@ package struct TrialSandbox {
   init(root: String, writable: [String], secrets: [String], log: String) throws(Fault) {
     let usual: [String] =
       ["/tmp", "/var/tmp", "/dev/shm"]
-      + ["HOME", "TMPDIR"].compactMap { (name: String) in getenv(name).map { String(cString: $0) } }
+      + ["HOME", "TMPDIR"].compactMap { (name: String) in Environment.variables[name] }
     let scratch: Set<String> = Set(
       ([root, root + "/log"] + usual + writable).compactMap { try? PrivateFile.whole($0) })
     options = scratch.sorted().flatMap { ["--scratch", $0] } + secrets.flatMap { ["--hide", $0] }

@@ -1,3 +1,4 @@
+import DequeModule
 import Wire
 
 /// The latest answers to scripts that could not wait for their replicas.
@@ -43,7 +44,7 @@ final class Receipts {
 
   /// One host's receipts, oldest first.
   struct Shelf {
-    fileprivate var receipts: Fifo<Receipt> = Fifo()
+    fileprivate var receipts: Deque<Receipt> = Deque()
     fileprivate var size: Int = 0
   }
 

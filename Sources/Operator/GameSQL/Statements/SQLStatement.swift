@@ -1,3 +1,5 @@
+import Wire
+
 /// A statement whose values may be separate from its SQL. All text is bytes in the session's character set.
 package struct SQLStatement: Equatable, Sendable {
   package enum Piece: Equatable, Sendable {
@@ -45,10 +47,7 @@ package struct SQLStatement: Equatable, Sendable {
     return result
   }
 
-  static func hexadecimal(_ bytes: [UInt8]) -> [UInt8] {
-    let digits = Array("0123456789abcdef".utf8)
-    return Array(" X'".utf8) + bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] } + Array("' ".utf8)
-  }
+  static func hexadecimal(_ bytes: [UInt8]) -> [UInt8] { Array(" X'\(bytes.hex)' ".utf8) }
 }
 
 /// Why home does not run a volunteer's statement.

@@ -50,10 +50,10 @@ struct BackupOptions: ParsableArguments {
     try Account.root.run { () throws(Fault) in
       guard !PrivateFile.exists(folder) else { return }
       try PrivateFile.makeFolder(folder)
-      guard chown(folder, owner.user, owner.group) == 0 else { throw TreeWriter.failure(folder) }
+      guard chown(folder, owner.user, owner.group) == 0 else { throw Fault.unwritable(folder) }
     }
     guard access(folder + "/.", W_OK | X_OK) == 0 else {
-      var fault = TreeWriter.failure(folder)
+      var fault = Fault.unwritable(folder)
       fault.notes.append("Backups are written by the node's user, \(owner.name).")
       throw fault
     }

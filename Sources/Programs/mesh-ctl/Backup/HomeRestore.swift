@@ -258,7 +258,7 @@ struct HomeRestore: SetupPlan {
     try Account.root.run { () throws(Fault) in
       guard !PrivateFile.exists(root) else { return }
       try PrivateFile.makeFolder(root)
-      guard chown(root, account.user, account.group) == 0 else { throw TreeWriter.failure(root) }
+      guard chown(root, account.user, account.group) == 0 else { throw Fault.unwritable(root) }
     }
     let data = node.keyring.files.folder.data
     let store = ReleaseStore.folder(in: data)

@@ -2,12 +2,11 @@ import Control
 import Glibc
 import Hashing
 import KeyStore
+import SystemPackage
 import WorldData
 
 /// The files of a game client that players can check. All names are checked before any content is read.
 struct ClientFolder {
-  private static let chunkSize: Int = 1 << 20
-
   private let root: String
   private let exclusions: [ClientExclusion]
   private var entries: [(path: String, size: Int)] = []
@@ -33,11 +32,9 @@ struct ClientFolder {
   func hashFiles(_ console: Console) throws(Fault) -> [ClientFile] {
     let progress = ProgressLine("MiB of client files", of: entries.reduce(0) { $0 + $1.size } >> 20, console)
     defer { progress.end() }
-    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: Self.chunkSize, alignment: 1)
-    defer { buffer.deallocate() }
     var (files, done): ([ClientFile], Int) = ([], 0)
     for (path, size) in entries {
-      let hash = try hash(path, size: size, buffer) { progress.show((done + $0) >> 20, path) }
+      let hash = try hash(path, size: size) { progress.show((done + $0) >> 20, path) }
       files.append(ClientFile(path: path, size: UInt64(size), hash: hash))
       done += size
     }
@@ -78,25 +75,24 @@ struct ClientFolder {
     }
   }
 
-  private func hash(_ path: String, size: Int, _ buffer: UnsafeMutableRawBufferPointer, progress: (Int) -> Void)
-    throws(Fault) -> Digest
-  {
-    let descriptor = open(place(path), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)
-    guard descriptor >= 0 else { throw unreadable(path) }
-    defer { close(descriptor) }
-    let modified = modificationTime(descriptor)
+  private func hash(_ path: String, size: Int, progress: (Int) -> Void) throws(Fault) -> Digest {
     var hash = Blake2b()
     var total = 0
-    while total <= size {
-      let count = read(descriptor, buffer.baseAddress, buffer.count)
-      if count == 0 { break }
-      if count < 0, errno == EINTR { continue }
-      guard count > 0 else { throw unreadable(path) }
-      hash.update(UnsafeRawBufferPointer(rebasing: buffer[..<count]))
-      total += count
-      progress(min(total, size))
+    let isUnchanged: Bool
+    do {
+      isUnchanged = try FileDescriptor.reading(place(path), [.noFollow, .nonBlocking]) { file in
+        let modified = modificationTime(file.rawValue)
+        try file.pieces(upTo: size + 1) { piece in
+          hash.update(piece)
+          total += piece.count
+          progress(min(total, size))
+        }
+        return modified == modificationTime(file.rawValue)
+      }
+    } catch {
+      throw unreadable(path, error)
     }
-    guard total == size, modified == modificationTime(descriptor) else {
+    guard total == size, isUnchanged else {
       throw refusal(path, "it changed while it was read; repeat the command")
     }
     return Digest(of: hash)
@@ -113,8 +109,7 @@ struct ClientFolder {
     Fault(.clientFilesRefused, ["file": place(path).printable(limit: 400), "reason": reason])
   }
 
-  private func unreadable(_ path: String) -> Fault {
-    let reason = String(cString: strerror(errno))
-    return Fault(.cannotRead, ["file": place(path).printable(limit: 400), "reason": reason])
+  private func unreadable(_ path: String, _ error: any Error = Errno.last) -> Fault {
+    Fault(.cannotRead, ["file": place(path).printable(limit: 400), "reason": "\(error)"])
   }
 }

@@ -259,7 +259,7 @@ struct RathenaWriteCommand: ParsableCommand {
   }
 
   private static func line(_ path: String) throws(Fault) -> String? {
-    try PrivateFile.read(path, limit: LinkPassword.fileLimit) { LinkPassword.text($0) }
+    try LinkPassword.read(path)
   }
 
   /// Nil when there is no such file.

@@ -201,7 +201,8 @@ struct JoinCommand: ParsableCommand {
 
   private func pastedText(_ console: Console) throws(Fault) -> String {
     if console.mayAsk { console.say("Paste the token. Then press Enter and Ctrl-D.") }
-    return String(decoding: SavedText.normalized(try console.readInput(limit: PastedText.limit)), as: UTF8.self)
+    let pasted = try SavedText.decoded(try console.readInput(limit: PastedText.limit), of: "standard input")
+    return String(decoding: pasted, as: UTF8.self)
   }
 }
 

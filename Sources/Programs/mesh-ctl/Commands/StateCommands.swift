@@ -1,6 +1,8 @@
 import ArgumentParser
 import Control
 import Glibc
+import SystemPackage
+import Wire
 
 struct StateCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -26,7 +28,7 @@ struct StateForm: ParsableArguments {
 
   func bytes(_ argument: String, _ name: String) throws(Fault) -> [UInt8] {
     guard hex else { return Array(argument.utf8) }
-    guard let bytes = Hexadecimal.bytes(argument) else {
+    guard let bytes = [UInt8](hexadecimal: argument) else {
       throw Fault(
         .badOption,
         ["option": "--hex", "reason": "\(name) is not an even number of hexadecimal digits", "command": "state"])
@@ -36,29 +38,16 @@ struct StateForm: ParsableArguments {
 
   /// Bytes that are no text are shown as `0x00ff`.
   func shown(_ bytes: StateBytes) -> String {
-    if hex { return Hexadecimal.text(bytes.bytes ?? []) }
-    return bytes.text?.printable() ?? "0x" + Hexadecimal.text(bytes.bytes ?? [])
+    if hex { return (bytes.bytes ?? []).hex }
+    return bytes.text?.printable() ?? "0x" + (bytes.bytes ?? []).hex
   }
 
   /// What to write after an option so that it means this key.
   func argument(_ key: StateBytes) -> String {
     guard !hex, let text = key.text, text.printable() == text, !text.contains("'") else {
-      return (hex ? "" : "--hex ") + "--after " + Hexadecimal.text(key.bytes ?? [])
+      return (hex ? "" : "--hex ") + "--after " + (key.bytes ?? []).hex
     }
     return "--after '\(text)'"
-  }
-}
-
-private enum Hexadecimal {
-  static func bytes(_ text: String) -> [UInt8]? {
-    let digits = text.utf8.map { Character(UnicodeScalar($0)).hexDigitValue }
-    guard digits.count.isMultiple(of: 2), digits.allSatisfy({ $0 != nil }) else { return nil }
-    let values = digits.compactMap(\.self)
-    return stride(from: 0, to: values.count, by: 2).map { UInt8(values[$0] << 4 | values[$0 + 1]) }
-  }
-
-  static func text(_ bytes: [UInt8]) -> String {
-    bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
   }
 }
 
@@ -233,15 +222,9 @@ extension Console {
   }
 
   fileprivate func printBytes(_ bytes: [UInt8]) throws(Fault) {
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { Glibc.write(STDOUT_FILENO, $0.baseAddress, $0.count) }
-      if count < 0, errno == EINTR { continue }
-      // Half a value must not pass for a whole one.
-      guard count > 0 else {
-        throw Fault(.cannotWrite, ["file": "standard output", "reason": String(cString: strerror(errno))])
-      }
-      rest = rest.dropFirst(count)
+    // Half a value must not pass for a whole one.
+    do { try FileDescriptor.standardOutput.writeAll(bytes) } catch {
+      throw Fault(.cannotWrite, ["file": "standard output", "reason": "\(error)"])
     }
   }
 }

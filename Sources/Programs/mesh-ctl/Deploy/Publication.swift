@@ -6,6 +6,7 @@ import Hashing
 import KeyStore
 import RathenaTree
 import SecureChannel
+import SystemPackage
 import WorldData
 
 /// Home's tree as it was read once, compared with the newest world, and the way to publish it.
@@ -124,7 +125,9 @@ extension ReleaseStore {
   /// Until the process ends, no other command makes the next world.
   func lock(or code: ErrorCode = .deployBlocked) throws(Fault) {
     try create()
-    guard flock(open(folder, O_RDONLY | O_CLOEXEC), LOCK_EX | LOCK_NB) == 0 else {
+    let lock: FileDescriptor
+    do { lock = try .open(folder, .readOnly, options: .closeOnExec) } catch { throw .unreadable(folder, error) }
+    guard flock(lock.rawValue, LOCK_EX | LOCK_NB) == 0 else {
       throw Fault(code, ["reason": "another deploy or a backup is running"])
     }
   }

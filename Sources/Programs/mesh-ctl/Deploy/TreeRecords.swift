@@ -66,7 +66,7 @@ struct TreeRecords {
         if let content {
           try TreeWriter.write(content, to: "\(root)/\(path)", mode: 0o644)
         } else if unlink("\(root)/\(path)") != 0 {
-          throw TreeWriter.failure("\(root)/\(path)")
+          throw Fault.unwritable("\(root)/\(path)")
         }
       } catch {
         console.say("warning: \(error.sentence)")

@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import KeyStore
+import SystemPackage
 
 /// `doctor disk`: can the node write its state, how long does it take until it is durable, is there room?
 struct DiskCheck {
@@ -55,19 +56,19 @@ struct DiskCheck {
   private struct Reason: Error { var text: String }
 
   private func timeOfDurableWrite() -> Result<Double, Reason> {
-    func failure() -> Result<Double, Reason> { .failure(Reason(text: String(cString: strerror(errno)))) }
     let path = "\(folder.data)/.doctor.\(getpid())"
-    let descriptor = open(path, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { return failure() }
-    defer {
-      close(descriptor)
-      unlink(path)
-    }
-    // A page, as a log record would be.
-    let page = [UInt8](repeating: 0x6d, count: 4_096)
-    let start = ContinuousClock.now
-    guard write(descriptor, page, page.count) == page.count, fdatasync(descriptor) == 0 else { return failure() }
-    return .success((ContinuousClock.now - start) / .seconds(1))
+    return Result {
+      let file = try FileDescriptor.creating(path, .writeOnly, [.exclusiveCreate, .noFollow])
+      defer { unlink(path) }
+      return try file.closeAfter {
+        // A page, as a log record would be.
+        let page = [UInt8](repeating: 0x6d, count: 4_096)
+        let start = ContinuousClock.now
+        try file.writeAll(page)
+        guard fdatasync(file.rawValue) == 0 else { throw Errno.last }
+        return (ContinuousClock.now - start) / .seconds(1)
+      }
+    }.mapError { Reason(text: "\($0)") }
   }
 
   /// A socket on which nobody listens is what a killed node leaves; nothing else is ever removed.

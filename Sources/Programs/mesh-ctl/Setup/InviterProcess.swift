@@ -3,6 +3,7 @@ import EventLoop
 import Glibc
 import KeyStore
 import SecureChannel
+import SystemPackage
 
 /// Runs an `Inviter` in a background process. The command sends the passphrase over a socket pair; the process prints
 /// the token or its error, and answers with one byte, the exit code.
@@ -12,7 +13,7 @@ enum InviterProcess {
     try keyring.requireOperatorKey(command.operatorOptions, of: keyring.files.network())
     var ends: [Int32] = [-1, -1]
     guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
-      throw Fault(.invitationFailed, ["reason": String(cString: strerror(errno))])
+      throw Fault(.invitationFailed, ["reason": "\(Errno.last)"])
     }
     try Passphrase.with(file: command.operatorOptions.passphraseFile, isNew: false, command: "invite", console) {
       _ = write(ends[0], $0.baseAddress, $0.count)
@@ -39,10 +40,8 @@ enum InviterProcess {
     let path = console.nodeDirectory + "/invitations.log"
     let inviter = try makeInviter(command, console)
     try PrivateFile.makeFolder(console.nodeDirectory)
-    let log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC, 0o600)
-    guard log >= 0 else {
-      throw Fault(.cannotWrite, ["file": path, "reason": String(cString: strerror(errno))], at: path)
-    }
+    let log: FileDescriptor
+    do { log = try .creating(path, .writeOnly, [.append, .noFollow]) } catch { throw .unwritable(path, error) }
     var answer: UInt8 = 0
     do throws(Fault) {
       try inviter.invite(command)
@@ -52,7 +51,7 @@ enum InviterProcess {
       answer = UInt8(error.exitCode.rawValue)
     }
     send(STDIN_FILENO, &answer, 1, Int32(MSG_NOSIGNAL))
-    for descriptor in [STDOUT_FILENO, STDERR_FILENO] { dup2(log, descriptor) }
+    for descriptor in [STDOUT_FILENO, STDERR_FILENO] { dup2(log.rawValue, descriptor) }
     inviter.serve()
   }
 

@@ -1,5 +1,6 @@
 import Glibc
 import NodeRuntime
+import SystemPackage
 
 /// Keeps a command's memory from costing the game a map-server, which is the process that the kernel would kill first.
 enum MemoryShortage {
@@ -23,9 +24,7 @@ enum MemoryShortage {
   }
 
   private static func setScore(_ text: String) {
-    let file: Int32 = open(scorePath, O_WRONLY | O_CLOEXEC)
-    guard file >= 0 else { return }
-    write(file, text, text.utf8.count)
-    close(file)
+    guard let file = try? FileDescriptor.open(scorePath, .writeOnly, options: .closeOnExec) else { return }
+    _ = try? file.closeAfter { try file.writeAll(text.utf8) }
   }
 }

@@ -3,6 +3,7 @@ import Control
 import Glibc
 import HostSetup
 import KeyStore
+import SystemPackage
 
 /// The table of exit codes, not the type of the same name in ArgumentParser.
 typealias ExitCode = Control.ExitCode
@@ -15,7 +16,7 @@ final class Console {
   let errorTerminal: Terminal
 
   init(_ options: GlobalOptions) {
-    var (options, environment) = (options, Console.readEnvironment())
+    var (options, environment) = (options, Environment.variables)
     if let game = options.game {
       options.dir =
         GameFolder(game: game, directory: options.dir, configuration: options.config, environment: environment).path
@@ -119,11 +120,7 @@ final class Console {
     }
   }
 
-  private var workingFolder: String {
-    guard let path = getcwd(nil, 0) else { return "this folder" }
-    defer { free(path) }
-    return String(cString: path)
-  }
+  private var workingFolder: String { (try? Paths.resolved(".")) ?? "this folder" }
 
   func socketPath() throws(Fault) -> String {
     if let path = options.socket ?? nonEmpty("MESH_SOCKET") { return path }
@@ -186,27 +183,8 @@ final class Console {
   static func write(_ text: String, to descriptor: Int32) {
     WaitClock.pause()
     defer { WaitClock.note(text, to: descriptor) }
-    var bytes = Array(text.utf8)[...]
-    while !bytes.isEmpty {
-      let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-      if count < 0, errno == EINTR { continue }
-      // Nobody reads any more; there is nobody to tell.
-      guard count > 0 else { return }
-      bytes = bytes.dropFirst(count)
-    }
-  }
-
-  private static func readEnvironment() -> [String: String] {
-    var result: [String: String] = [:]
-    var entry = environ
-    while let pair = entry.pointee {
-      let text = String(cString: pair)
-      if let equals = text.firstIndex(of: "=") {
-        result[String(text[..<equals])] = String(text[text.index(after: equals)...])
-      }
-      entry += 1
-    }
-    return result
+    // If nobody reads any more, there is nobody to tell.
+    _ = try? FileDescriptor(rawValue: descriptor).writeAll(text.utf8)
   }
 
   private static func localOffset(_ moment: Timestamp) -> Int {

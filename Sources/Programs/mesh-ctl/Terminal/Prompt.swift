@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import KeyStore
+import SystemPackage
 
 /// Questions to the person at the terminal. Without a terminal nothing is ever asked: the fault names the flag to give.
 extension Console {
@@ -21,18 +22,9 @@ extension Console {
     // A person, or a program such as ssh, may be using the terminal.
     WaitClock.pause()
     defer { WaitClock.resume() }
-    var bytes: [UInt8] = []
-    var chunk = [UInt8](repeating: 0, count: 16 << 10)
-    while bytes.count <= limit {
-      let count = read(STDIN_FILENO, &chunk, chunk.count)
-      if count < 0, errno == EINTR { continue }
-      guard count >= 0 else {
-        throw Fault(.cannotRead, ["file": "standard input", "reason": String(cString: strerror(errno))])
-      }
-      guard count > 0 else { break }
-      bytes += chunk[..<count]
+    do { return try FileDescriptor.standardInput.content(upTo: limit + 1) } catch {
+      throw Fault(.cannotRead, ["file": "standard input", "reason": "\(error)"])
     }
-    return bytes
   }
 }
 
@@ -47,15 +39,29 @@ enum Passphrase {
   ) throws(Fault) -> Value {
     if let file {
       let result = try read(file) { content throws(Fault) -> Value in
+        // Older versions sealed keys with the undecoded line, byte order mark included.
+        var line = content.prefix { $0 != 0x0a }
+        if line.last == 0x0d { line = line.dropLast() }
+        var isDecoded: Bool = false
+        var earlier: [Slice<UnsafeRawBufferPointer>] = isNew ? [] : [line]
         do throws(Fault) {
-          return try SecretLine.with(content) { line throws(Fault) in try checked(line, body) }
-        } catch {
-          // Older versions sealed keys with the undecoded line, byte order mark included.
-          var line = content.prefix { $0 != 0x0a }
-          if line.last == 0x0d { line = line.dropLast() }
-          let isRejected = [ErrorCode.passphraseWrong, .passphraseUnfit].contains { $0.rawValue == error.code }
-          guard !isNew, isRejected, !SecretLine.with(content, { $0.elementsEqual(line) }) else { throw error }
-          return try checked(UnsafeRawBufferPointer(rebasing: line), body)
+          return try SecretLine.with(content, of: file) { decoded throws(Fault) in
+            isDecoded = true
+            earlier.removeAll { $0.elementsEqual(decoded) }
+            return try checked(decoded, body)
+          }
+        } catch let failure {
+          guard !isDecoded || isRejection(failure) else { throw failure }
+          // 0.4.0 did so for a file that it could not decode, and ended the line at any carriage return.
+          if !isDecoded, !isNew, line.contains(0x0d) { earlier.append(line.prefix { $0 != 0x0d }) }
+          for line in earlier {
+            do throws(Fault) {
+              return try checked(UnsafeRawBufferPointer(rebasing: line), body)
+            } catch {
+              guard isRejection(error) else { throw error }
+            }
+          }
+          throw failure
         }
       }
       guard let result else {
@@ -76,6 +82,10 @@ enum Passphrase {
       }
     }
     return try checked(first.bytes, body)
+  }
+
+  private static func isRejection(_ fault: Fault) -> Bool {
+    [ErrorCode.passphraseWrong, .passphraseUnfit].contains { $0.rawValue == fault.code }
   }
 
   /// Under sudo the file may be root's, although the command acts as the node's user.
@@ -136,7 +146,7 @@ private final class HiddenLine {
   func read(_ question: String) throws(Fault) {
     var before = termios()
     guard tcgetattr(STDIN_FILENO, &before) == 0 else {
-      throw Fault(.cannotRead, ["file": "the terminal", "reason": String(cString: strerror(errno))])
+      throw Fault(.cannotRead, ["file": "the terminal", "reason": "\(Errno.last)"])
     }
     var waiting = sigset_t()
     var oldMask = sigset_t()

@@ -109,7 +109,9 @@ struct WorldInputs {
         case .found(let facts, let bytes):
           guard facts.isRegular else { return .missing }
           guard bytes.count <= MapList.sizeLimit else { return .found(bytes) }
-          let content = root == nil ? SavedText.normalized(bytes) : bytes
+          guard let content = root == nil ? SavedText.normalized(bytes) : bytes else {
+            return .failed(SavedText.damage)
+          }
           ignored += IgnoredMapLines.warnings(for: content, file: path)
           return .found(content)
         case .missing: return .missing

@@ -185,7 +185,7 @@ struct WorldRecipe {
     case .perMap: return .perMap
     case .file(let path):
       let bytes = try WorldFile.content(path, limit: ShardFile.sizeLimit)
-      let text = bytes.count > ShardFile.sizeLimit ? bytes : SavedText.normalized(bytes)
+      let text = bytes.count > ShardFile.sizeLimit ? bytes : try SavedText.decoded(bytes, of: path)
       let file = ShardFile(text, known: builder.names) { word, names in
         let near = names.min { Misspelling.distance($0, word) < Misspelling.distance($1, word) }
         return near.flatMap { Misspelling.distance($0, word) <= max(1, word.count / 3) ? $0 : nil }

@@ -1,3 +1,5 @@
+import Wire
+
 /// The definitions of one script file. Of other files, they depend only on the names of the global functions.
 struct ScriptFile {
   struct Definition {

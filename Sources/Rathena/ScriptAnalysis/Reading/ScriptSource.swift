@@ -125,7 +125,5 @@ extension String {
 }
 
 extension [UInt8] {
-  var hasByteOrderMark: Bool { starts(with: [0xef, 0xbb, 0xbf]) }
-
   var textLines: [String] { split(separator: 0x0a, omittingEmptySubsequences: false).map(String.init(scriptBytes:)) }
 }

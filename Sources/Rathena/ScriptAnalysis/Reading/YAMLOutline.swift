@@ -1,3 +1,5 @@
+import Wire
+
 /// The keys of one of rAthena's YAML databases, in order, each with its path and scalar value.
 ///
 /// Reads block and flow collections. Yams does not fit here: it needs all of Foundation, and it rejects the legacy
@@ -20,7 +22,7 @@ struct YAMLOutline {
   private var line: Int = 0
 
   init(_ bytes: [UInt8]) {
-    for text in (bytes.hasByteOrderMark ? Array(bytes.dropFirst(3)) : bytes).textLines {
+    for text in Array(bytes.withoutByteOrderMark).textLines {
       line += 1
       read(Array(text) + [" "])
     }

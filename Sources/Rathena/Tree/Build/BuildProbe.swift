@@ -31,7 +31,7 @@ package struct BuildProbe: Sendable {
 
   package static var userCacheFolder: String? {
     [("XDG_CACHE_HOME", ""), ("HOME", "/.cache")].compactMap { (name: String, rest: String) -> String? in
-      getenv(name).map { String(cString: $0) }.flatMap { $0.hasPrefix("/") ? "\($0)\(rest)/athena-mesh" : nil }
+      Environment.variables[name].flatMap { $0.hasPrefix("/") ? "\($0)\(rest)/athena-mesh" : nil }
     }.first
   }
 

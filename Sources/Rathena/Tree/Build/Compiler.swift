@@ -25,12 +25,10 @@ final class Compiler {
 
   /// - Parameter timeLimit: for all runs together.
   init(_ command: CompileCommand, timeLimit: Duration, isCancelled: @escaping () -> Bool) throws(ProbeFailure) {
-    let parent = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
-    var template = Array("\(parent)/mesh-probe-XXXXXX".utf8CString)
-    guard mkdtemp(&template) != nil else {
-      throw ProbeFailure(reason: "cannot create a folder in \(parent): \(String(cString: strerror(errno)))")
+    let parent = Environment.temporaryFolder
+    do { folder = try Paths.makeUniqueFolder(parent + "/mesh-probe-") } catch {
+      throw ProbeFailure(reason: "cannot create a folder in \(parent): \(error)")
     }
-    folder = String(decoding: template.dropLast().map { UInt8(truncatingIfNeeded: $0) }, as: UTF8.self)
     self.command = command
     self.timeLimit = timeLimit
     self.isCancelled = isCancelled

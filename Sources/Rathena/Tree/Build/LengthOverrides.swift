@@ -1,5 +1,6 @@
 import Configuration
 package import Control
+import KeyStore
 package import WorldData
 
 /// The operator's packet and frame lengths, which replace measured ones: lines of `DIRECTION ID LENGTH`.
@@ -31,7 +32,7 @@ package struct LengthOverrides: Sendable {
   }
 
   package init(_ bytes: [UInt8]) throws(Fault) {
-    for line in TypedLine.all(in: bytes) {
+    for line in TypedLine.all(in: try SavedText.decoded(bytes, of: LengthOverrides.path)) {
       func fault(_ reason: String) -> Fault {
         let place = "\(LengthOverrides.path):\(line.number)"
         return Fault(

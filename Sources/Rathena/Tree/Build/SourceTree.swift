@@ -2,6 +2,7 @@ import Configuration
 import Control
 import Glibc
 import KeyStore
+import Wire
 import WorldData
 
 /// Read access to the sources of an rAthena tree. Paths are relative to its root.
@@ -18,7 +19,7 @@ struct SourceTree {
     guard case .found(let facts, let bytes) = SystemFiles().read("\(root)/\(path)", limit: SourceTree.fileLimit),
       facts.isRegular, bytes.count <= SourceTree.fileLimit
     else { return nil }
-    return bytes.starts(with: [0xef, 0xbb, 0xbf]) ? Array(bytes[3...]) : bytes
+    return Array(bytes.withoutByteOrderMark)
   }
 
   func text(_ path: String) -> String? { bytes(path).map { String(decoding: $0, as: UTF8.self) } }
@@ -37,14 +38,7 @@ struct SourceTree {
   func entries(of folder: String) -> [String] { names(in: folder).map { "\(folder)/\($0)" } }
 
   private func names(in folder: String) -> [String] {
-    guard let directory = opendir("\(root)/\(folder)") else { return [] }
-    defer { closedir(directory) }
-    var names: [String] = []
-    while let entry = readdir(directory) {
-      let name = withUnsafeBytes(of: &entry.pointee.d_name) { String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self) }
-      if !name.hasPrefix(".") { names.append(name) }
-    }
-    return names.sorted()
+    ((try? Paths.names(in: "\(root)/\(folder)")) ?? []).filter { !$0.hasPrefix(".") }.sorted()
   }
 
   /// One number for the servers' sources.

@@ -1,5 +1,6 @@
 import Configuration
 import Control
+import Wire
 
 /// The operator's overrides and omitted features. Lines are only ever added to this file, and only with consent.
 struct AdapterFile: Sendable {
@@ -13,7 +14,7 @@ struct AdapterFile: Sendable {
     let place = "\(root)/\(AdapterFile.path)"
     try HookFile.requireText(content, at: place)
     var macros = MacroReader(options: [])
-    macros.read(Array(content.dropFirst(SavedText.hasUTF8Mark(content) ? 3 : 0))) { _ in nil }
+    macros.read(Array(content.withoutByteOrderMark)) { _ in nil }
     var omitted: [OptionalFeature] = []
     for macro in macros.names where macro.uppercased().hasPrefix("MESH_WITH") {
       guard let feature = features.first(where: { OptionalFeature.macroPrefix + $0.name == macro }) else {

@@ -111,7 +111,7 @@ package struct ExtensionPlan: Sendable {
         }
         continue
       }
-      guard unlink(place) == 0 || errno == ENOENT else { throw TreeWriter.failure(place) }
+      guard unlink(place) == 0 || errno == ENOENT else { throw Fault.unwritable(place) }
       // Only empty folders can be removed.
       var folder = PrivateFile.folder(of: change.path)
       while folder != InstalledExtension.customFolder, rmdir("\(root)/\(folder)") == 0 {
@@ -126,7 +126,7 @@ package struct ExtensionPlan: Sendable {
   private func backdate(_ place: String, _ content: [UInt8]) throws(Fault) {
     let seconds = 946_684_800 + Int(content.withUnsafeBytes(TreeListing.check) % 31_536_000)
     let time = timespec(tv_sec: seconds, tv_nsec: 0)
-    guard utimensat(AT_FDCWD, place, [time, time], 0) == 0 else { throw TreeWriter.failure(place) }
+    guard utimensat(AT_FDCWD, place, [time, time], 0) == 0 else { throw Fault.unwritable(place) }
   }
 
   static let manifestPath: String = "\(InstalledExtension.folder)/\(InstalledExtension.manifestName)"

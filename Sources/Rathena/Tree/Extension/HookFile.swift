@@ -1,5 +1,6 @@
 import Configuration
 package import Control
+import Wire
 
 /// One of rAthena's files in `src/custom`, with or without the extension's block. All bytes outside the block are kept.
 ///
@@ -21,7 +22,7 @@ package struct HookFile: Sendable {
   /// - Parameter place: the file's path, for errors.
   package init(_ content: [UInt8], at place: String) throws(Fault) {
     try HookFile.requireText(content, at: place)
-    let start = SavedText.hasUTF8Mark(content) ? 3 : 0
+    let start = content.withoutByteOrderMark.startIndex
     let lines = HookFile.lines(of: content[start...])
     let markers = try HookFile.markers(in: lines, at: place)
     self.content = content
@@ -69,7 +70,7 @@ package struct HookFile: Sendable {
     return lines
   }
 
-  static func trimmed(_ text: String) -> String { String(text.drop { $0 == " " || $0 == "\t" || $0 == "\u{feff}" }) }
+  static func trimmed(_ text: String) -> String { String(text.drop { $0 == " " || $0 == "\t" }) }
 
   /// The indices of the first and last line of the block.
   private static func markers(in lines: [Line], at place: String) throws(Fault) -> ClosedRange<Int>? {

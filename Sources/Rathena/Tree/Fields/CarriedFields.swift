@@ -1,5 +1,6 @@
 import Configuration
 package import Control
+import KeyStore
 
 /// The fork's own fields that the operator wants carried: lines of `player: NAME` and `monster: NAME`.
 package struct CarriedFields: Sendable {
@@ -29,7 +30,7 @@ package struct CarriedFields: Sendable {
   }
 
   package init(_ bytes: [UInt8]) throws(Fault) {
-    for line in TypedLine.all(in: bytes) where !line.isBlank {
+    for line in TypedLine.all(in: try SavedText.decoded(bytes, of: CarriedFields.path)) where !line.isBlank {
       func fault(_ reason: String) -> Fault { CarriedFields.fault(reason, line: line.number, text: line.text) }
       guard let entry = line.entry, let owner = Owner(rawValue: entry.key) else {
         throw fault("expected `player: NAME` or `monster: NAME`")

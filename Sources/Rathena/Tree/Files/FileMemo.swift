@@ -2,6 +2,7 @@ package import Control
 import Glibc
 import KeyStore
 import Synchronization
+import SystemPackage
 
 /// Remembers facts that were derived from files, so that an unchanged file is not read again.
 package final class FileMemo: Sendable {
@@ -28,11 +29,9 @@ package final class FileMemo: Sendable {
   /// Call this before reading the file, so that a change during the reading outdates the result.
   private static func identity(of path: String, now: UInt64) -> String? {
     // Unlike `stat`, opening makes NFS ask its server for the times.
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    var status = stat()
-    guard fstat(descriptor, &status) == 0, TreeStamp.hasSettled(status.st_ctim, at: now) else { return nil }
+    guard let status = try? FileDescriptor.reading(path, .nonBlocking, { try $0.stat().rawValue }),
+      TreeStamp.hasSettled(status.st_ctim, at: now)
+    else { return nil }
     let (changed, modified) = (status.st_ctim, status.st_mtim)
     let times: String = "\(changed.tv_sec) \(changed.tv_nsec) \(modified.tv_sec) \(modified.tv_nsec)"
     return "\(status.st_dev) \(status.st_ino) \(status.st_size) \(times)"

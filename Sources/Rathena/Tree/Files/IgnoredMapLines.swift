@@ -7,7 +7,8 @@ package enum IgnoredMapLines {
   /// One sentence for each. Values are left out, because the same files hold passwords.
   package static func warnings(for content: [UInt8], file: String) -> [String] {
     let read = Set(ConfigurationDialect.map.pairs(in: content).map { [$0.key, $0.text] })
-    return TypedLine.all(in: content).compactMap { line -> String? in
+    guard let text = SavedText.normalized(content) else { return ["\(file): \(SavedText.damage)"] }
+    return TypedLine.all(in: text).compactMap { line -> String? in
       guard !line.isBlank else { return nil }
       let start = "\(file):\(line.number): this line is ignored"
       guard let entry = line.entry else { return "\(start), because it has no colon" }

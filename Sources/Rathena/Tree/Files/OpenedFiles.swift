@@ -28,7 +28,7 @@ package final class OpenedFiles {
     folder = try TemporaryFolder()
     view = try TreeView.make(of: root, in: folder.path, without: files, interConfiguration: interConfiguration)
     descriptor = inotify_init1(Int32(O_NONBLOCK | O_CLOEXEC))
-    guard descriptor >= 0 else { throw TreeWriter.failure(view) }
+    guard descriptor >= 0 else { throw Fault.unwritable(view) }
     var size = 0
     for path in files {
       guard let content = try? TreePath.content(path, in: root) else { continue }
@@ -36,7 +36,7 @@ package final class OpenedFiles {
       guard size <= OpenedFiles.sizeLimit else { throw tooMuch("\(OpenedFiles.sizeLimit >> 20) MiB") }
       try TreeWriter.write(content, to: "\(view)/\(path)", mode: 0o600, isDurable: false)
       let watch = inotify_add_watch(descriptor, "\(view)/\(path)", UInt32(IN_CLOSE_WRITE | IN_CLOSE_NOWRITE))
-      guard watch >= 0 else { throw TreeWriter.failure("\(view)/\(path)") }
+      guard watch >= 0 else { throw Fault.unwritable("\(view)/\(path)") }
       paths[watch] = path
     }
   }

@@ -1,4 +1,6 @@
+import Control
 import Glibc
+import SystemPackage
 
 /// Finds the names of data files in a program, in C++ or in settings. It looks only at dots, because a program can have
 /// hundreds of megabytes.
@@ -61,20 +63,17 @@ package enum PathMentions: CaseIterable, Sendable {
 
   /// The paths in a compiled program; `nil` if the file is missing, unreadable or a script.
   static func paths(inProgram path: String) -> Set<String>? {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    let step = 1 << 20
-    var (paths, offset): (Set<String>, Int) = ([], 0)
-    var piece = [UInt8](repeating: 0, count: step + reach)
-    while case let count = pread(descriptor, &piece, piece.count, offset), count > 0 {
-      guard offset > 0 || piece.starts(with: [0x7f] + "ELF".utf8) else { return nil }
-      // A string that began in the piece before was found there.
-      let start = offset == 0 ? 0 : piece[..<count].firstIndex(of: 0) ?? count
-      paths.formUnion(PathMentions.program.paths(in: Array(piece[start..<count])))
-      offset += step
+    try? FileDescriptor.reading(path, .nonBlocking) { file -> Set<String>? in
+      guard try file.bytes(upTo: 4, at: 0) == [0x7f] + "ELF".utf8 else { return nil }
+      let step = 1 << 20
+      var (paths, offset): (Set<String>, Int) = ([], 0)
+      while case let piece = try file.bytes(upTo: step + reach, at: offset), !piece.isEmpty {
+        // A string that began in the piece before was found there.
+        let start = offset == 0 ? 0 : piece.firstIndex(of: 0) ?? piece.count
+        paths.formUnion(PathMentions.program.paths(in: Array(piece[start...])))
+        offset += step
+      }
+      return paths
     }
-    let size: Int = lseek(descriptor, 0, SEEK_END)
-    return offset == 0 || offset < size ? nil : paths
   }
 }

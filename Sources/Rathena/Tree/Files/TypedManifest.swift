@@ -34,7 +34,8 @@ package struct TypedManifest {
     self.root = root
     manifest = FileManifest(content)
     var lines: [ArraySlice<UInt8>] = []
-    for line in TypedLine.all(in: content) { lines.append(try translate(line)[...]) }
+    let text = try SavedText.decoded(content, of: "\(root)/\(FileManifest.path)")
+    for line in TypedLine.all(in: text) { lines.append(try translate(line)[...]) }
     let translated = FileManifest(RuleText.joined(lines))
     guard !corrections.isEmpty || SavedText.hasUTF16Mark(content) || !translated.agrees(with: manifest) else { return }
     manifest = translated

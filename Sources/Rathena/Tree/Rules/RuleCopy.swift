@@ -56,7 +56,7 @@ package struct RuleCopy {
       if let content = change.content {
         try TreeWriter.write(content, to: path, mode: 0o644, isDurable: PrivateFile.exists(path))
       } else if unlink(path) != 0 {
-        throw TreeWriter.failure(path)
+        throw Fault.unwritable(path)
       }
     }
     let left = try RuleSet(of: root, interConfiguration: destinationInter).listing()

@@ -5,6 +5,7 @@ import Hashing
 import KeyStore
 import RathenaProtocol
 import RathenaTree
+import SystemPackage
 
 /// The files of a host's private MariaDB server, and the commands that work on them. All methods block.
 ///
@@ -113,11 +114,9 @@ struct DatabaseFolder {
   }
 
   private func run(_ words: [String], input: String = "/dev/null") throws(Fault) {
-    let descriptor = open(input, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else {
-      throw Fault(.cannotRead, ["file": input, "reason": String(cString: strerror(errno))], at: input)
-    }
-    defer { close(descriptor) }
-    try Subprocess(words, in: path, input: descriptor, output: .log(log)).finish(within: DatabaseFolder.commandTime)
+    let file: FileDescriptor
+    do { file = try .open(input, .readOnly, options: .closeOnExec) } catch { throw .unreadable(input, error) }
+    defer { try? file.close() }
+    try Subprocess(words, in: path, input: file.rawValue, output: .log(log)).finish(within: DatabaseFolder.commandTime)
   }
 }

@@ -7,6 +7,7 @@ import Logging
 import RathenaProtocol
 import RathenaTree
 import Synchronization
+import SystemPackage
 
 /// Keeps the MariaDB server of `supervisor.database_port` running. It has a thread of its own, because the server must
 /// be ready before the node's loop starts map-servers, and must outlive the last of them.
@@ -51,7 +52,7 @@ final class PrivateDatabase: Sendable {
         argument.map { Unmanaged<PrivateDatabase>.fromOpaque($0).takeRetainedValue() }?.supervise()
         return nil
       }, Unmanaged.passRetained(self).toOpaque())
-    guard result == 0 else { throw Fault(.privateDatabaseDown, ["reason": String(cString: strerror(result))]) }
+    guard result == 0 else { throw Fault(.privateDatabaseDown, ["reason": "\(Errno(rawValue: result))"]) }
     pthread_detach(thread)
     _ = Polling.wait(upTo: PrivateDatabase.startTime) { state.withLock { $0.hasTried } }
   }

@@ -47,7 +47,7 @@ package struct MapServerSandbox: Sendable {
   ///   - variable: looks up the node's environment.
   package init(
     _ settings: Settings, isOperators: Bool, launcher: String? = nil,
-    variable: (String) -> String? = { name in getenv(name).map { String(cString: $0) } }
+    variable: (String) -> String? = { name in Environment.variables[name] }
   ) {
     self.settings = settings.supervisor
     self.isOperators = isOperators

@@ -1,4 +1,6 @@
+import Control
 import Glibc
+import SystemPackage
 
 /// The files needed to start a program: the program, what it runs if it is a wrapper script, and shared libraries.
 enum ProgramFiles {
@@ -25,12 +27,8 @@ enum ProgramFiles {
   }
 
   private static func script(at path: String) -> String? {
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return nil }
-    defer { close(descriptor) }
-    var bytes = [UInt8](repeating: 0, count: scriptLimit)
-    let count = read(descriptor, &bytes, bytes.count)
-    return bytes.starts(with: "#!".utf8) ? String(decoding: bytes.prefix(max(0, count)), as: UTF8.self) : nil
+    let bytes: [UInt8] = (try? FileDescriptor.reading(path) { try $0.bytes(upTo: scriptLimit) }) ?? []
+    return bytes.starts(with: "#!".utf8) ? String(decoding: bytes, as: UTF8.self) : nil
   }
 
   /// The first word of the script's last `exec` line, without quotes.

@@ -1,5 +1,7 @@
+import Control
 import Glibc
 import ProcessLaunch
+import SystemPackage
 
 /// Runs a program that finishes at once, and collects what it prints. Blocks, so it belongs on the pool.
 struct ShortCommand {
@@ -13,7 +15,7 @@ struct ShortCommand {
   init(_ words: [String], environment: [String]) {
     var ends: [Int32] = [-1, -1]
     guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
-      (succeeded, output) = (false, "cannot run \(words[0]): \(String(cString: strerror(errno)))")
+      (succeeded, output) = (false, "cannot run \(words[0]): \(Errno.last)")
       return
     }
     defer { close(ends[0]) }
