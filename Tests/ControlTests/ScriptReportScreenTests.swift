@@ -8,15 +8,14 @@ import Testing
     #expect(ScriptReportScreen.largestShard(report).isEmpty)
     report.shards.append(ScriptReport.Shard(name: "payon", loadShare: 0.6, needsClassZero: false))
     let line = ScriptReport.Finding(kind: "call", file: "npc/a.txt", line: 7, subjects: ["cleanmap b"], shards: [])
-    report.tiedGroup = ScriptReport.TiedGroup(loadShare: 0.55, lines: [line], lacksExtension: false)
+    report.tiedGroup = ScriptReport.TiedGroup(loadShare: 0.55, lines: [line])
     let lines: [String] = [
       "largest shard: payon, 60 % of the expected load", "scripts tie 55 % of all load together in it, mainly at:",
       "  npc/a.txt:7: cleanmap b",
     ]
     #expect(ScriptReportScreen.largestShard(report) == lines)
-    report.tiedGroup?.lacksExtension = true
     let text: String = ScriptReportScreen.text(report, isComplete: false, for: .worldBuild)
-    #expect(text.hasSuffix("cleanmap b\nThis tree lacks the current extension, which removes most ties.\n"))
+    #expect(text.hasSuffix("cleanmap b\n"))
     report.tiedGroup?.loadShare = 0.004
     #expect(ScriptReportScreen.largestShard(report) == [lines[0]])
   }

@@ -12,7 +12,8 @@ import WorldData
   }
 
   private func warper(on maps: Range<Int>) -> String {
-    npc("m\(maps.lowerBound)", "W", "end;") + maps.dropFirst().map { "m\($0),1,1,1|duplicate(W)|W\($0)|1\n" }.joined()
+    "m\(maps.lowerBound),1,1,1|marketshop|W|1,501:1:1\n"
+      + maps.dropFirst().map { "m\($0),1,1,1|duplicate(W)|W\($0)|1\n" }.joined()
   }
 
   /// The first 30 maps are the larger shard.
@@ -36,18 +37,18 @@ import WorldData
 
   @Test func scriptsAreRankedByTheLoadThatTheyAdd() throws {
     let others: [String: String] = [
-      "quest": "\n\n" + npc("m15", "Q", #"cleanmap "m20"; cleanmap "m21";"#),
-      "redundant": npc("m11", "R", #"cleanmap "m12"; cleanmap "m13"; cleanmap "m14";"#),
-      "apart": npc("m30", "A", #"cleanmap "m31";"#), "cut": npc("m10", "C", #"cleanmap "m45";"#),
+      "quest": "\n\n" + npc("m15", "Q", #"bg_warp 1,"m20",1,1; bg_warp 1,"m21",1,1;"#),
+      "redundant": npc("m11", "R", #"bg_warp 1,"m12",1,1; bg_warp 1,"m13",1,1; bg_warp 1,"m14",1,1;"#),
+      "apart": npc("m30", "A", #"bg_warp 1,"m31",1,1;"#), "cut": npc("m10", "C", #"bg_warp 1,"m45",1,1;"#),
     ]
     let group = try #require(try tiedGroup(tree(warper(on: 10..<16), others)))
     let lines: [String] = group.lines.map { "\($0.place.file):\($0.place.line) \($0.subject)" }
-    #expect(lines == ["s:2 duplicate(W)", "quest:3 cleanmap m20"])
+    #expect(lines == ["s:2 duplicate(W)", "quest:3 bg_warp m20"])
     #expect(group.loadShare == 0.2)
   }
 
   @Test func onlyAFewLinesAreNamed() throws {
-    let quests: [(String, String)] = (11..<20).map { ("q\($0)", npc("m\($0)", "Q\($0)", #"cleanmap "m10";"#)) }
+    let quests: [(String, String)] = (11..<20).map { ("q\($0)", npc("m\($0)", "Q\($0)", #"bg_warp 1,"m10",1,1;"#)) }
     let group = try #require(try tiedGroup(tree("", Dictionary(uniqueKeysWithValues: quests))))
     #expect(group.lines.map(\.place.file) == ["q11", "q12", "q13", "q14", "q15"])
     #expect(group.loadShare == 0.25)
@@ -55,9 +56,7 @@ import WorldData
 
   @Test func nothingIsNamedWithoutTiesOrOtherShards() throws {
     #expect(try tiedGroup(tree(warper(on: 40..<50))) == nil)
-    var towns = tree(warper(on: 10..<16))
+    let towns = tree(warper(on: 10..<16))
     #expect(try LayoutReview(towns.ties(), shards: [ShardName("all")!: towns.maps]).tiedGroup == nil)
-    towns.hasExtension = true
-    #expect(try tiedGroup(towns) == nil)
   }
 }

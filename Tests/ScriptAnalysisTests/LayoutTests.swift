@@ -12,7 +12,7 @@ import WorldData
   }
 
   @Test(arguments: 1...6) func tiesHoldForEveryCount(count: Int) throws {
-    let tree = ToyTree(npc("aa", "A", #"cleanmap "dd";"#) + portal("aa", "bb") + portal("cc", "dd"))
+    let tree = ToyTree(npc("aa", "A", #"bg_warp 1,"dd",1,1;"#) + portal("aa", "bb") + portal("cc", "dd"))
     let grouper = try ScriptGrouper(tree.ties())
     let groups = grouper.groups(of: tree.maps, count: count)
     #expect(groups.count == min(count, 4))
@@ -22,14 +22,15 @@ import WorldData
   }
 
   @Test func newMapsFollowTiesBeforePortals() throws {
-    let tree = ToyTree(npc("dd", "A", #"cleanmap "bb";"#) + portal("aa", "dd") + portal("dd", "cc"))
+    let tree = ToyTree(npc("dd", "A", #"bg_warp 1,"bb",1,1;"#) + portal("aa", "dd") + portal("dd", "cc"))
     let joined = try ScriptGrouper(tree.ties()).newcomers(
       Array(tree.maps[2...]), joining: [ShardName("one")!: [tree.maps[0]], ShardName("two")!: [tree.maps[1]]])
     #expect(joined.map { "\($0.maps[0]) \($0.shard?.text ?? "-")" } == ["1@x -", "cc two", "dd two"])
   }
 
   @Test func reviewNamesLinesUnlessThereIsOneShard() throws {
-    let tree = ToyTree(npc("aa", "A", "/*\n*/ cleanmap \"dd\";\ncleanmap x$;\nagitstart;") + portal("aa", "bb"))
+    let tree = ToyTree(
+      npc("aa", "A", "/*\n*/ bg_warp 1,\"dd\",1,1;\nbg_warp 1,x$,1,1;\nsetitemscript 1,x$;") + portal("aa", "bb"))
     let review = try tree.reviewPerMap()
     #expect([review.cut, review.undecided, review.serverWide].map { $0.map(\.place.line) } == [[2], [3], [4]])
     #expect(review.cut.first?.shards.map(\.text) == ["aa", "dd"])

@@ -24,7 +24,7 @@ import WorldData
   }
 
   @Test func legacyEncodingsKeepNamesDistinct() throws {
-    var tree = ToyTree(npc("bb", "Y", "") + npc("cc", "Z", "") + npc("aa", "A", #"mes "Y\"; enablenpc "Z";"#))
+    var tree = ToyTree(npc("bb", "Y", "") + npc("cc", "Z", "") + npc("aa", "A", #"mes "Y\"; npcshopattach "Z";"#))
     tree.files["s"] = tree.files["s"]!.map { $0 == 0x59 ? 0xb0 : $0 == 0x5a ? 0xb1 : $0 }
     #expect(try tree.summary() == "call aa cc")
   }

@@ -1,6 +1,6 @@
 import ScriptAnalysis
 
-/// The operands that tie maps without the extension. A change here regroups operators' worlds.
+/// The operands that the analysis follows. A change here regroups operators' worlds.
 enum StockOperands {
   static let table: [(role: ScriptCommands.Role, index: Int, commands: String)] = [
     (

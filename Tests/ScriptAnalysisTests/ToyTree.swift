@@ -4,8 +4,6 @@ import WorldData
 /// A tree in memory. In its scripts, `|` stands for a tab.
 struct ToyTree {
   var files: [String: [UInt8]] = [:]
-  var hasExtension: Bool = false
-  var isExtensionOld: Bool = false
   var maps = ["aa", "bb", "cc", "dd", "1@x"].map { MapName($0)! }
 
   init(_ script: String, _ others: [String: String] = [:]) {
@@ -21,9 +19,7 @@ struct ToyTree {
   }
 
   func ties() throws -> ScriptTies {
-    try ScriptTies(
-      scripts(), instances: InstanceDatabase(isRenewal: true, read: read), maps: Set(maps), hasExtension: hasExtension,
-      isExtensionOld: isExtensionOld)
+    try ScriptTies(scripts(), instances: InstanceDatabase(isRenewal: true, read: read), maps: Set(maps))
   }
 
   /// The distinct ties, such as "call aa bb; variable aa cc".

@@ -32,12 +32,10 @@ package struct ScriptReport: Codable, Hashable, Sendable {
   package struct TiedGroup: Codable, Hashable, Sendable {
     package var loadShare: Double
     package var lines: [Finding]
-    /// The tree has no extension, or one of a release that keeps most ties.
-    package var lacksExtension: Bool
+    /// Always false. It is part of the JSON format.
+    private var lacksExtension: Bool = false
 
-    package init(loadShare: Double, lines: [Finding], lacksExtension: Bool) {
-      (self.loadShare, self.lines, self.lacksExtension) = (loadShare, lines, lacksExtension)
-    }
+    package init(loadShare: Double, lines: [Finding]) { (self.loadShare, self.lines) = (loadShare, lines) }
   }
 
   package var files: Int = 0

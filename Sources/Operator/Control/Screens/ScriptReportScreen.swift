@@ -63,7 +63,6 @@ package enum ScriptReportScreen {
     guard let group = report.tiedGroup, group.loadShare >= 0.005 else { return lines }
     lines.append("scripts tie \(percent(group.loadShare)) of all load together in it, mainly at:")
     lines += group.lines.map(line)
-    if group.lacksExtension { lines.append("This tree lacks the current extension, which removes most ties.") }
     return lines
   }
 
@@ -71,7 +70,6 @@ package enum ScriptReportScreen {
 
   private static func line(_ finding: ScriptReport.Finding) -> String {
     "  \(finding.file.printable(limit: 200)):\(finding.line): \(abridged(finding.subjects))"
-      + (finding.kind == "warp" ? ", with code after it" : "")
       + (finding.shards.isEmpty ? "" : " (\(abridged(finding.shards)))")
   }
 

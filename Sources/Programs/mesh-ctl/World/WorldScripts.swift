@@ -55,12 +55,6 @@ struct WorldScripts {
       if case .failed = reading { return .missing }
       return reading
     }
-    // The installed extension includes this table only if it can forward calls.
-    let hasExtension = if case .found = read("src/custom/mesh/commands.inc") { true } else { false }
-    // Up to 0.3.0, this header was in the top folder.
-    let isExtensionOld = !["pure/scripts/", ""].contains { folder in
-      if case .found = read("src/custom/mesh/\(folder)far_sources.hpp") { true } else { false }
-    }
     let tables = SideThread<(MonsterDatabase?, SaveFacts), ScriptFailure> { () throws(ScriptFailure) in
       try saved.withCache("tables") { (cache: AnalysisCache) throws(ScriptFailure) -> (MonsterDatabase?, SaveFacts) in
         let saveFacts = try SaveFacts(isRenewal: isRenewal, cache: cache, read: read)
@@ -87,8 +81,7 @@ struct WorldScripts {
         }
       }
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
-      ties = ScriptTies(
-        scripts, instances: instances, maps: maps, hasExtension: hasExtension, isExtensionOld: isExtensionOld)
+      ties = ScriptTies(scripts, instances: instances, maps: maps)
       facts = try gameFacts.value()
       databases = try itemScripts.value()
       (monsters, saveFacts) = try tables.value()
@@ -151,8 +144,7 @@ struct WorldScripts {
         ScriptReport.Finding(
           kind: $0.kind.rawValue, file: $0.place.file, line: $0.place.line, subjects: [$0.subject], shards: [])
       }
-      report.tiedGroup = ScriptReport.TiedGroup(
-        loadShare: group.loadShare, lines: lines, lacksExtension: !ties.spansShards)
+      report.tiedGroup = ScriptReport.TiedGroup(loadShare: group.loadShare, lines: lines)
     }
     report.cut = review.cut.map(Self.finding)
     report.serverWide = review.serverWide.map(Self.finding)

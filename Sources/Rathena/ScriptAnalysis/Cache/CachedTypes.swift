@@ -107,13 +107,12 @@ extension ScriptBody: Cacheable {
 
 extension ScriptBody.Trigger: Cacheable {}
 extension ScriptCommands.Role: Cacheable {}
-extension WarpContinuation.Outcome: Cacheable {}
 
 extension ScriptBody.Use: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> ScriptBody.Use {
     try ScriptBody.Use(
       command: reader.next(), role: reader.next(), operand: reader.next(),
-      line: reader.next(), trigger: reader.next(), returns: reader.next())
+      line: reader.next(), trigger: reader.next())
   }
 
   func save(to writer: inout CacheWriter) {
@@ -122,7 +121,6 @@ extension ScriptBody.Use: Cacheable {
     writer.add(operand)
     writer.add(line)
     writer.add(trigger)
-    writer.add(returns)
   }
 }
 
@@ -130,7 +128,7 @@ extension ScriptBody.Call: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> ScriptBody.Call {
     try ScriptBody.Call(
       function: reader.next(), arguments: reader.next(), line: reader.next(),
-      trigger: reader.next(), outcome: reader.next())
+      trigger: reader.next())
   }
 
   func save(to writer: inout CacheWriter) {
@@ -138,7 +136,6 @@ extension ScriptBody.Call: Cacheable {
     writer.add(arguments)
     writer.add(line)
     writer.add(trigger)
-    writer.add(outcome)
   }
 }
 

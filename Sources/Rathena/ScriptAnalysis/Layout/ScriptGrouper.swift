@@ -10,13 +10,10 @@ package struct ScriptGrouper: MapGrouper {
   private static let preferenceParts: Int = 24
   /// The factor by which a shard may always outgrow its tied group. With less, towns lose their own houses and fields.
   private static let leastGrowth: Double = 1.15
-  /// Further growth of a tied group ends at this share of all load.
-  private static let largestShare: Double = 0.25
+  /// For the sake of `crossingGoal`, the largest shard may outgrow an average shard by this factor.
+  private static let averageGrowth: Double = 1.7
   private static let bisectionSteps: Int = 9
 
-  /// For the sake of `crossingGoal`, the largest shard may outgrow an average shard, or the largest tied group, by these
-  /// factors.
-  private let growthLimits: (average: Double, group: Double)
   private let graph: MapGraph
   private let certain: [[Int]]
   /// The maps of each computed tie, smallest first.
@@ -32,7 +29,6 @@ package struct ScriptGrouper: MapGrouper {
       }
     }
     self.graph = graph
-    growthLimits = ties.spansShards ? (1.7, Self.leastGrowth) : (2, 2)
     certain = lists(ties.ties.filter { $0.kind != .computed }.map(\.maps)) + graph.templates
     computed = lists(ties.ties.filter { $0.kind == .computed }.map(\.maps))
     preferred = lists(ties.preferences)
@@ -70,8 +66,7 @@ package struct ScriptGrouper: MapGrouper {
     let dendrogram = Dendrogram(loads: loads, neighbours: neighbours)
     let total = loads.reduce(0, +)
     let group = Double(loads.max() ?? 0)
-    let grown = min(growthLimits.group * group, Self.largestShare * Double(total))
-    let limit = max(Self.leastGrowth * group, grown, growthLimits.average * Double(total / count))
+    let limit = max(Self.leastGrowth * group, Self.averageGrowth * Double(total / count))
     // At this pressure, all portals weigh as much as the square of all load.
     let unit = Double(max(1, portals.count) * MapGraph.portalWeight) / Double(total * total)
     var (low, high) = (unit / 8, unit * 16 * Double(count))

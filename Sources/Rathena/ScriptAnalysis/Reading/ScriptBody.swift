@@ -17,8 +17,6 @@ struct ScriptBody {
     let operand: Expression
     let line: Int
     let trigger: Trigger
-    /// A warp that is followed by `return`, so the caller decides whether code follows.
-    var returns: Bool = false
   }
 
   struct Call {
@@ -26,7 +24,6 @@ struct ScriptBody {
     let arguments: [Expression]
     let line: Int
     let trigger: Trigger
-    let outcome: WarpContinuation.Outcome
   }
 
   struct Access: Hashable {
@@ -68,8 +65,6 @@ struct BodyParser {
   private var localFunctions: Set<String> = []
   private var outputs: Set<Int> = []
   private var queries: [(index: Int, trigger: ScriptBody.Trigger)] = []
-  private var returningWarps: [(use: Int, label: String)] = []
-  private var labelsCalledBeforeCode: Set<String> = []
 
   /// - Parameter functions: the global functions defined so far, which can be called without `callfunc`.
   init(_ tokens: [Token], in bytes: [UInt8], file: String, functions: Set<String>) {
@@ -85,11 +80,6 @@ struct BodyParser {
     if !queries.isEmpty {
       var reader = QueryReader(tokens, in: bytes)
       body.callSites = queries.compactMap { reader.site(at: $0.index, in: file, hasPlayer: $0.trigger == .anyPlayer) }
-    }
-    for (index, label) in returningWarps where labelsCalledBeforeCode.contains(label) {
-      let use = body.uses[index]
-      body.uses[index] = ScriptBody.Use(
-        command: use.command, role: .destinationBeforeCode, operand: use.operand, line: use.line, trigger: use.trigger)
     }
   }
 
@@ -111,19 +101,12 @@ struct BodyParser {
       let target = name == "callsub" ? ranges.popFirst().map { tokens[$0.lowerBound].text } ?? name : name
       let arguments = ranges.map { parser.expression($0) }
       body.subroutineArguments[target, default: []].append(arguments)
-      if outcome(after: index) == .continues { labelsCalledBeforeCode.insert(target) }
     } else if name == "callfunc" || functions.contains(name) {
       var arguments = parser.arguments(at: index).map { parser.expression($0) }[...]
       let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)
       body.calls.append(
-        ScriptBody.Call(
-          function: function, arguments: Array(arguments), line: tokens[index].line, trigger: trigger,
-          outcome: outcome(after: index)))
+        ScriptBody.Call(function: function, arguments: Array(arguments), line: tokens[index].line, trigger: trigger))
     }
-  }
-
-  private func outcome(after index: Int) -> WarpContinuation.Outcome {
-    parser.startsStatement(index) ? WarpContinuation(parser).outcome(after: index) : .continues
   }
 
   private mutating func label(_ name: String, at index: Int) {
@@ -183,17 +166,13 @@ struct BodyParser {
 
   private mutating func command(_ name: String, _ operands: [ScriptCommands.Operand], at index: Int) {
     let arguments = parser.arguments(at: index)
-    // With a fourth argument, `warp` moves another player.
-    let outcome = name == "warp" && arguments.count < 4 ? outcome(after: index) : .ends
     for operand in operands where operand.index < arguments.count || operand.role == .server {
       if operand.role == .query { queries.append((index, trigger)) }
-      if outcome == .returns { returningWarps.append((body.uses.count, parser.label)) }
       body.uses.append(
         ScriptBody.Use(
-          command: name == "getd" && outputs.contains(index) ? "setd" : name,
-          role: outcome == .continues ? .destinationBeforeCode : operand.role,
+          command: name == "getd" && outputs.contains(index) ? "setd" : name, role: operand.role,
           operand: operand.role == .server ? .text(name) : parser.expression(arguments[operand.index]),
-          line: tokens[index].line, trigger: trigger, returns: outcome == .returns))
+          line: tokens[index].line, trigger: trigger))
     }
   }
 }

@@ -9,8 +9,6 @@ package enum ScriptCommands {
     case castle
     /// A map to which players are sent, which works across map-servers.
     case destination
-    /// A destination whose distance ends the script. The parser gives this role to a `warp` with code after it.
-    case destinationBeforeCode
     /// The name of an instance, which exists only on the map-server that created it.
     case instance
     /// The computed name of a variable.
@@ -43,7 +41,7 @@ package enum ScriptCommands {
 
   /// Whether the extension makes the command work from any host when this operand is on another shard.
   static func crossesShards(_ command: String, _ role: Role) -> Bool {
-    role == .destinationBeforeCode || crossing[command]?.contains(role) == true
+    crossing[command]?.contains(role) == true
   }
 
   /// The arguments to which a command assigns.

@@ -33,15 +33,13 @@ struct References {
   private(set) var destinations: [MapName?: Set<MapName>] = [:]
   /// NPCs that serve an `@` command.
   private(set) var boundNPCs: Set<Int> = []
-  let hasExtension: Bool
   private let scripts: LoadedScripts
   private var mapIndex: NameIndex
   private var npcIndex: NameIndex
   private var npcsByLabel: [String: [Int]] = [:]
 
-  init(_ scripts: LoadedScripts, maps: [MapName], hasExtension: Bool) {
+  init(_ scripts: LoadedScripts, maps: [MapName]) {
     self.scripts = scripts
-    self.hasExtension = hasExtension
     mapIndex = NameIndex(maps.map(\.text))
     npcIndex = NameIndex(scripts.npcByName.keys)
     for (index, npc) in scripts.npcs.enumerated() {
@@ -78,7 +76,7 @@ struct References {
           all.append(
             Reference(
               npc: npc, target: target, kind: kind, subject: subject, place: effect.place, trigger: effect.trigger,
-              crossesShards: hasExtension && ScriptCommands.crossesShards(effect.command, effect.role),
+              crossesShards: ScriptCommands.crossesShards(effect.command, effect.role),
               keepsMonsters: summons && readsMonsters))
         }
       }
@@ -99,15 +97,16 @@ struct References {
   {
     let unknown: [(Target, Tie.Kind)] = [(.unknown, .computed)]
     switch effect.role {
-    case .map, .castle, .destination, .destinationBeforeCode:
+    case .map, .castle, .destination:
       if value == NamePattern.local || value == home?.text { return [] }
       let isExact = NamePattern.isExact(value)
       let maps = (isExact ? [value] : mapIndex.names(like: value))?.compactMap(scripts.loadedMap)
-      let isWarp = effect.role == .destination || effect.role == .destinationBeforeCode
-      if isWarp { destinations[home, default: []].formUnion(maps ?? []) }
-      if effect.role == .destination { return [] }
+      if effect.role == .destination {
+        destinations[home, default: []].formUnion(maps ?? [])
+        return []
+      }
       guard let maps, value != "SavePoint", value != "Save" else { return unknown }
-      let kind: Tie.Kind = isWarp ? .warp : effect.role == .castle ? .castle : .call
+      let kind: Tie.Kind = effect.role == .castle ? .castle : .call
       return [(.maps(Set(maps)), isExact && effect.values.count == 1 ? kind : .computed)]
     case .npc:
       let name = value.before("::")

@@ -17,7 +17,6 @@ struct ScriptEffects {
     var arguments: [[String]]?
     /// The trigger of the call; `nil` for the NPC's own body.
     var trigger: ScriptBody.Trigger?
-    var callerContinues: Bool = false
   }
 
   private static let invocationLimit: Int = 2_048
@@ -45,8 +44,7 @@ struct ScriptEffects {
           let needsArguments = !scripts.bodies[index].uses.isEmpty || !scripts.bodies[index].calls.isEmpty
           let next = Invocation(
             body: index, arguments: needsArguments ? call.arguments.map { evaluator.values(of: $0) } : [],
-            trigger: invocation.trigger ?? call.trigger,
-            callerContinues: call.outcome == .continues || call.outcome == .returns && invocation.callerContinues)
+            trigger: invocation.trigger ?? call.trigger)
           if seen.insert(next).inserted { pending.append(next) }
         }
       }
@@ -57,7 +55,7 @@ struct ScriptEffects {
     for use in body.uses {
       effects.append(
         Effect(
-          command: use.command, role: use.returns && invocation.callerContinues ? .destinationBeforeCode : use.role,
+          command: use.command, role: use.role,
           values: evaluator.values(of: use.operand), place: Place(file: body.file, line: use.line),
           trigger: invocation.trigger ?? use.trigger, body: invocation.body))
     }

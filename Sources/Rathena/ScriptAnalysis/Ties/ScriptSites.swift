@@ -29,7 +29,6 @@ struct ScriptSites {
     self.scripts = scripts
     roaming = references.boundNPCs
     classify(references)
-    if !references.hasExtension { tying = stateful }
     locateFloatingNPCs(references)
     let mapsByName = instances.mapsByName
     for reference in references.all {

@@ -11,27 +11,17 @@ package struct ScriptTies {
   /// The maps that serve only as templates of instances, sorted.
   package let instanceMaps: [MapName]
   let graph: MapGraph
-  /// Whether a crossing is harmless for scripts.
-  package let spansShards: Bool
 
   /// The other maps to which each map's warp portals lead.
   package var neighbours: [MapName: Set<MapName>] {
     graph.portals.reduce(into: [:]) { $0[graph.maps[$1.one], default: []].insert(graph.maps[$1.other]) }
   }
 
-  /// - Parameters:
-  ///   - hasExtension: the map-servers forward calls and share variables, so most ties do not apply.
-  ///   - isExtensionOld: it still needs one shard for duplicates, instances and updates of variables.
-  package init(
-    _ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>, hasExtension: Bool = false,
-    isExtensionOld: Bool = false
-  ) {
-    spansShards = hasExtension && !isExtensionOld
+  package init(_ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>) {
     let sorted = maps.sorted()
-    let references = References(scripts, maps: sorted, hasExtension: hasExtension)
+    let references = References(scripts, maps: sorted)
     let sites = ScriptSites(scripts, references, instances: instances)
-    var collector = TieCollector(
-      sites: sites, variables: VariableTies(areShared: hasExtension), spansShards: spansShards)
+    var collector = TieCollector(sites: sites)
     instanceMaps = sites.templates.intersection(maps).sorted()
     collector.addDefinitions(scripts)
     for reference in references.all where sites.runs(reference.npc) { collector.add(reference) }
@@ -46,20 +36,14 @@ package struct ScriptTies {
 private struct TieCollector {
   private(set) var preferences: Set<Set<MapName>> = []
   private let sites: ScriptSites
-  /// Duplicates, instances, variables and the events of spawn lines work across shards.
-  private let spansShards: Bool
   private let templates: Set<MapName>
   private var ties: Set<Tie> = []
-  private var variables: VariableTies
+  private var variables: VariableTies = VariableTies()
 
-  init(sites: ScriptSites, variables: VariableTies, spansShards: Bool) {
-    (self.sites, templates, self.variables, self.spansShards) = (sites, sites.templates, variables, spansShards)
-  }
+  init(sites: ScriptSites) { (self.sites, templates) = (sites, sites.templates) }
 
   mutating func finish() -> Set<Tie> {
-    let shared = variables.ties(sites)
-    guard spansShards else { return ties.union(shared) }
-    for tie in shared { prefer(tie.maps) }
+    for maps in variables.groups(sites) { prefer(maps) }
     return ties
   }
 
@@ -69,7 +53,7 @@ private struct TieCollector {
       while let index = original, scripts.npcs[index].map == nil { original = scripts.npcs[index].original }
       if let source = original.map({ scripts.npcs[$0] }), let map = source.map, !templates.contains(map) {
         let subject = "duplicate(\(source.uniqueName))"
-        if spansShards, !source.isMarket {
+        if !source.isMarket {
           prefer([npc.map ?? map, map])
         } else if let own = npc.map {
           tie(.duplicate, subject, npc.place, [own, map])
@@ -86,7 +70,7 @@ private struct TieCollector {
       guard let npc = scripts.npcByName[event.before("::")], !sites.isFloating(npc) || sites.tying.contains(npc)
       else { continue }
       let maps = sites.maps(of: npc).union([map])
-      if spansShards, !sites.isFloating(npc) { prefer(maps) } else { tie(.call, "monster \(event)", place, maps) }
+      if !sites.isFloating(npc) { prefer(maps) } else { tie(.call, "monster \(event)", place, maps) }
     }
   }
 
@@ -108,10 +92,9 @@ private struct TieCollector {
       break
     case .maps(let maps): need(maps)
     case .floatingNPC(let npc): if sites.tying.contains(npc), npc != reference.npc { need(sites.maps(of: npc)) }
-    case .instance(let name) where spansShards:
+    case .instance(let name):
       prefer(sites.entrances[name] ?? [])
       if let maps = sites.walkable[name], !maps.isEmpty, subject.hasPrefix("instance_create") { need(maps) }
-    case .instance(let name): need(sites.entrances[name] ?? [])
     case .variable(let name, let body, let isWrite): variables.add(reference, name: name, body: body, isWrite: isWrite)
     case .server:
       if !isRepeated, isAnywhere || !own.isEmpty || reference.npc == nil { flag(.serverWide, subject, place) }

@@ -3,19 +3,16 @@ package import WorldData
 /// A place in a script that works as on a single server only while certain maps share a shard.
 package struct Tie: Hashable, Sendable {
   package enum Kind: String, CaseIterable, Sendable {
-    /// A duplicate exists only on a map-server that has loaded its original.
+    /// A duplicate of a market exists only on a map-server that has loaded its original.
     case duplicate
     /// An instance can be entered only on the map-server that created it.
     case instance
     /// A command names a map or an NPC.
     case call
+    /// Only a reference has this kind: a variable makes a preference, and never a tie.
     case variable
-    /// Code follows a `warp`.
-    case warp
     /// A script reads the data of a castle.
     case castle
-    /// The duplicates of an NPC, or the callers of a function, share its `.` variables.
-    case npcVariable = "npc-variable"
     /// A command's operand is computed, and may name one of these maps or an NPC on them.
     case computed
     /// The script concerns players on all maps, so only a single shard satisfies it.
