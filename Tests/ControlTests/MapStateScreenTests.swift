@@ -33,7 +33,7 @@ struct MapStateScreenTests {
 
   @Test func missingStateIsExplained() {
     #expect(text("prt", MapStateReply(shard: "prt", source: .none)).contains("no replica on this host"))
-    #expect(text("prt", MapStateReply(shard: "prt", source: .owner)).contains("with the extension"))
+    #expect(text("prt", MapStateReply(shard: "prt", source: .owner)).contains("none"))
   }
 
   @Test func explainSaysWhyAShardStays() {

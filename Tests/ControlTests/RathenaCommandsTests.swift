@@ -62,6 +62,12 @@ struct RathenaCommandsTests {
     #expect(try await run("check", "ra").code == 4)
   }
 
+  @Test func aMapServerWithoutTheExtensionGetsTheNextStep() async throws {
+    try put("map-server", "plain")
+    let written = try await run("write", "ra", "--map-host", "-y")
+    #expect(written.code == 0 && written.output.contains("mesh-ctl rathena write ra --extension"), "\(written.output)")
+  }
+
   @Test func theExtensionIsInstalledAndRemoved() async throws {
     for name in ["atcommand.inc", "atcommand_def.inc", "script.inc", "script_def.inc"] {
       try put("src/custom/" + name, "// mine")

@@ -25,7 +25,7 @@ private final class Scene: EnrolmentAuthority {
     signer = try #require(OperatorSigner(arena: arena, entropy: entropy))
     token = InvitationToken(
       endpoint: Endpoint(ipv4: 0x7f00_0001, port: 7_002), inviterKey: inviter.key.exchange, secret: Array(1...32),
-      network: NetworkID(rawValue: 9), networkName: "izlude", expiry: 1_000, profile: .wan, needsExtension: true)
+      network: NetworkID(rawValue: 9), networkName: "izlude", expiry: 1_000, profile: .wan)
     invitation = Scene.invitation(secret: token.secret, expiry: 1_000, signer: signer)
   }
 

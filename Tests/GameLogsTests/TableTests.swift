@@ -148,12 +148,7 @@ extension ForwardingTests {
     let sql = try LogBench()
     let columns = "varname CHAR(32), `index` INT, value TEXT, note TEXT, PRIMARY KEY (varname, `index`)"
     try sql.run(
-      "CREATE TABLE home.mapreg (\(columns))", "CREATE TABLE home.news (\(columns))",
-      "INSERT INTO home.mapreg VALUES ('$a', 0, '1', 'mine')", "INSERT INTO home.news VALUES ('$a', 0, '2', '')",
-      // The form in which a map-server without the extension writes.
-      "INSERT INTO home.mapreg (varname, `index`, value) SELECT varname, `index`, value FROM home.news WHERE 1 "
-        + VariableTable.update)
-    #expect(try sql.text("SELECT value, note FROM home.mapreg") == ["2|mine"])
+      "CREATE TABLE home.mapreg (\(columns))", "INSERT INTO home.mapreg VALUES ('$a', 0, '1', 'mine')")
     let writer = MapregWriter { () throws(DatabaseFailure) in (try LogBench.connect("home"), "mapreg", .utf8mb4) }
     let row = try #require(MapregChanges.Row(name: Array("$a".utf8), index: 0, value: Array("3".utf8)))
     _ = writer.store(MapregChanges([row], onlyUpdates: false))

@@ -22,22 +22,22 @@ struct WriteComparisonTests {
   @Test func oneShard() {
     for (text, difference) in Self.examples {
       var comparison = WriteComparison(reference: Self.reference)
-      comparison.add([TrialStatement(.codeWrite, text.utf8)], of: "a", hasExtension: true)
+      comparison.add([TrialStatement(.codeWrite, text.utf8)], of: "a")
       #expect(comparison.findings.first?.difference == difference, "\(text)")
     }
   }
 
-  @Test(arguments: [TrialStatement.Kind.codeWrite, .scriptWrite], [false, true])
-  func severalShards(kind: TrialStatement.Kind, hasExtension: Bool) {
+  @Test(arguments: [TrialStatement.Kind.codeWrite, .scriptWrite])
+  func severalShards(kind: TrialStatement.Kind) {
     var comparison = WriteComparison(reference: Self.reference)
     for shard in ["a", "b", "c"] {
-      comparison.add([TrialStatement(kind, Self.examples[0].0.utf8)], of: shard, hasExtension: hasExtension)
+      comparison.add([TrialStatement(kind, Self.examples[0].0.utf8)], of: shard)
     }
     let last = [
       TrialStatement(.emptyMapQuery, "SELECT map FROM b".utf8), TrialStatement(kind, Self.examples[2].0.utf8),
     ]
-    comparison.add(last, of: "d", hasExtension: hasExtension)
-    let repeated: [WriteComparison.Difference] = kind == .scriptWrite && hasExtension ? [] : [.repeated]
+    comparison.add(last, of: "d")
+    let repeated: [WriteComparison.Difference] = kind == .scriptWrite ? [] : [.repeated]
     #expect(comparison.findings.map(\.difference) == [.destructive, .untested] + repeated)
     #expect(comparison.findings[0].shard == "d" && comparison.findings[0].statement == Self.examples[2].0)
   }

@@ -139,6 +139,8 @@ extension ShellTests {
         #expect(missing.code == "M130" && missing.sentence.contains("there is no program"))
         #expect(missing.notes == ["Build it there: ./configure && make server"])
         // Root, too, may run only what anybody may.
+        let plain = try refusal { $0.write("ra/map-server", "\u{7f}ELF", mode: 0o755) }
+        #expect(plain.sentence.contains("built without the extension"))
         #expect(try refusal { chmod($0.path + "/ra/map-server", 0o600) }.sentence.contains("may not be run"))
         let maps = try refusal(of: ["prontera", "payon"]) { _ in }
         #expect(maps.sentence.contains("1 map of shard-1 in no map cache: payon"))

@@ -137,6 +137,22 @@ extension NodeTests {
       _ = slow.terminate(within: 10)
       #expect(scene.text(slow.logPath + ".err").contains(ErrorCode.deployInterrupted.rawValue))
 
+      try scene.write("mes \"one\";\n", to: script)
+      // It sends the login of plain rAthena.
+      let wrapper = """
+        #!/bin/bash
+        exec 3<>"/dev/tcp/127.0.0.1/$(sed -n 's/^char_port: //p' "$2")"
+        { printf '\\xf8\\x2a'; head -c 58 /dev/zero; } >&3
+        exec sleep 600
+
+        """
+      for plain in ["\u{7f}ELF", wrapper] {
+        try scene.write(plain, to: program, mode: 0o755)
+        try scene.expect(.extensionLost, 0, "deploy", "--yes")
+        try scene.expect(.extensionLost, 0, "deploy", "--yes", "--no-trial")
+      }
+      #expect(try scene.run(scene.command(0, ["deploy", "--yes", "--accept", "M525"])).code == 64)
+
       try scene.succeed(0, "deploy", "--discard", "--yes")
       #expect(scene.text(program) == original)
       #expect((scene.ask(0, .world(.show)) as WorldReply?)?.versions.map(\.version) == [1])

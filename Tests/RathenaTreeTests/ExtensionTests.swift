@@ -217,9 +217,10 @@ struct ExtensionTests {
       try tree.write("map-server", padding + "athena-mesh-extension/%d\0athena-mesh-extension/\(version)\0")
       try FileManager.default.setAttributes([.modificationDate: time], ofItemAtPath: tree.root + "/map-server")
     }
-    try expect(.warn, "not installed")
+    try tree.write("map-server", "")
+    try expect(.fail, "not installed")
     try install()
-    try expect(.warn, "installed, but map-server has not been rebuilt")
+    try expect(.fail, "installed, but map-server has not been rebuilt")
     try build(1)
     try expect(.ok, "active")
     try tree.write("release/mesh/world/monsters.hpp", "// second\n")

@@ -8,7 +8,8 @@ final class SampleTree {
   init() throws {
     root =
       FileManager.default.temporaryDirectory.path + "/rathena-tree-\(getpid())-\(UInt64.random(in: .min ... .max))"
-    for program in ["login-server", "char-server", "map-server"] { try write(program, "") }
+    for program in ["login-server", "char-server"] { try write(program, "") }
+    try write("map-server", "athena-mesh-extension/1")
     try write(
       "conf/char_athena.conf",
       """

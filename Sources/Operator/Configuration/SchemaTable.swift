@@ -105,7 +105,7 @@ extension Schema {
     ),
     Setting(
       "map_settings.address_trust_class", \.maps.addressTrustClass, .number(.count, 0...2), .restart, meshWide: true,
-      "Highest trust class whose map-servers learn the real addresses of this door's players. Other map-servers, and all without the extension, see an alias."
+      "Highest trust class whose map-servers learn the real addresses of this door's players. Other map-servers see an alias."
     ),
     Setting(
       "map_settings.shards", \.maps.shards, .shards, .world, meshWide: true,
@@ -259,7 +259,7 @@ extension Schema {
     ),
     Setting(
       "supervisor.template", \.supervisor.usesTemplate, .truth, .restart,
-      "Whether the host loads the game's maps and databases once, and forks its map-servers from that template. Forks start in seconds and share most of their memory. This needs the extension, and a map-server without threads."
+      "Whether the host loads the game's maps and databases once, and forks its map-servers from that template. Forks start in seconds and share most of their memory. This needs a map-server without threads."
     ),
     Setting(
       "supervisor.sandbox", \.supervisor.sandbox, words(SandboxPolicy.self), .restart,

@@ -23,16 +23,14 @@ package struct InvitationToken: Hashable, Sendable {
   /// In Unix seconds.
   package var expiry: UInt64
   package var profile: NetworkProfile
-  /// Home's map-server has the extension, so the host's needs it too.
-  package var needsExtension: Bool
 
   package init(
     endpoint: Endpoint, inviterKey: [UInt8], secret: [UInt8], network: NetworkID, networkName: String, expiry: UInt64,
-    profile: NetworkProfile, needsExtension: Bool
+    profile: NetworkProfile
   ) {
     (self.endpoint, self.inviterKey, self.secret) = (endpoint, inviterKey, secret)
     (self.network, self.networkName, self.expiry) = (network, networkName, expiry)
-    (self.profile, self.needsExtension) = (profile, needsExtension)
+    self.profile = profile
   }
 
   /// Names the invitation without revealing its secret.
@@ -45,7 +43,8 @@ package struct InvitationToken: Hashable, Sendable {
       writer.append(secret)
       writer.u64(network.rawValue)
       writer.varint(expiry)
-      writer.u8(needsExtension ? 1 : 0)
+      // Tells the `join` of 0.4.0 to build the extension.
+      writer.u8(1)
       for name in [networkName, profile.rawValue] {
         writer.u8(UInt8(name.utf8.count))
         writer.append(Array(name.utf8))
@@ -100,8 +99,7 @@ package struct InvitationToken: Hashable, Sendable {
       else { throw .invalid }
       return InvitationToken(
         endpoint: endpoint, inviterKey: key, secret: secret, network: NetworkID(rawValue: network),
-        networkName: String(decoding: name, as: UTF8.self), expiry: expiry, profile: profile, needsExtension: flags == 1
-      )
+        networkName: String(decoding: name, as: UTF8.self), expiry: expiry, profile: profile)
     }
   }
 

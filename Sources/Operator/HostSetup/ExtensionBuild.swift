@@ -11,16 +11,23 @@ package struct ExtensionBuild {
   private let root: String
   private let sources: ExtensionPlan
 
-  /// Returns `nil` if the tree's map-server already has this release's extension.
-  package init?(root: String, without features: [OptionalFeature] = []) throws(Fault) {
-    let folder = ExtensionSources.shippedFolder
-    guard try !ExtensionCheck.isCurrent(in: root, extensionFolder: folder) else { return nil }
-    self.root = root
-    sources = try ExtensionPlan(installing: ExtensionSources(folder: folder), in: root, without: features)
+  /// Returns `nil` if the tree's map-server already has this release's extension, or is a wrapper script, which a build
+  /// would replace.
+  package init?(root: String) throws(Fault) {
+    guard !ExtensionSources.hasWrapper(in: root),
+      try !ExtensionCheck.isCurrent(in: root, extensionFolder: ExtensionSources.shippedFolder)
+    else { return nil }
+    try self.init(root: root, without: [])
   }
 
-  package static func isBuilt(in root: String) throws(Fault) -> Bool {
-    try ExtensionSources.builtVersion(in: root) == ExtensionSources.protocolVersion
+  private init(root: String, without features: [OptionalFeature]) throws(Fault) {
+    self.root = root
+    let shipped = try ExtensionSources(folder: ExtensionSources.shippedFolder)
+    sources = try ExtensionPlan(installing: shipped, in: root, without: features)
+  }
+
+  package func without(_ features: [OptionalFeature]) throws(Fault) -> ExtensionBuild {
+    try ExtensionBuild(root: root, without: features)
   }
 
   /// Compiles the extension for syntax, without changing the tree. Returns why the build would fail.
@@ -56,7 +63,7 @@ package struct ExtensionBuild {
             + ["To remove its sources:  mesh-ctl rathena write \(Quoting.shell(root)) --extension --remove"])
       }
     }
-    guard try ExtensionBuild.isBuilt(in: root) else {
+    guard try ExtensionSources.builtVersion(in: root) == ExtensionSources.protocolVersion else {
       throw Fault(.setupFailed, ["reason": "the build has not produced a map-server with the extension"], at: log)
     }
   }

@@ -59,7 +59,7 @@ package struct HomeTree {
 
   package func warnings(_ settings: Settings) -> [String] {
     treeCheck(settings).warnings([
-      .account, .address, .bridge, .public, .shops, .sockets, .subnet, .syntax, .tables, .version,
+      .account, .address, .bridge, .extension, .public, .shops, .sockets, .subnet, .syntax, .tables, .version,
     ])
   }
 

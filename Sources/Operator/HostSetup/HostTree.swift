@@ -19,7 +19,7 @@ package struct HostTree {
   /// Checks the tree and plans the changes.
   ///
   /// - Parameter newPassword: for the database, unless the tree has one for it.
-  package init(root: String, isReceived: Bool, settings: Settings, needsExtension: Bool, newPassword: String)
+  package init(root: String, isReceived: Bool, settings: Settings, newPassword: String)
     throws(Fault)
   {
     (self.root, self.isReceived) = (root, isReceived)
@@ -59,7 +59,7 @@ package struct HostTree {
       : try ImportPlan(wishes, root: root).files.map {
         "Edit \(root)/\($0.path): \(Plural.of($0.difference.count, "line")) for this host"
       } + ["Let the operator's deploys replace the scripts, game data and game settings in \(root)"]
-    extensionBuild = needsExtension && !isReceived ? try ExtensionBuild(root: root) : nil
+    extensionBuild = isReceived ? nil : try ExtensionBuild(root: root)
     if let obstacle = try extensionBuild?.obstacle() {
       throw obstacle.fault(
         .setupBlocked, command: "join", alternative: "To use home's map-server, repeat the command without --rathena.")

@@ -10,7 +10,7 @@ package struct ThisMachine {
 
   package init(cores: Int, memoryBytes: UInt64) { (self.cores, self.memoryBytes) = (cores, memoryBytes) }
 
-  /// For a game with the extension. Home must be able to run all shards alone, and more than 12 spread the load no
+  /// Home must be able to run all shards alone, and more than 12 spread the load no
   /// better. Forked shards cost little, so each of three small hosts can have one.
   package func shardCount(forks: Bool) -> Int {
     let (reserved, each): (UInt64, UInt64) = forks ? (500_000_000, 400_000_000) : (0, 2_000_000_000)

@@ -25,11 +25,8 @@ struct MeshLogsCommand: ParsableCommand {
   @Option(help: ArgumentHelp("Store uploads, up to this many rows per host, table and day.", valueName: "rows"))
   var collect: Int?
 
-  @Flag(help: "Exchange `$` variables with the map-servers' database instead of log rows.")
+  @Flag(help: "Import the `$` variables that an earlier release has stored with the shards.")
   var variables: Bool = false
-
-  @Flag(help: "With --variables: this database is the operator's, so its existing values win over other hosts'.")
-  var operators: Bool = false
 
   @Flag(help: "Answer each message with whether the char-server's database accepts writes.")
   var checkWrites: Bool = false
@@ -66,10 +63,7 @@ struct MeshLogsCommand: ParsableCommand {
       return try serve { $0 == WriteCheck.mailRequest ? check.readMail() : check.run().bytes }
     }
     if stamp { return try keepStamp() }
-    if variables {
-      let store = VariableStore(open: openVariables)
-      return try serve { store.answer($0).bytes }
-    }
+    if variables { return try serve { importBucket($0).bytes } }
     if writeMapreg {
       let writer = MapregWriter { () throws(DatabaseFailure) in try openGame().map { ($0, $1.tableName, $1.codePage) } }
       return try serve { writer.store(try MapregChanges($0)).bytes }
@@ -105,14 +99,28 @@ struct MeshLogsCommand: ParsableCommand {
     do throws(DatabaseFailure) {
       let shops = try configured { () throws(Fault) in try ShopTransfer(of: rathena) }
       do throws(ShopTransfer.Failure) { _ = try shops.toShards(shards) } catch { problems.append(error.sentence) }
-      if let (database, table) = try openVariables() {
+      if let (database, _) = try openGame() {
         defer { database.close() }
-        try table.rollBack(in: database)
+        try BucketImport.close(in: database)
       }
     } catch {
       problems.append(error.description)
     }
     return StampAnswer(problem: problems.joined(separator: "; "))
+  }
+
+  private func importBucket(_ message: [UInt8]) -> VariableAnswer {
+    guard let bucket = try? VariableBucket(message) else {
+      return VariableAnswer(.current, problem: "a shard holds damaged variables of an earlier release")
+    }
+    do throws(DatabaseFailure) {
+      guard let (database, game) = try openGame() else { return VariableAnswer(.off) }
+      defer { database.close() }
+      try BucketImport(database, mapreg: game.tableName).run(bucket)
+      return VariableAnswer(.current)
+    } catch {
+      return VariableAnswer(.failed, problem: error.description)
+    }
   }
 
   private func tableReport(_ message: [UInt8]) throws(WireError) -> TableReport {
@@ -180,10 +188,6 @@ struct MeshLogsCommand: ParsableCommand {
   private func openGame() throws(DatabaseFailure) -> (any DatabaseConnection, VariableDatabase)? {
     guard let game = try findGame() else { return nil }
     return (try game.connect(), game)
-  }
-
-  private func openVariables() throws(DatabaseFailure) -> (database: any DatabaseConnection, table: VariableTable)? {
-    try openGame().map { ($0, VariableTable(mapreg: $1.tableName, isOperators: operators)) }
   }
 
   private func characterDatabase() throws(DatabaseFailure) -> CharacterDatabase {

@@ -81,9 +81,9 @@ struct AccountCheck {
       evidence: closed.map { grant(on: $0, to: user) }, check: check)
   }
 
-  /// A shard's shop tables, such as `vendings_` and the shard's id, and the tables of the mesh's scripts.
+  /// A shard's shop tables, such as `vendings_` and the shard's id, and the table of the mesh's script.
   private static func isCreatedAtStart(_ table: String) -> Bool {
-    ["p2p_players", "p2p_variables"].contains(table) || ShopTables.belongsToShard(table)
+    table == "p2p_players" || ShopTables.belongsToShard(table)
   }
 
   private func grant(

@@ -9,7 +9,7 @@ enum EnrolmentFuzz {
     let (endpoint, key) = (Endpoint(ipv4: 0xc633_6404, port: 7_002), [UInt8](repeating: 7, count: 32))
     let token = InvitationToken(
       endpoint: endpoint, inviterKey: key, secret: key, network: NetworkID(rawValue: 1), networkName: "izlude",
-      expiry: 1_800_000_000, profile: .wan, needsExtension: true)
+      expiry: 1_800_000_000, profile: .wan)
     let address: [UInt8] = written(19) { $0.endpoint(endpoint) }
     let body: [UInt8] = address + [UInt8](repeating: 1, count: 74) + Array("\u{1}a\u{3}lan".utf8)
     let stored: [UInt8] = [UInt8](repeating: 1, count: 41) + address + [UInt8](repeating: 1, count: 160)

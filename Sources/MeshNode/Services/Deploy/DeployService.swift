@@ -158,13 +158,7 @@ final class DeployService: Service {
     GameFilesReply(isSource: shell.isActiveBridge, hosts: fileEntries { _ in true })
   }
 
-  private var cost: DeployCostReply {
-    let states = shell.stewardship.games.extensionStates(now: loop.now)
-    let isAtWar = shell.roles.multiplexer?.isAtWar == true
-    return DeployCostReply(
-      isAtWar: states.values.contains(.active) ? isAtWar : nil,
-      hostsWithoutExtension: states.filter { $0.value != .active }.keys.sorted().map { hostName($0) })
-  }
+  private var cost: DeployCostReply { DeployCostReply(isAtWar: shell.roles.multiplexer?.isAtWar == true) }
 
   private var fileProgress: FileProgress {
     let worlds = shell.worlds.store

@@ -61,6 +61,11 @@ struct MapServerStart: Sendable {
   func check() throws(Fault) -> (rathena: MapServerPlace.Installation, reading: MapServerTree.Reading) {
     let rathena = try place.installation(deployed: tree.deployedRoot)
     try MapServerStart.checkProgram(rathena.programPath)
+    if let flaw = try tree.builtExtension.program(in: rathena.root).flaw {
+      throw Fault(
+        .mapServerRefused, ["reason": "its program " + flaw], at: rathena.programPath,
+        notes: ["At home, run `mesh-ctl setup --extension`. On a host with its own build, repeat `mesh-ctl join`."])
+    }
     return (rathena, try checkTree(rathena.root))
   }
 
@@ -157,18 +162,8 @@ struct MapServerStart: Sendable {
       interConfiguration: rathena.interConfiguration)
     try MapServerPlace.write(configuration.mapText, to: configuration.mapFile)
     try MapServerPlace.write(configuration.interText + (access?.interText ?? ""), to: configuration.interFile)
-    let scripts = configuration.startText(like: ShopTables(stock)) + (try variableScript(stock))
+    let scripts = configuration.startText(like: ShopTables(stock))
     try MapServerPlace.write(scripts, to: configuration.startFile)
     return configuration
-  }
-
-  /// Empty if the program may have the extension, which keeps the variables itself.
-  private func variableScript(_ inter: ServerConfiguration) throws(Fault) -> String {
-    guard let database = VariableDatabase(inter), let built = try tree.builtExtension.read(in: tree.root),
-      built != .active
-    else {
-      return ""
-    }
-    return VariableScript(mapreg: database.tableName, startTime: SystemClock.wall / 1_000_000_000).text
   }
 }

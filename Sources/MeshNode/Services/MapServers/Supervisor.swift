@@ -181,7 +181,7 @@ package final class Supervisor {
   /// Only map-servers with players reload. Standbys are replaced, because they run no scripts.
   /// Returns false if a reload cannot bring map-servers to the new tree.
   private func reloadFiles(for new: WorldTree?) -> Bool {
-    guard let plan = reloadPlan, !plan.isEmpty, tree.builtExtension.latest == .active, let new,
+    guard let plan = reloadPlan, !plan.isEmpty, let new,
       let old = wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to, old.profile == new.profile
     else { return false }
     for shard in running.keys where keeper.hasServed(shard) && !reloads.isPending(shard) {
@@ -311,7 +311,7 @@ package final class Supervisor {
       switch action {
       case .start(let server, let wish): prepare(server, wish)
       // The extension answers by naming what it hangs in, and ends the process itself.
-      case .signal(let server, .kill) where builtExtension == .active && wanted.findsHanging(server):
+      case .signal(let server, .kill) where wanted.findsHanging(server):
         running[server.shard]?.process.signal(SIGURG)
         schedule(Supervisor.hangTimer, of: server, after: Nanoseconds.milliseconds(1_500))
       // It may have ended just now; that is told next.

@@ -5,20 +5,20 @@ import Wire
 /// Writes the bridge's shared `$` variables to the operator's `mapreg` table. A map-server saves its own changes only
 /// every five minutes, and there may be none with that database.
 final class MapregMirror {
-  private unowned let node: any VariableSyncNode
+  private unowned let node: VariableService
   private let table: MapregTable
   private var sweep: VariableSweep = VariableSweep()
   private var onlyUpdates: Bool = false
 
-  init(_ table: MapregTable, node: any VariableSyncNode) { (self.table, self.node) = (table, node) }
+  init(_ table: MapregTable, node: VariableService) { (self.table, self.node) = (table, node) }
 
   /// Once a second.
   func tick() {
     table.tick()
     guard table.isReady else { return }
     // The last map-server may have ended before it wrote a row.
-    if onlyUpdates, !node.servesWithExtension { sweep = VariableSweep() }
-    onlyUpdates = node.servesWithExtension
+    if onlyUpdates, !node.servesFromOperatorTable { sweep = VariableSweep() }
+    onlyUpdates = node.servesFromOperatorTable
     sendNext()
   }
 

@@ -6,18 +6,18 @@ import Logging
 import NodeRuntime
 import Wire
 
-/// This host's `mapreg` table, reached through a `mesh-logs` process that starts with the first message.
+/// The operator's `mapreg` table, reached through a `mesh-logs` process that starts with the first message.
 final class MapregTable {
   private static let pauseAfterFailure: UInt64 = Nanoseconds.seconds(30)
 
-  private unowned let node: any VariableSyncNode
+  private unowned let node: VariableService
   private let loop: Loop
   private let own: HostID
   private let helper: LogHelper
   private var pausedUntil: UInt64 = 0
   private var warnedAt: UInt64?
 
-  init(_ loop: Loop, _ helper: LogHelper, own: HostID, node: any VariableSyncNode) {
+  init(_ loop: Loop, _ helper: LogHelper, own: HostID, node: VariableService) {
     (self.loop, self.helper, self.own, self.node) = (loop, helper, own, node)
   }
 
@@ -39,7 +39,7 @@ final class MapregTable {
         case .failure(let failure): VariableAnswer(.failed, problem: failure.reason)
         }
       if !answer.problem.isEmpty { warn(answer.problem) }
-      if answer.state == .current || answer.state == .more { return done(answer) }
+      if answer.state == .current { return done(answer) }
       pausedUntil = loop.now.monotonic &+ MapregTable.pauseAfterFailure
       stop()
       done(nil)
@@ -54,6 +54,6 @@ final class MapregTable {
     node.tell(
       Announcement(
         name: EventName(rawValue: "variables.failed"), level: .warning, subject: own,
-        text: "`$` variables may be outdated in mapreg or after a failover: \(problem.printable(limit: 300))"))
+        text: "`$` variables may be outdated in mapreg: \(problem.printable(limit: 300))"))
   }
 }

@@ -1,7 +1,7 @@
 /// The map-server extension and the state that it preserves.
 extension ErrorCode {
   static let extensionErrors: [ErrorCode] = [
-    .extensionFiles, .extensionVersion, .extensionMissing, .mapStateLost, .checkTreeExtension,
+    .extensionFiles, .extensionVersion, .extensionMissing, .mapStateLost, .checkTreeExtension, .upgradeBlocked,
   ]
 
   package static let extensionFiles: ErrorCode = ErrorCode(
@@ -32,6 +32,15 @@ extension ErrorCode {
     The warning is expected while you install the extension one host at a time.
     """)
 
+  package static let upgradeBlocked: ErrorCode = ErrorCode(
+    "M529", "upgrade needs the extension", "nothing was changed, because this host's map-server {reason}",
+    help: "sudo mesh-ctl setup --extension  # at home, with 0.4.0", exit: .configuration,
+    """
+    Releases up to 0.4.0 could run a map-server without the extension, and this one cannot. The node has not touched \
+    its data folder, so 0.4.0 still runs with it. Add the extension with 0.4.0, wait until `mesh-ctl status` shows it \
+    as active on all hosts, and upgrade then.
+    """)
+
   package static let mapStateLost: ErrorCode = ErrorCode(
     "M135", "map state not fully preserved", "the map state of {shard} is incomplete: {reason}",
     help: "mesh-ctl map {shard}",
@@ -46,8 +55,8 @@ extension ErrorCode {
     help: "mesh-ctl rathena write --help", exit: .unhealthy,
     """
     The extension preserves bosses, ground items, instances, shops and script state across failovers and moves. The \
-    check compares src/custom with this release's sources and reads the version from the built map-server. A missing \
-    or outdated extension is a warning; a protocol version that the node cannot use is a failure. Install or upgrade \
+    check compares src/custom with this release's sources and reads the version from the built map-server. An outdated \
+    extension is a warning; a missing one, or a protocol version that the node cannot use, is a failure. Install or upgrade \
     with `mesh-ctl rathena write DIR --extension`, then rebuild.
     """)
 }

@@ -27,7 +27,7 @@ extension ErrorCode {
     "M140", "check: version", "this rAthena build works with the mesh",
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
-    The mesh needs rAthena from January 2023 or later, built for Linux from the same sources and options on all hosts. \
+    The mesh needs rAthena of 16 June 2023 or later, built for Linux from the same sources and options on all hosts. \
     The check measures the client date, packet lengths and struct layouts with the tree's compiler. \
     `bridge.client_date` only overrides the date, and conf/mesh_lengths.txt sets lengths that cannot be measured.
     """)

@@ -60,7 +60,7 @@ package struct BackupStatusReply: Reply, Hashable {
 package struct SavedShard: Codable, Hashable, Sendable {
   package enum State: String, Codable, CaseIterable, Sendable {
     case saved
-    /// Its map-server has no extension.
+    /// In a backup of a release up to 0.4.0: its map-server had no extension.
     case none
     /// Its map-server or host did not take part.
     case missing

@@ -32,13 +32,11 @@ package struct GameFilesReply: Reply, Hashable {
 package struct DeployCostReply: Reply, Hashable {
   package static let schemaName: String = "mesh.deploy-cost/1"
   package var schema: String = DeployCostReply.schemaName
-  /// Unknown without the extension.
   package var isAtWar: Bool?
-  package var hostsWithoutExtension: [HostName]
+  /// Always empty. The `mesh-ctl` of 0.4.0 needs the field.
+  private var hostsWithoutExtension: [HostName] = []
 
-  package init(isAtWar: Bool?, hostsWithoutExtension: [HostName]) {
-    (self.isAtWar, self.hostsWithoutExtension) = (isAtWar, hostsWithoutExtension)
-  }
+  package init(isAtWar: Bool) { self.isAtWar = isAtWar }
 }
 
 /// What a deploy does to the running game.

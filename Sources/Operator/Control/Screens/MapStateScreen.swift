@@ -14,7 +14,7 @@ struct MapStateScreen {
       return terminal.field("records", ["no replica on this host", "run this command on \(owner)"])
     }
     guard !state.counts.isEmpty || state.lastRestore != nil else {
-      return terminal.field("records", ["none", "only map-servers with the extension keep map state"])
+      return terminal.field("records", ["none"])
     }
     let total = state.counts.reduce(0) { $0 &+ $1.records }
     let counts = state.counts.map {

@@ -63,12 +63,11 @@ extension ErrorCode {
     """)
 
   package static let extensionLost: ErrorCode = ErrorCode(
-    "M525", "extension lost", "nothing was deployed: the game uses the extension, but {reason}",
+    "M525", "extension lost", "nothing was deployed: {reason}",
     help: "mesh-ctl deploy --help", exit: .refused,
     """
-    An update with git can remove the extension's lines from src/custom. Without the extension, shards become separate \
-    games, and every move resets the maps. Install it again and rebuild. To give it up, run `mesh-ctl setup --shards \
-    'auto 1'`, or keep the shards with `mesh-ctl deploy --accept M525`. Failover of home must be switched off first.
+    An update with git can remove the extension's lines from src/custom. The mesh runs no map-server without \
+    the extension, so this refusal cannot be overruled. Install the extension again, and rebuild.
     """)
 
   package static let buildConflict: ErrorCode = ErrorCode(

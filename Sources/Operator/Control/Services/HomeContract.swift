@@ -53,7 +53,7 @@ extension ErrorCode {
   package static let failoverBlocked: ErrorCode = ErrorCode(
     "M450", "home cannot be changed", "home cannot be changed: {reason}", help: "mesh-ctl home --help", exit: .refused,
     """
-    Failover of home needs three running class 0 hosts that are the voters, the extension, and the game's database in a \
+    Failover of home needs three running class 0 hosts that are the voters, and the game's database in a \
     MariaDB server on home's machine. Each of the three needs the packages mariadb-server-core, mariadb-client, \
     mariadb-backup and rsync. Remove the cause and repeat the command.
     """)

@@ -82,7 +82,7 @@ package struct Rehearsal {
 
   private mutating func compareWrites(of runs: [Run], with reference: TrialServer) {
     var comparison = WriteComparison(reference: reference.statements)
-    for run in runs { comparison.add(run.statements, of: run.shard, hasExtension: reference.hasExtension) }
+    for run in runs { comparison.add(run.statements, of: run.shard) }
     for finding in comparison.findings {
       let (shard, statement) = (finding.shard, finding.statement.printable(limit: 240))
       switch finding.difference {

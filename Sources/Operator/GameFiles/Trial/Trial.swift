@@ -34,8 +34,6 @@ package final class Trial {
   }
 
   package var log: String { server.log }
-  /// Whether the extension has started; `nil` until the map-server has loaded.
-  package var hasExtension: Bool? { server.hasLoaded ? server.hasExtension : nil }
   /// The errors of the deployed files, one identity per line.
   private var knownErrorsPath: String { site.folder + "/trial-errors" }
 
@@ -46,7 +44,7 @@ package final class Trial {
   ///   - repeats: called if a fork has failed, and a whole start follows. A fork's isolation is stricter.
   package func check(changed: Set<String>, repeats: () -> Void = {}) throws(Fault) {
     func isInChangedFile(_ error: LoadError) -> Bool { error.location.map { changed.contains($0.file) } ?? false }
-    let failure = load()
+    let failure = try load()
     let found: [LoadError] = try server.errors()
     let known = try TreePath.content(knownErrorsPath, in: ".", limit: TrialServer.outputLimit).map {
       Set($0.split(separator: 0x0a).map(Array.init))
@@ -69,8 +67,8 @@ package final class Trial {
     if let failure { throw failure }
   }
 
-  /// Waits until the map-server has loaded. Returns why it has not loaded.
-  package func load() -> Fault? {
+  /// Waits until the map-server has loaded. Returns why it has not loaded, and throws if it lacks the extension.
+  package func load() throws(Fault) -> Fault? {
     do throws(Fault) {
       while !server.hasLoaded {
         usleep(20_000)
@@ -78,6 +76,7 @@ package final class Trial {
       }
       return nil
     } catch {
+      guard error.code != ErrorCode.extensionLost.rawValue else { throw error }
       return Fault(
         .trialFailed, ["reason": "the map-server does not start"], evidence: [error.sentence] + error.evidence,
         notes: notes(for: nil))
@@ -87,7 +86,7 @@ package final class Trial {
   /// Lets a map-server that has loaded begin its game, and compares that with the extension's limits. Throws beyond a
   /// limit, and returns warnings.
   package func measure() throws(Fault) -> [String] {
-    guard hasExtension == true else { return [] }
+    guard server.hasLoaded else { return [] }
     let (deadline, skipped) = (ContinuousClock.now + Trial.measuringTime, "the game was not compared with the limits")
     while server.timeOnline == nil {
       guard .now < deadline else { return ["\(skipped): it has not begun within \(Trial.measuringTime.shown)"] }

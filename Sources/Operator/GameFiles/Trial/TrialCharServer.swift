@@ -24,7 +24,7 @@ struct TrialCharServer {
 
   /// A map-server calls once it has loaded.
   var isCalled: Bool { login.count == ExtensionState.loginSize }
-  var hasExtension: Bool { ExtensionState(login: login) == .active }
+  var isRefused: Bool { isCalled && ExtensionState(login: login) != .active }
 
   mutating func serve() {
     // rAthena calls again after a silence of twice its `stall_time`, which includes its own loading time.
@@ -35,19 +35,17 @@ struct TrialCharServer {
     guard let bytes = link?.receive(), onlineSince == nil else { return }
     let missing = ExtensionState.loginSize - login.count
     login += bytes.prefix(missing)
-    // A stock map-server sends its answers after it has handled all frames that it has read.
-    var isOnline = isAdmitted && !hasExtension && !bytes.isEmpty
-    if hasExtension {
-      // After a malformed message, the map-server does not come online in time.
-      bytes.dropFirst(missing).withUnsafeBytes { rest in
-        var cutter: ExtensionCutter = self.cutter
-        try? cutter.cut(rest) { message in
-          if case .restored = message { hasRestored = true }
-          if case .report(let text) = message, let limit = LimitReport(text) { limits.append(limit) }
-          if case .commit = message, hasRestored { isOnline = true }
-        }
-        self.cutter = cutter
+    guard isCalled, !isRefused else { return }
+    var isOnline = false
+    // After a malformed message, the map-server does not come online in time.
+    bytes.dropFirst(missing).withUnsafeBytes { rest in
+      var cutter: ExtensionCutter = self.cutter
+      try? cutter.cut(rest) { message in
+        if case .restored = message { hasRestored = true }
+        if case .report(let text) = message, let limit = LimitReport(text) { limits.append(limit) }
+        if case .commit = message, hasRestored { isOnline = true }
       }
+      self.cutter = cutter
     }
     if isOnline { onlineSince = .now }
   }
@@ -61,7 +59,7 @@ struct TrialCharServer {
       $0.command(Command.loginAnswer)
       $0.u8(0)
     }
-    if hasExtension { bytes += ExtensionMessage.restore(hasState: false, isReduced: false).encoded() }
+    bytes += ExtensionMessage.restore(hasState: false, isReduced: false).encoded()
     bytes += emptyFrame(Command.welcome, size: TrialCharServer.welcomeSize)
     if !maps.isEmpty {
       bytes += frame(10 + maps.count * LinkMapName.size) {
@@ -80,7 +78,6 @@ struct TrialCharServer {
   }
 
   private func frame(_ size: Int, _ write: (inout Writer) -> Void) -> [UInt8] {
-    let bytes = written(size, write)
-    return hasExtension ? bytes.withUnsafeBytes { ExtensionMessage.link($0).encoded() } : bytes
+    written(size, write).withUnsafeBytes { ExtensionMessage.link($0).encoded() }
   }
 }

@@ -123,7 +123,6 @@ final class TrialServer {
 
   var hasNoFork: Bool { run?.process.status == TrialSandbox.noFork }
   var hasLoaded: Bool { charServer.isCalled }
-  var hasExtension: Bool { charServer.hasExtension }
   var timeOnline: Duration? { charServer.onlineSince.map { .now - $0 } }
   var limits: [LimitReport] { charServer.limits }
   var statements: [TrialStatement] { database.statements }
@@ -132,9 +131,12 @@ final class TrialServer {
     LoadError.all(in: try TreePath.content(log, in: ".", limit: TrialServer.outputLimit) ?? [])
   }
 
-  /// Reads what has arrived. Throws if the map-server has ended, or takes too long.
+  /// Reads what has arrived. Throws if the map-server has ended, takes too long, or logs in without the extension.
   func serve() throws(Fault) {
     charServer.serve()
+    if charServer.isRefused {
+      throw RequiredExtension(root: site.root).refusal("the map-server starts without the extension")
+    }
     try database.serve()
     if let status = run?.process.status { throw failure("has ended with status \(status)") }
     if timeOnline == nil, .now > deadline { throw failure("has not started within \(TrialServer.startTime.shown)") }

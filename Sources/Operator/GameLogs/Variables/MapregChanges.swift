@@ -10,9 +10,14 @@ package struct MapregChanges: Equatable, Sendable {
 
     /// `nil` for a name that the table cannot hold. Cuts the value as rAthena does.
     package init?(name: [UInt8], index: UInt32, value: [UInt8]) {
-      let ascii = String(decoding: name.map { min($0, 0x7f) }, as: UTF8.self)
-      guard VariableKey(name: ascii, index: index) != nil else { return nil }
+      guard Row.isVariable(name, index: index) else { return nil }
       (self.name, self.index, self.value) = (name, index, Array(value.prefix(255)))
+    }
+
+    /// Whether `setd` would treat the name as one permanent global variable.
+    static func isVariable(_ name: [UInt8], index: UInt32) -> Bool {
+      (2...32).contains(name.count) && name[0] == UInt8(ascii: "$") && name[1] != UInt8(ascii: "@")
+        && !name.contains { $0 < 0x20 || $0 == UInt8(ascii: "[") } && index < Int32.max
     }
   }
 

@@ -8,6 +8,9 @@ package final class MapregWriter {
     database: any DatabaseConnection, table: String, codePage: CodePage?
   )?
 
+  /// Ends an `INSERT` into `mapreg`. Unlike `REPLACE`, it keeps the operator's own columns.
+  static let update: String = "ON DUPLICATE KEY UPDATE value = VALUES(value)"
+
   private let open: Open
   private var connection: (database: any DatabaseConnection, table: String, codePage: CodePage?)?
 
@@ -56,7 +59,7 @@ package final class MapregWriter {
       try database.execute("UPDATE \(table) SET value = CASE \(cases) END WHERE \(condition(kept))")
     } else {
       let rows = SQL.tuples(kept.map { [text($0.name), "\($0.index)", text($0.value)] })
-      try database.execute("INSERT INTO \(table) (varname, `index`, value) VALUES \(rows) \(VariableTable.update)")
+      try database.execute("INSERT INTO \(table) (varname, `index`, value) VALUES \(rows) \(MapregWriter.update)")
     }
   }
 }

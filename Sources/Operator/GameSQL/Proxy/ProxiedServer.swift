@@ -7,14 +7,14 @@ final class ProxiedServer {
     let isLog: Bool
     let local: LocalSession
     fileprivate let number: UInt64
-    /// The extension can end a script. Without it, a failure is only the result -1.
-    fileprivate let isOfExtension: Bool
+    /// It is a `ScriptConnection`, and not one of the MySQL connections of C++ code.
+    fileprivate let isScriptConnection: Bool
 
     fileprivate init(
       _ origin: Routing.Origin, isLog: Bool, _ settings: SessionSettings, _ local: LocalSession, number: UInt64
     ) {
       (self.origin, self.isLog, self.settings, self.local, self.number) = (origin, isLog, settings, local, number)
-      isOfExtension = origin == .script
+      isScriptConnection = origin == .script
     }
   }
 
@@ -127,8 +127,8 @@ final class ProxiedServer {
       hear(outcome)
     }
     let reachesOperator = target == .operators || channel.isLog && outline.kind == .rows
-    if reachesOperator, !user.hasOwnedShard, !channel.isOfExtension, !outline.kind.isHarmless {
-      // The shard's owner runs the same script. The extension keeps a standby's writes back by itself.
+    if reachesOperator, !user.hasOwnedShard, !channel.isScriptConnection, !outline.kind.isHarmless {
+      // The shard's owner runs the same code. The extension keeps the writes of a standby's scripts back by itself.
       finish(.done(SQLResult()))
     } else if target == .host {
       if query.isLast, let turn = query.turn { release(turn: turn) }
@@ -176,7 +176,7 @@ final class ProxiedServer {
     if let timedOutAt, machine.now - timedOutAt < ProxiedServer.outageMemory {
       return HomeClient.Patience(unsent: 0, total: ProxiedServer.outagePatience)
     }
-    return HomeClient.Patience(unsent: short, total: channel.isOfExtension ? short : long)
+    return HomeClient.Patience(unsent: short, total: channel.isScriptConnection ? short : long)
   }
 
   private func report(_ outcome: SQLOutcome, of outline: StatementOutline, by npc: String?) {

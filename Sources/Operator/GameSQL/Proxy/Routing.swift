@@ -3,7 +3,7 @@ package struct Routing {
   package enum Origin {
     /// rAthena's C++ code, or a fork's.
     case code
-    /// The connection to the log database, which C++ code and scripts without the extension share.
+    /// The connection of C++ code to the log database. In a trial, scripts use it too.
     case log
     case script
   }

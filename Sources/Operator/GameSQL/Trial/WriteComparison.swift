@@ -53,8 +53,7 @@ package struct WriteComparison {
     (digests, forms) = (Set(writes.map(\.digest)), Set(writes.map(\.form)))
   }
 
-  /// - Parameter hasExtension: the extension lets only one shard make the writes of a script that all shards run.
-  package mutating func add(_ statements: [TrialStatement], of shard: String, hasExtension: Bool) {
+  package mutating func add(_ statements: [TrialStatement], of shard: String) {
     for statement in statements {
       let write = Write(statement)
       let difference: Difference
@@ -65,7 +64,8 @@ package struct WriteComparison {
       } else {
         let first = firstWriters[write.digest] ?? shard
         firstWriters[write.digest] = first
-        guard first != shard, statement.kind == .codeWrite || !hasExtension else { continue }
+        // The extension lets only one shard make the writes of a script that all shards run.
+        guard first != shard, statement.kind == .codeWrite else { continue }
         difference = .repeated
       }
       guard reported[write.form].map({ difference < $0 }) ?? true else { continue }

@@ -77,7 +77,8 @@ struct HomeRestore: SetupPlan {
       "Make this machine the home of \(manifest.network) in \(node.directory). The earlier hosts cannot reach it",
     ]
     let start = [
-      self.node.startStep(as: account), "Start \(servers.names)",
+      "Build the extension into the map-server, if that lacks it", self.node.startStep(as: account),
+      "Start \(servers.names)",
       "Serve players at \(address)" + (command.address == nil ? ", as before (see --address)" : ""),
     ]
     steps = (stage == .starting ? [] : preparations + logins.steps) + start + advice.map { "Left to you: " + $0 }

@@ -127,8 +127,8 @@ struct RathenaWriteCommand: ParsableCommand {
 
   @Flag(
     name: .customLong("extension"),
-    help: "Install or upgrade the map-server extension, which preserves map state across failovers.")
-  var hasExtension: Bool = false
+    help: "Install or upgrade the map-server extension, which the mesh needs.")
+  var concernsExtension: Bool = false
 
   @Flag(name: .long, help: "With --extension: do not check first that it compiles.")
   var noCompileCheck: Bool = false
@@ -138,7 +138,7 @@ struct RathenaWriteCommand: ParsableCommand {
 
   private var changesSettings: Bool {
     let hasSettings = tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
-    return !hasExtension || hasSettings && !remove
+    return !concernsExtension || hasSettings && !remove
   }
 
   func validate() throws {
@@ -173,7 +173,10 @@ struct RathenaWriteCommand: ParsableCommand {
       var sources = try extensionPlan()
       if !remove, !noCompileCheck, sources?.files.isEmpty == false { sources = try checkedPlan(console) }
       let settings = (plan?.files ?? []).map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) }
-      let rebuild = sources?.steps ?? []
+      var rebuild = sources?.steps ?? []
+      if sources == nil, try BuiltProgram(tree.folder + "/map-server").flaw != nil {
+        rebuild = ["Add the extension, which the mesh needs:  " + RequiredExtension(root: tree.folder).remedy]
+      }
       var reply = RathenaReply(
         written: false, files: settings + (sources?.files ?? []),
         steps: (plan?.steps ?? []).filter { !rebuild.contains($0) } + rebuild)
@@ -196,7 +199,7 @@ struct RathenaWriteCommand: ParsableCommand {
   private func extensionPlan() throws(Fault) -> ExtensionPlan? {
     let folder = ExtensionSources.shippedFolder
     if remove { return try ExtensionPlan(removingFrom: tree.folder, sources: try? ExtensionSources(folder: folder)) }
-    return hasExtension ? try ExtensionPlan(installing: ExtensionSources(folder: folder), in: tree.folder) : nil
+    return concernsExtension ? try ExtensionPlan(installing: ExtensionSources(folder: folder), in: tree.folder) : nil
   }
 
   private func checkedPlan(_ console: Console) throws(Fault) -> ExtensionPlan {
@@ -208,9 +211,7 @@ struct RathenaWriteCommand: ParsableCommand {
     case .fails(let obstacle):
       let fault = obstacle.fault(
         .extensionFiles, command: "rathena write", alternative: "To install it anyway, add --no-compile-check.")
-      guard !obstacle.dispensable.isEmpty,
-        try obstacle.offerOmission(or: fault, command: "rathena write", order, console)
-      else { throw fault }
+      guard try obstacle.offerOmission(or: fault, command: "rathena write", order, console) else { throw fault }
       return try ExtensionPlan(installing: sources, in: tree.folder, without: obstacle.dispensable)
     }
     return try ExtensionPlan(installing: sources, in: tree.folder)

@@ -14,10 +14,8 @@ struct SetupCommand: ParsableCommand {
         mesh-ctl setup /srv/low-rate --game low --shared-login
         mesh-ctl setup --undo
 
-      Offers the extension, shows a plan and asks for confirmation. With --yes or --dry-run, and on a game that already \
-      runs on the mesh, only --extension adds the extension.
-
-      Creates the network and the world, configures rAthena, restarts its login-server and \
+      Shows a plan and asks for confirmation. Then builds the extension into the map-server if that lacks it, \
+      creates the network and the world, configures rAthena, restarts its login-server and \
       char-server, replaces its map-server and starts the node. Players are disconnected once. The command can be \
       repeated, also after an interruption. Settings given with --set are kept.
       """)
@@ -36,13 +34,13 @@ struct SetupCommand: ParsableCommand {
       valueName: "address"))
   var address: PublicAddressArgument?
 
-  @Flag(name: .customLong("extension"), help: "Install the extension and rebuild the map-server.")
-  var buildsExtension: Bool = false
+  @Flag(name: .customLong("extension"), help: "Also rebuild a map-server whose extension is outdated.")
+  var updatesExtension: Bool = false
 
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "auto N, per-map, or a shard file (default: one shard, or several with the extension).", valueName: "rule"))
+      "auto N, per-map, or a shard file (default: as many shards as suit this machine).", valueName: "rule"))
   var shards: String?
 
   @Option(
@@ -76,7 +74,7 @@ struct SetupCommand: ParsableCommand {
     guard shards.map({ ShardRuleArgument(argument: $0) != nil }) ?? true else {
       throw ValidationError("--shards is auto N, per-map, or a shard file.")
     }
-    guard !undo || address == nil && shards == nil && !buildsExtension else {
+    guard !undo || address == nil && shards == nil && !updatesExtension else {
       throw ValidationError("--undo takes no --address, --shards or --extension.")
     }
   }
@@ -103,10 +101,9 @@ struct SetupCommand: ParsableCommand {
   private func wishes(_ console: Console) -> HomeSetup.Wishes {
     // The manual promises the name `home` to scripts.
     let hostName: String = name?.text ?? (order.yes ? "home" : "host1")
-    let asks: Bool = console.mayAsk && !order.yes && !order.dryRun
     return HomeSetup.Wishes(
       root: root, order: order, operatorOptions: operatorOptions, address: address?.text,
-      buildsExtension: buildsExtension, offersExtension: asks, shards: shards,
+      updatesExtension: updatesExtension, shards: shards,
       network: network?.text ?? console.game.name ?? "rathena", name: hostName, noRestart: noRestart, noTrial: noTrial,
       sharesLogin: sharedLogin)
   }

@@ -81,7 +81,7 @@ struct MapCommand: ParsableCommand {
     discussion: """
         mesh-ctl map prontera
 
-      The state needs the extension, and a host with a replica of the shard. Only the owner shows the replication lag and \
+      The state needs a host with a replica of the shard. Only the owner shows the replication lag and \
       the last restore. `mesh-ctl explain prontera` gives the reasons for the placement.
       """)
 

@@ -23,6 +23,21 @@ extension Console {
     return site
   }
 
+  /// For a command without a trial. A wrapper hides its program, and a program that has lost only one of the hooks
+  /// contains the extension without starting it. In these cases only a start shows the truth.
+  func requireExtensionByStart(of root: String, in network: Network) throws(Fault) {
+    guard (try? ExtensionCheck.isCurrent(in: root, extensionFolder: ExtensionSources.shippedFolder)) != true else {
+      return
+    }
+    say("starting the map-server to see whether it has the extension ...")
+    do throws(Fault) {
+      if let failure = try Trial(at: trialSite(root, in: network)).load() { throw failure }
+    } catch {
+      guard error.code != ErrorCode.extensionLost.rawValue else { throw error }
+      say("warning: it does not start in a trial, so look for the extension in `mesh-ctl status` afterwards")
+    }
+  }
+
   /// Also prints the warnings.
   func rehearse(_ world: World, against reference: Trial) -> Rehearsal {
     say("rehearsing \(world.shards.count) shards, with their writes held back ...")

@@ -93,7 +93,6 @@ struct Deploy {
       try trial.check(changed: Set(publication.ruleChanges.map(\.path))) {
         console.say("the forked standby has failed, so trying it with a whole start ...")
       }
-      try guarantees.check(trial, of: publication)
       console.say(try trial.measure(), as: "warning", limit: 3)
       if publication.needsRehearsal(of: built.world, after: world),
         let refusal = console.rehearse(built.world, against: trial).refusal
@@ -101,8 +100,8 @@ struct Deploy {
         throw refusal
       }
       if try records.add(opened: trial.end()) { return try deploy(&records, isKept: &isKept, after: trial) }
-    } else if command.noTrial {
-      try guarantees.checkByStartIfInDoubt(publication) { () throws(Fault) in try console.trialSite(root, in: network) }
+    } else if command.noTrial, publication.hasNewProgram {
+      try console.requireExtensionByStart(of: root, in: network)
     }
     let cost = try DeployForecast(publication, from: world, to: built.world)
       .cost(forcesReplacement: command.replace, console)

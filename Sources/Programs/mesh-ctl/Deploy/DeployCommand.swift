@@ -12,8 +12,8 @@ struct DeployCommand: ParsableCommand {
 
       Shows the difference, loads the tree in a standby map-server, says what the deploy will cost the players, asks \
       once, publishes a new world and waits for the \
-      hosts. A new error in the trial stops the command before any host changes. With the extension, edited scripts \
-      are reloaded in place; otherwise map-servers are replaced one at a time. Players stay connected.
+      hosts. A new error in the trial stops the command before any host changes. Edited scripts are reloaded in \
+      place; for other changes, map-servers are replaced one at a time. Players stay connected.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -40,10 +40,13 @@ struct DeployCommand: ParsableCommand {
   @Flag(name: .long, help: "End once the world is published.")
   var noWait: Bool = false
 
-  @Option(name: .long, help: ArgumentHelp("Deploy despite this refusal: M525, M526 or M527.", valueName: "code"))
+  @Option(name: .long, help: ArgumentHelp("Deploy despite this refusal: M526 or M527.", valueName: "code"))
   var accept: [String] = []
 
   func validate() throws {
+    guard !accept.contains(ErrorCode.extensionLost.rawValue) else {
+      throw ValidationError("M525 cannot be accepted: the mesh runs no map-server without the extension.")
+    }
     guard accept.allSatisfy(GameGuarantees.codes.contains) else {
       throw ValidationError("--accept takes one of \(GameGuarantees.codes.joined(separator: ", ")).")
     }

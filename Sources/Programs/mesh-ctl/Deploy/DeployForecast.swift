@@ -19,8 +19,6 @@ struct DeployForecast {
     let isMixed = members.members.contains { hosts.contains($0.id) && $0.version != ProductVersion.text }
     let reasons: [String?] = [
       obstacle, forcesReplacement ? "--replace is given" : nil,
-      game.hostsWithoutExtension.first { host in serving.contains { $0.host.id == host.id } }
-        .map { "\($0.shown) lacks the extension" },
       isMixed ? "the hosts run different versions of athena-mesh" : nil,
     ]
     var (method, reason): (DeployCost.Method, String) = (.reload, "all changes can be reloaded")

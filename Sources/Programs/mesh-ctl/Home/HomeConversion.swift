@@ -32,7 +32,7 @@ struct HomeConversion {
     let mapTree = obstacles.check { () throws(Fault) in
       try HostTree(
         root: ReceivedTree.root(inNodeFolder: node.directory), isReceived: true, settings: node.settings,
-        needsExtension: true, newPassword: RathenaWriteCommand.newPassword())
+        newPassword: RathenaWriteCommand.newPassword())
     }
     guard let survey, let mapTree else { return nil }
     (self.node, self.home, self.console, self.survey, self.mapTree) = (node, home, console, survey, mapTree)
@@ -44,7 +44,7 @@ struct HomeConversion {
       guard try CharServerSettings(of: root).managedPassword != nil, supervisor.interConfiguration.isEmpty,
         supervisor.databasePort == 0, Set(home.servers.installed).isSuperset(of: [.login, .char])
       else { throw HomePeers.blocked("this home was not made by `setup`, with all of rAthena's servers", notes: again) }
-      guard try ExtensionBuild(root: root) == nil else {
+      guard try ExtensionCheck.isCurrent(in: root, extensionFolder: ExtensionSources.shippedFolder) else {
         throw HomePeers.blocked("the map-server lacks this release's extension", notes: again)
       }
     }

@@ -17,9 +17,7 @@ struct HomeSetup: SetupPlan {
     let order: OrderOptions
     let operatorOptions: OperatorOptions
     var address: String?
-    var buildsExtension: Bool = false
-    /// Whether the operator is asked about the extension when plain rAthena moves to the mesh.
-    var offersExtension: Bool = false
+    var updatesExtension: Bool = false
     var shards: String?
     var network: String = ""
     var name: String = ""
@@ -78,13 +76,12 @@ struct HomeSetup: SetupPlan {
     try tree.check(password: password.text)
     try tree.checkGame(settings)
     edits = try tree.edits(addresses, password: password.text, passwordFile: file)
-    let choice = ExtensionChoice(root: root, order: wishes.order, console: console)
-    if wishes.buildsExtension {
-      extensionBuild = try choice.demanded()
-    } else if wishes.offersExtension, !tree.usesMesh {
-      extensionBuild = try choice.offered()
-    } else {
-      extensionBuild = nil
+    let needsBuild: Bool = try BuiltProgram(root + "/map-server").flaw != nil || wishes.updatesExtension
+    extensionBuild =
+      needsBuild ? try ExtensionBuild(root: root)?.checked(command: "setup", wishes.order, console) : nil
+    if wishes.updatesExtension, ExtensionSources.hasWrapper(in: root) {
+      console.say("note: a build would replace the script `map-server`, so update the extension yourself:")
+      console.say("  " + RequiredExtension(root: root).remedy)
     }
     try ForkFields(root: root).report(isAboutToBuild: extensionBuild != nil).forEach(console.say)
 
@@ -98,8 +95,7 @@ struct HomeSetup: SetupPlan {
       "Set \($0) to \($1), so that this machine gets maps"
     }
     steps.append(node.startStep(as: account))
-    let hasExtension = try ExtensionBuild.isBuilt(in: root) || extensionBuild != nil
-    let count: Int? = hasExtension ? try ThisMachine.measured.shardCount(of: root, settings) : nil
+    let count: Int = try ThisMachine.measured.shardCount(of: root, settings)
     steps.append(HomeSetup.worldStep(wishes.shards, count: count, isFirst: !tree.usesMesh))
     steps += edits.steps
     if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
@@ -119,14 +115,12 @@ struct HomeSetup: SetupPlan {
     self.steps = steps
   }
 
-  /// - Parameter count: `nil` without the extension.
-  private static func worldStep(_ shards: String?, count: Int?, isFirst: Bool) -> String {
+  private static func worldStep(_ shards: String?, count: Int, isFirst: Bool) -> String {
     if let shards { return "Publish a world with the shards `\(shards)`" }
     guard isFirst else { return "Publish a new world if the tree has changed or the world expires soon" }
-    guard let count else {
-      return "Publish a world with one shard, because the map-server lacks the extension (see --extension)"
-    }
-    return "Publish a world with up to \(Plural.of(count, "shard")), which the extension joins into one game"
+    return count == 1
+      ? "Publish a world with one shard"
+      : "Publish a world with up to \(count) shards, which the extension joins into one game"
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
@@ -275,9 +269,6 @@ struct HomeSetup: SetupPlan {
         : "At boot, run `mesh-ctl rathena start` and start web-server, but no map-server.",
       "Back up the game and the keys in \(node.keyring.files.folder.keys):  mesh-ctl backup FOLDER",
     ]
-    if try !ExtensionBuild.isBuilt(in: tree.root) {
-      notes.append("warning: without the extension, each failover resets monsters, ground items and instances")
-    }
     if try tree.servers.isRunning(.map) {
       notes.append("warning: something has restarted the plain map-server; stop both, as the mesh runs its own")
     }

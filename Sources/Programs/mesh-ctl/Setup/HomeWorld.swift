@@ -36,18 +36,15 @@ struct HomeWorld {
     let measured = try running.map { world throws(Fault) in
       try publication.measureBuild(of: root, after: world, memo: memo)
     }
-    // Without the extension, only a single shard behaves like one map-server.
-    let usual: Int = try ExtensionBuild.isBuilt(in: root) ? ThisMachine.measured.shardCount(of: root, node.settings) : 1
+    let usual: Int = try ThisMachine.measured.shardCount(of: root, node.settings)
     let count = predecessor?.shards.count ?? usual
     var built = try build(shards ?? "auto \(count)", after: before, measured: measured, network)
     if let running, let measured {
-      // An operator who asks for one shard needs no extension to join shards.
-      let accepted = shards != nil && built.world.shards.count == 1 ? [ErrorCode.extensionLost.rawValue] : []
-      let guarantees = try GameGuarantees(
-        of: running, root: root, store: publication.store, accepting: accepted, console)
-      try guarantees.check(publication, build: measured)
-      try guarantees.checkByStartIfInDoubt(publication) { () throws(Fault) in try console.trialSite(root, in: network) }
+      try GameGuarantees(of: running, root: root, store: publication.store, accepting: [], console)
+        .check(publication, build: measured)
     }
+    // `recordFiles` has started the map-server of a first world.
+    if before != nil, publication.hasNewProgram { try console.requireExtensionByStart(of: root, in: network) }
     if shards == nil, before == nil, count > 1, let cut = built.report?.cut.first {
       console.say("note: several shards would break \(cut.file.printable()):\(cut.line), so the world gets one")
       built = try build("auto 1", after: nil, network)
@@ -98,11 +95,13 @@ struct HomeWorld {
     try records.dumpTables()
     guard isFirst else { return records }
     let observer: OpenedFiles? = try records.observer()
-    let hasExtension: Bool = try ExtensionBuild.isBuilt(in: root)
-    guard observer != nil || rehearses && hasExtension else { return records }
+    guard observer != nil || rehearses else {
+      try console.requireExtensionByStart(of: root, in: network)
+      return records
+    }
     console.say("starting a map-server to see which files it opens ...")
     let trial = try Trial(at: console.trialSite(root, in: network), observer: observer)
-    if let failure = trial.load() { records.warnUnobserved(failure) }
+    if let failure = try trial.load() { records.warnUnobserved(failure) }
     if rehearses { console.say(try trial.measure(), as: "warning", limit: 3) }
     _ = try records.add(opened: trial.end())
     return records

@@ -55,8 +55,7 @@ struct HostJoin: SetupPlan {
       guard let root else { return nil }
       console.say("checking \(root) ...")
       return try HostTree(
-        root: root, isReceived: root == received, settings: node.settings, needsExtension: token.needsExtension,
-        newPassword: password)
+        root: root, isReceived: root == received, settings: node.settings, newPassword: password)
     }
     steps =
       (isEnrolled

@@ -57,11 +57,10 @@ final class Inviter: EnrolmentAuthority {
     }
     var secret = [UInt8](repeating: 0, count: InvitationToken.secretSize)
     secret.withUnsafeMutableBytes { keyring.entropy.fill($0) }
-    let (expiry, root) = (console.now.seconds + UInt64(command.validity.seconds), settings.supervisor.rathenaDirectory)
+    let expiry = console.now.seconds + UInt64(command.validity.seconds)
     let token = InvitationToken(
       endpoint: Inviter.enrolmentPort(of: own), inviterKey: identity.key.exchange, secret: secret,
-      network: desk.network.id, networkName: desk.network.name, expiry: expiry, profile: settings.network.profile,
-      needsExtension: root.isEmpty ? false : try ExtensionBuild.isBuilt(in: root))
+      network: desk.network.id, networkName: desk.network.name, expiry: expiry, profile: settings.network.profile)
     let terms = try command.admission.terms(console)
     try store.save(Invitation(secret: secret, expiry: expiry, peer: own, terms: terms, signer: signer))
     console.say(

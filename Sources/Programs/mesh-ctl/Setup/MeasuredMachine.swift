@@ -11,9 +11,9 @@ extension ThisMachine {
     return ThisMachine(cores: max(1, Int(host.processors)), memoryBytes: host.memoryLimit ?? 0)
   }
 
-  /// For this tree, once it has the extension.
+  /// A wrapper script gets one shard, because nothing shows whether several copies of it can run.
   func shardCount(of root: String, _ settings: Settings) throws(Fault) -> Int {
     let program = try BuiltProgram(root + "/map-server")
-    return shardCount(forks: settings.supervisor.usesTemplate && !program.preventsForks)
+    return program.isWrapper ? 1 : shardCount(forks: settings.supervisor.usesTemplate && !program.preventsForks)
   }
 }

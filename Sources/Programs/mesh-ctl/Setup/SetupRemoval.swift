@@ -74,9 +74,9 @@ struct SetupRemoval: SetupPlan {
     var notes = try switchBack(home) + [kept, "On each other host, run:  mesh-ctl setup --undo"]
     try SharedLogin.unmark(home.root)
     if !restarts { notes.insert("Restart \(home.servers.restartedNames), and start the map-server.", at: 0) }
-    if try ExtensionBuild.isBuilt(in: home.root) {
-      notes.append("The extension stays, and does nothing without the mesh.")
-    }
+    notes.append(
+      "The extension stays, and does nothing without the mesh. To remove it:  "
+        + "mesh-ctl rathena write \(Quoting.shell(home.root)) --extension --remove")
     return ("rAthena is back to plain operation", notes)
   }
 

@@ -36,7 +36,7 @@ package struct BuildProblem: Hashable, Sendable {
   static let tooOld: BuildProblem = BuildProblem(
     .failure, "older than January 2023: its servers identify maps by number", details: ["src/common/mmo.hpp"],
     consequence: "The bridge cannot read the char-link, so no player reaches a map.",
-    remedy: "Update rAthena. \(rebuild)")
+    remedy: "Update to an rAthena of 16 June 2023 or later. \(rebuild)")
 
   static func notMeasured(_ failures: [String], hasAllSources: Bool) -> BuildProblem {
     BuildProblem(

@@ -9,6 +9,7 @@ package struct BuiltProgram: Sendable {
   /// The extension's protocol version; `nil` without the extension or the program.
   package private(set) var version: Int?
   package let isWrapper: Bool
+  private var exists: Bool = false
   package private(set) var hasThreads: Bool = false
   private var canFork: Bool = false
 
@@ -20,6 +21,7 @@ package struct BuiltProgram: Sendable {
     let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     guard descriptor >= 0 else { if errno == ENOENT { return } else { throw failure() } }
     defer { close(descriptor) }
+    exists = true
     // The program can have hundreds of megabytes. Pieces overlap by more than the length of the texts.
     let (step, overlap) = (1 << 20, 64)
     var buffer = [UInt8](repeating: 0, count: step + overlap)
@@ -38,13 +40,23 @@ package struct BuiltProgram: Sendable {
     }
   }
 
+  /// Why the node cannot use this program, to follow its name. `nil` for a missing file, and for a wrapper script: only
+  /// its start shows what that runs.
+  package var flaw: String? {
+    guard exists, !isWrapper, version != ExtensionSources.protocolVersion else { return nil }
+    return version.map {
+      "has version \($0) of the extension, but this release needs \(ExtensionSources.protocolVersion)"
+    }
+      ?? "was built without the extension"
+  }
+
   /// Even with the current extension.
   package var preventsForks: Bool { isWrapper || hasThreads }
 
   /// Why a host cannot fork its map-servers from a template; `nil` if it can.
   package var templateObstacle: String? {
     if isWrapper { return "map-server is a wrapper script" }
-    guard version == ExtensionSources.protocolVersion else { return "map-server lacks the extension" }
+    if let flaw { return "map-server " + flaw }
     return !canFork ? "map-server has the extension of an earlier release" : hasThreads ? "map-server has threads" : nil
   }
 }

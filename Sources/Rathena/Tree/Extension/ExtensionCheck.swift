@@ -4,8 +4,7 @@ import KeyStore
 
 /// The `extension` finding: whether the tree's map-server was built with this release's extension.
 package struct ExtensionCheck {
-  private static let consequence: String =
-    "Without the extension, every failover or move resets bosses, ground items, instances and script state."
+  private static let consequence: String = "The node starts no map-server without the extension."
 
   private let check: TreeCheck
   private let tree: SourceTree
@@ -43,7 +42,7 @@ package struct ExtensionCheck {
   func finding() throws(Fault) -> Finding {
     let program = try BuiltProgram(check.root + "/map-server")
     var finding: Finding = try finding(of: program)
-    if let obstacle = program.templateObstacle, tree.has("map-server") {
+    if let obstacle = program.templateObstacle, program.flaw == nil, tree.has("map-server") {
       let start: String = "map-server loads the whole game by itself, because \(obstacle)"
       if finding.status == .ok, program.hasThreads {
         finding.sentence += "; each " + start
@@ -57,8 +56,7 @@ package struct ExtensionCheck {
   private func finding(of program: BuiltProgram) throws(Fault) -> Finding {
     guard !program.isWrapper else {
       return finding(
-        .skip, "map-server is a wrapper script; `mesh-ctl status` shows whether the extension is active",
-        ["Behind a wrapper, only the extension keeps a standby's `$` variables current."])
+        .skip, "map-server is a wrapper script; `mesh-ctl status` shows whether the extension is active")
     }
     let built: Int? = program.version
     let installed = try InstalledExtension(root: check.root, hookNames: [])
@@ -68,20 +66,22 @@ package struct ExtensionCheck {
     if let built, built != ExtensionSources.protocolVersion {
       return finding(
         .fail, "map-server has extension version \(built), but this release needs \(ExtensionSources.protocolVersion)",
-        ["The node does not use the extension.", ExtensionCheck.consequence],
+        [ExtensionCheck.consequence],
         fix: isCurrent ? rebuild : "\(install) && \(rebuild)")
     }
-    guard installed.isPresent else { return findingWithoutSources(isBuilt: built != nil) }
+    guard built != nil else {
+      guard installed.isPresent || tree.has("map-server") else { return finding(.skip, "this tree has no map-server") }
+      return finding(
+        .fail,
+        isCurrent
+          ? "the extension is installed, but map-server has not been rebuilt" : "the extension is not installed",
+        [ExtensionCheck.consequence], fix: isCurrent ? rebuild : "\(install) && \(rebuild)")
+    }
+    guard installed.isPresent else { return findingWithoutSources }
     guard isCurrent else {
       return finding(
         .warn, "the extension in src/custom is outdated or edited",
-        [built == nil ? ExtensionCheck.consequence : "The built map-server still works with this release."],
-        fix: "\(install) && \(rebuild)")
-    }
-    guard built != nil else {
-      return finding(
-        .warn, "the extension is installed, but map-server has not been rebuilt", [ExtensionCheck.consequence],
-        fix: rebuild)
+        ["The built map-server still works with this release."], fix: "\(install) && \(rebuild)")
     }
     if let source = sourceNewerThanProgram(installed) {
       return finding(
@@ -94,16 +94,12 @@ package struct ExtensionCheck {
 
   private var active: String { "the extension is active (version \(ExtensionSources.protocolVersion))" }
 
-  private func findingWithoutSources(isBuilt: Bool) -> Finding {
-    if isBuilt {
-      // A host may have received only the program.
-      guard tree.has(ClientProbe.mainUnit) else { return finding(.ok, active) }
-      return finding(
-        .warn, "map-server has the extension, but src/custom does not", ["The next build drops the extension."],
-        fix: install)
-    }
-    guard tree.has("map-server") else { return finding(.skip, "this tree has no map-server") }
-    return finding(.warn, "the extension is not installed", [ExtensionCheck.consequence], fix: install)
+  private var findingWithoutSources: Finding {
+    // A host may have received only the program.
+    guard tree.has(ClientProbe.mainUnit) else { return finding(.ok, active) }
+    return finding(
+      .warn, "map-server has the extension, but src/custom does not", ["The next build drops the extension."],
+      fix: install)
   }
 
   private func upgradePlan() throws(Fault) -> ExtensionPlan {

@@ -45,7 +45,7 @@ package enum ExtensionCompilation: Sendable {
         Obstacle(
           reason: "this rAthena is compiled as C++\(option.suffix(2)), but the extension needs C++17",
           evidence: ["\(command.origin ?? "configure.ac")  \(option.printable(limit: 40))"],
-          remedy: ["Update to an rAthena of June 2023 or later, and configure it again."]))
+          remedy: ["Update to an rAthena of 16 June 2023 or later, and configure it again."]))
       return
     }
     if let missing = ExtensionCompilation.units.first(where: { !tree.has($0) }) {
@@ -74,7 +74,7 @@ package enum ExtensionCompilation: Sendable {
     }
     let advice = try OverrideAdvice(diagnostics: lines, sources: sources, root: tree.root)
     let cause = advice.functions.isEmpty ? "" : ", which has changed " + advice.functions.joined(separator: ", ")
-    let general = "The extension needs these parts of rAthena as they are upstream, in any version since June 2023."
+    let general = "The extension needs these parts of rAthena as they are upstream, in any version since 16 June 2023."
     self = .fails(
       Obstacle(
         reason: "the extension does not compile with this rAthena" + cause,

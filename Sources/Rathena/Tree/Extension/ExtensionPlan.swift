@@ -197,7 +197,7 @@ package struct ExtensionPlan: Sendable {
       guard let file = installed.hooks[name] else {
         throw Fault(
           .extensionFiles, ["reason": "\(root)/\(path) is missing"], at: "\(root)/\(path)",
-          notes: ["The extension needs the complete sources of an rAthena from January 2023 or later."])
+          notes: ["The extension needs the complete sources of an rAthena of 16 June 2023 or later."])
       }
       try refuseUnmarkedLines(of: shipped[name] ?? [], in: file, at: "\(root)/\(path)")
       let (old, new) = (file.block ?? [], wanted[name] ?? [])
