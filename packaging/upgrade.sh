@@ -18,8 +18,11 @@ lacks_extension() {
   [ -d "$tree" ] || return 1
   program=$tree/map-server deployed=$2/data/game-files/live$(realpath "$tree")/map-server
   if [ -e "$2/data/game-files/live-version" ] && [ -e "$deployed" ]; then program=$deployed; fi
+  # Since 0.4.0, the word `template` follows the version. A stopped game gets the new extension after the upgrade.
+  marker='athena-mesh-extension/[0-9]'
+  [ -z "$3" ] || marker=$marker.template
   [ -r "$program" ] && [ "$(head -c 2 "$program" | tr -d '\0')" != '#!' ] &&
-    ! LC_ALL=C grep -qa 'athena-mesh-extension/[0-9]' "$program"
+    ! LC_ALL=C grep -qa "$marker" "$program"
 }
 
 # check_upgrade VERSION MESH_CTL FOLDER: fails, and says why, if the node of that folder must keep the installed
@@ -35,7 +38,7 @@ check_upgrade() {
   lacks_extension "$2" "$3" "$node_status" || return 0
   case ${3##*/} in *@*) option=" --game ${3##*@}" ;; *) option='' ;; esac
   cat >&2 <<END
-athena-mesh: the map-server of $3 lacks the extension, which this release needs. Nothing was changed.
+athena-mesh: the map-server of $3 lacks the extension of 0.4.0, which this release needs. Nothing was changed.
 With 0.4.0, run this at home:  sudo mesh-ctl setup --extension$option
 Keep this host's node running until its status shows the extension as active, and upgrade then.
 For a host's own build, or behind a wrapper script, use \`mesh-ctl rathena write DIR --extension\` and rebuild.

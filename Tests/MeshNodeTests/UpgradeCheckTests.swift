@@ -8,7 +8,8 @@ import Testing
 
 @Suite struct UpgradeCheckTests {
   private static let plain: String = "\u{7f}ELF"
-  private static let extended: String = "\u{7f}ELF athena-mesh-extension/1"
+  private static let extended: String = "\u{7f}ELF athena-mesh-extension/1\0template\0"
+  private static let outdated: String = "\u{7f}ELF athena-mesh-extension/1\0"
 
   private let folder: ScratchFolder = ScratchFolder()
   private var settings: Settings = Settings()
@@ -30,7 +31,7 @@ import Testing
     #expect(fault.nodeExitCode == .configuration && fault.notes[0].contains("sudo mesh-ctl setup --extension"))
   }
 
-  @Test(arguments: [extended, "#!/bin/sh\n"]) func anyOtherProgramPasses(program: String) throws {
+  @Test(arguments: [extended, outdated, "#!/bin/sh\n"]) func anyOtherProgramPasses(program: String) throws {
     try build(program)
     #expect(throws: Never.self) { try UpgradeCheck(settings).run() }
   }

@@ -78,7 +78,7 @@ struct ExtensionAdapterTests {
     #expect(try !fork.tree.text(Fork.file).contains("DUELS"))
     try ExtensionPlan(installing: fork.sources, in: fork.tree.root, without: features).write()
     #expect(try fork.obstacle()?.evidence == nil)
-    try fork.tree.write("map-server", "athena-mesh-extension/1")
+    try fork.tree.write("map-server", "athena-mesh-extension/1\0template\0")
     let check = TreeCheck(
       root: fork.tree.root, machine: .mapHost, bridge: nil, settings: Settings(),
       extensionFolder: fork.tree.root + "/release")

@@ -211,10 +211,10 @@ struct ExtensionTests {
       #expect(found.status == status && found.sentence.contains(words), "line \(line): \(found.sentence)")
       #expect(try ExtensionCheck.isCurrent(in: tree.root, extensionFolder: release) == (status == .ok), "line \(line)")
     }
-    func build(_ version: Int, at time: Date = .now + 1) throws {
+    func build(_ version: Int, suffix: String = "template\0", at time: Date = .now + 1) throws {
       // The version straddles two reads.
       let padding = String(repeating: "\0", count: (1 << 20) - 48)
-      try tree.write("map-server", padding + "athena-mesh-extension/%d\0athena-mesh-extension/\(version)\0")
+      try tree.write("map-server", padding + "athena-mesh-extension/%d\0athena-mesh-extension/\(version)\0" + suffix)
       try FileManager.default.setAttributes([.modificationDate: time], ofItemAtPath: tree.root + "/map-server")
     }
     try tree.write("map-server", "")
@@ -228,6 +228,8 @@ struct ExtensionTests {
     try install()
     try build(1, at: .now - 60)
     try expect(.warn, "updated, but map-server has not been rebuilt")
+    try build(1, suffix: "")
+    try expect(.fail, "before 0.4.0")
     try build(12)
     try expect(.fail, "version 12")
     try build(1)

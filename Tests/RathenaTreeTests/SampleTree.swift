@@ -9,7 +9,7 @@ final class SampleTree {
     root =
       FileManager.default.temporaryDirectory.path + "/rathena-tree-\(getpid())-\(UInt64.random(in: .min ... .max))"
     for program in ["login-server", "char-server"] { try write(program, "") }
-    try write("map-server", "athena-mesh-extension/1")
+    try write("map-server", "athena-mesh-extension/1\0template\0")
     try write(
       "conf/char_athena.conf",
       """

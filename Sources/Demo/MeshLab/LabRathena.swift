@@ -62,9 +62,9 @@ package final class LabRathena: LabHome {
     }
     // Only its start shows whether a wrapper runs a map-server with the extension.
     let built: BuiltProgram = try LabError.translating { try BuiltProgram(original + "/map-server") }
-    guard built.isWrapper || built.version == ExtensionSources.protocolVersion else {
+    if let flaw = built.flaw {
       throw LabError(
-        "the map-server of \(original) lacks the extension, and the demo changes no tree: copy the tree, run "
+        "the map-server of \(original) \(flaw), and the demo changes no tree: copy the tree, run "
           + "`mesh-ctl rathena write COPY --extension` and `make -C COPY map`, and give the demo the copy")
     }
     guard access(original + "/sql-files/main.sql", R_OK) == 0 else {

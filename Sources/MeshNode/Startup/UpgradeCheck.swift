@@ -22,8 +22,11 @@ package struct UpgradeCheck {
     guard !workspace.isEmpty, !PrivateFile.exists(markPath), PrivateFile.exists(dataFolder + "/map-servers") else {
       return
     }
-    // An unreadable program is reported when a map-server is started.
-    func flaw(in root: String) -> String? { (try? BuiltProgram(root + "/map-server"))?.flaw }
+    // An unreadable or outdated program is reported when a map-server is started. A stopped game of an older release
+    // needs its nodes to deploy a new one.
+    func flaw(in root: String) -> String? {
+      (try? BuiltProgram(root + "/map-server")).flatMap { $0.isOutdated ? nil : $0.flaw }
+    }
     let root: String = DeployedTree.root(in: dataFolder, workspace: workspace) ?? workspace
     // Home needs its node to deploy a rebuilt program.
     guard let reason = flaw(in: root), flaw(in: workspace) != nil else { return }

@@ -11,7 +11,8 @@ package struct BuiltProgram: Sendable {
   package let isWrapper: Bool
   private var exists: Bool = false
   package private(set) var hasThreads: Bool = false
-  private var canFork: Bool = false
+  /// Its extension is older than that of 0.4.0. All state version 1, but those lack the word `template` after it.
+  package private(set) var isOutdated: Bool = false
 
   package init(_ path: String) throws(Fault) {
     func failure() -> Fault {
@@ -35,7 +36,7 @@ package struct BuiltProgram: Sendable {
       hasThreads =
         hasThreads
         || BuiltProgram.threadSymbols.contains { RuleText.offset(of: $0, in: piece) ?? .max < marker ?? piece.count }
-      canFork = marker != nil
+      isOutdated = version == ExtensionSources.protocolVersion && marker == nil
       if version != nil { return }
     }
   }
@@ -43,7 +44,9 @@ package struct BuiltProgram: Sendable {
   /// Why the node cannot use this program, to follow its name. `nil` for a missing file, and for a wrapper script: only
   /// its start shows what that runs.
   package var flaw: String? {
-    guard exists, !isWrapper, version != ExtensionSources.protocolVersion else { return nil }
+    guard exists, !isWrapper else { return nil }
+    if isOutdated { return "has the extension of a release before 0.4.0" }
+    guard version != ExtensionSources.protocolVersion else { return nil }
     return version.map {
       "has version \($0) of the extension, but this release needs \(ExtensionSources.protocolVersion)"
     }
@@ -57,6 +60,6 @@ package struct BuiltProgram: Sendable {
   package var templateObstacle: String? {
     if isWrapper { return "map-server is a wrapper script" }
     if let flaw { return "map-server " + flaw }
-    return !canFork ? "map-server has the extension of an earlier release" : hasThreads ? "map-server has threads" : nil
+    return hasThreads ? "map-server has threads" : nil
   }
 }

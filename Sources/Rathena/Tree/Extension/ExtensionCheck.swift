@@ -63,10 +63,9 @@ package struct ExtensionCheck {
     let upgrade = installed.isPresent ? try upgradePlan() : nil
     let isCurrent = upgrade?.files.isEmpty == true
     let rebuild = RebuildCommand.text(for: check.root)
-    if let built, built != ExtensionSources.protocolVersion {
+    if built != nil, let flaw = program.flaw {
       return finding(
-        .fail, "map-server has extension version \(built), but this release needs \(ExtensionSources.protocolVersion)",
-        [ExtensionCheck.consequence],
+        .fail, "map-server " + flaw, [ExtensionCheck.consequence],
         fix: isCurrent ? rebuild : "\(install) && \(rebuild)")
     }
     guard built != nil else {
