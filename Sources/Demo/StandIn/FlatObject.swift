@@ -1,3 +1,6 @@
+import FoundationEssentials
+import Synchronization
+
 /// A value of a flat JSON object.
 package enum FlatValue: Hashable, Sendable, ExpressibleByStringLiteral, ExpressibleByIntegerLiteral {
   case text(String)
@@ -10,8 +13,7 @@ package enum FlatValue: Hashable, Sendable, ExpressibleByStringLiteral, Expressi
   static func number(_ value: some BinaryInteger) -> FlatValue { .number(Int64(clamping: value)) }
 }
 
-/// A JSON object of texts, whole numbers and flags on one line: what stand-ins report and keep. (Small enough not to
-/// bring a library into a process that is started once for each map-server.)
+/// A JSON object of texts, whole numbers and flags on one line: what stand-ins report and keep.
 package struct FlatObject: Hashable, Sendable {
   package struct Field: Hashable, Sendable {
     package let name: String
@@ -47,100 +49,64 @@ package struct FlatObject: Hashable, Sendable {
     fields.insert(Field(name: name, value: value), at: 0)
   }
 
-  /// Without a line feed.
+  /// Without a line feed. The fields keep their order, which `JSONEncoder` does not do for a whole object.
   package var line: String {
-    let parts = fields.map { field in
-      switch field.value {
-      case .text(let text): "\(FlatObject.quoted(field.name)):\(FlatObject.quoted(text))"
-      case .number(let number): "\(FlatObject.quoted(field.name)):\(number)"
-      case .flag(let flag): "\(FlatObject.quoted(field.name)):\(flag)"
-      }
+    let encoder = JSONEncoder()
+    encoder.outputFormatting = .withoutEscapingSlashes
+    func json(_ value: FlatValue) -> String {
+      guard let data = try? encoder.encode(value) else { preconditionFailure("JSON expresses every flat value") }
+      return String(decoding: data, as: UTF8.self)
     }
-    return "{" + parts.joined(separator: ",") + "}"
-  }
-
-  private static func quoted(_ text: String) -> String {
-    var result = "\""
-    for scalar in text.unicodeScalars {
-      switch scalar {
-      case "\"": result += "\\\""
-      case "\\": result += "\\\\"
-      case _ where scalar.value < 0x20:
-        let digits = String(scalar.value, radix: 16)
-        result += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-      default: result.unicodeScalars.append(scalar)
-      }
-    }
-    return result + "\""
+    return "{" + fields.map { "\(json(.text($0.name))):\(json($0.value))" }.joined(separator: ",") + "}"
   }
 
   /// Reads what `line` writes, with or without blanks. Nil for anything else, nested values among it.
   package init?(line: some StringProtocol) {
-    var text = Scanner(rest: Substring(line).unicodeScalars)
-    guard text.take("{") else { return nil }
-    if !text.take("}") {
-      repeat {
-        guard let name = text.quoted(), text.take(":"), let value = text.value() else { return nil }
-        fields.append(Field(name: name, value: value))
-      } while text.take(",")
-      guard text.take("}") else { return nil }
+    let decoder = JSONDecoder()
+    let count = Atomic<Int>(0)
+    decoder.keyDecodingStrategy = .custom { path in
+      Key(stringValue: "\(count.add(1, ordering: .relaxed).oldValue) \(path.last?.stringValue ?? "")")
     }
-    guard text.isAtEnd else { return nil }
+    // `JSONDecoder` allows a comma after the last field.
+    guard !line.reversed().lazy.filter({ !$0.isWhitespace }).starts(with: "},"),
+      let object = try? decoder.decode(FlatObject.self, from: Data(line.utf8))
+    else { return nil }
+    self = object
   }
 }
 
-private struct Scanner {
-  var rest: Substring.UnicodeScalarView
+extension FlatObject: Decodable {
+  /// A field's position, a space and its name: `JSONDecoder` would otherwise forget the order.
+  private struct Key: CodingKey {
+    let stringValue: String
+    var intValue: Int? { Int(stringValue.prefix { $0 != " " }) }
 
-  private mutating func skipBlanks() { rest = rest.drop { $0 == " " || $0 == "\t" || $0 == "\r" || $0 == "\n" } }
-
-  var isAtEnd: Bool {
-    mutating get {
-      skipBlanks()
-      return rest.isEmpty
-    }
+    init(stringValue: String) { self.stringValue = stringValue }
+    init?(intValue: Int) { nil }
   }
 
-  mutating func take(_ scalar: Unicode.Scalar) -> Bool {
-    skipBlanks()
-    guard rest.first == scalar else { return false }
-    rest.removeFirst()
-    return true
-  }
-
-  mutating func value() -> FlatValue? {
-    skipBlanks()
-    if rest.first == "\"" { return quoted().map(FlatValue.text) }
-    let word = String(rest.prefix { $0 == "-" || ("0"..."9").contains($0) || ("a"..."z").contains($0) })
-    rest = rest.dropFirst(word.unicodeScalars.count)
-    switch word {
-    case "true": return .flag(true)
-    case "false": return .flag(false)
-    default: return Int64(word).map(FlatValue.number)
+  package init(from decoder: any Decoder) throws {
+    let object = try decoder.container(keyedBy: Key.self)
+    fields = try object.allKeys.sorted { $0.intValue ?? 0 < $1.intValue ?? 0 }.map { key in
+      let name = key.stringValue.drop { $0 != " " }.dropFirst()
+      return Field(name: String(name), value: try object.decode(FlatValue.self, forKey: key))
     }
   }
+}
 
-  mutating func quoted() -> String? {
-    guard take("\"") else { return nil }
-    var text = ""
-    while let scalar = rest.popFirst() {
-      if scalar == "\"" { return text }
-      guard scalar == "\\" else {
-        text.unicodeScalars.append(scalar)
-        continue
-      }
-      switch rest.popFirst() {
-      case "\"": text += "\""
-      case "\\": text += "\\"
-      case "u":
-        guard let code = UInt32(String(rest.prefix(4)), radix: 16), let scalar = Unicode.Scalar(code) else {
-          return nil
-        }
-        rest = rest.dropFirst(4)
-        text.unicodeScalars.append(scalar)
-      default: return nil
-      }
+extension FlatValue: Codable {
+  package init(from decoder: any Decoder) throws {
+    let value = try decoder.singleValueContainer()
+    self =
+      try (try? value.decode(Int64.self)).map(FlatValue.number) ?? (try? value.decode(Bool.self)).map(FlatValue.flag)
+      ?? .text(value.decode(String.self))
+  }
+
+  package func encode(to encoder: any Encoder) throws {
+    switch self {
+    case .text(let text): try text.encode(to: encoder)
+    case .number(let number): try number.encode(to: encoder)
+    case .flag(let flag): try flag.encode(to: encoder)
     }
-    return nil
   }
 }

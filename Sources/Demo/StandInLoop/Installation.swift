@@ -1,5 +1,5 @@
 import EventLoop
-import Glibc
+import FoundationEssentials
 import StandIn
 import Wire
 
@@ -83,8 +83,6 @@ package enum Installation {
 
   /// Absolute path of the program that runs, whatever it was called by.
   package static func ownProgram() throws -> String {
-    guard let path = realpath("/proc/self/exe", nil) else { throw UVError(code: -errno) }
-    defer { free(path) }
-    return String(cString: path)
+    try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
   }
 }

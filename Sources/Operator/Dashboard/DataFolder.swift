@@ -30,7 +30,7 @@ struct DataFolder: Sendable {
 
   /// Leaves the address for the message of a second dashboard. Nothing else depends on it.
   func announce(_ url: String) {
-    if ftruncate(lock, 0) == 0 { _ = pwrite(lock, url, url.utf8.count, 0) }
+    if ftruncate(lock, 0) == 0 { _ = try? FileDescriptor(rawValue: lock).writeAll(toAbsoluteOffset: 0, url.utf8) }
   }
 
   /// Creates the token on first use.

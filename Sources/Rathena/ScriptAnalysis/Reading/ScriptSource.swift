@@ -89,15 +89,13 @@ package struct ScriptSource {
 }
 
 extension String {
-  /// Decodes UTF-8, or else Latin-1, so that distinct names in a legacy encoding stay distinct.
+  /// A name in a legacy encoding becomes Latin-1, which loses no byte. The permits of signed worlds have it so.
   init(scriptBytes bytes: ArraySlice<UInt8>) {
-    // Validation is slow, and nearly all words are ASCII.
-    self =
-      bytes.withUnsafeBufferPointer { bytes in
-        bytes.allSatisfy { $0 < 0x80 }
-          ? String(decoding: bytes, as: UTF8.self) : String(validating: bytes, as: UTF8.self)
-      }
-      ?? String(decoding: bytes.map { UInt16($0) }, as: UTF16.self)
+    do {
+      self.init(copying: try UTF8Span(validating: bytes.span))
+    } catch {
+      self.init(decoding: bytes.map { UInt16($0) }, as: UTF16.self)
+    }
   }
 
   /// The text before and after the first `separator`.
@@ -108,7 +106,10 @@ extension String {
     var index = 0
     while index + mark.count <= bytes.count {
       if bytes[index] == mark[0], bytes[index...].starts(with: mark) {
-        return (String(scriptBytes: bytes[..<index]), String(scriptBytes: bytes[(index + mark.count)...]))
+        return (
+          String(decoding: bytes[..<index], as: UTF8.self),
+          String(decoding: bytes[(index + mark.count)...], as: UTF8.self)
+        )
       }
       index += 1
     }

@@ -1,5 +1,5 @@
 package import Control
-import Glibc
+import SystemPackage
 
 /// What the file of a map-server program shows about the extension.
 package struct BuiltProgram: Sendable {
@@ -15,21 +15,20 @@ package struct BuiltProgram: Sendable {
   package private(set) var isOutdated: Bool = false
 
   package init(_ path: String) throws(Fault) {
-    func failure() -> Fault {
-      Fault(.cannotRead, ["file": path, "reason": String(cString: strerror(errno))], at: path)
-    }
     isWrapper = ExtensionSources.isWrapper(path)
-    let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
-    guard descriptor >= 0 else { if errno == ENOENT { return } else { throw failure() } }
-    defer { close(descriptor) }
+    do {
+      try FileDescriptor.reading(path, .nonBlocking) { try search($0) }
+    } catch {
+      guard Errno.noSuchFileOrDirectory ~= error else { throw .unreadable(path, error) }
+    }
+  }
+
+  private mutating func search(_ file: FileDescriptor) throws {
     exists = true
     // The program can have hundreds of megabytes. Pieces overlap by more than the length of the texts.
     let (step, overlap) = (1 << 20, 64)
-    var buffer = [UInt8](repeating: 0, count: step + overlap)
-    for offset in stride(from: 0, to: lseek(descriptor, 0, SEEK_END), by: step) {
-      let count = pread(descriptor, &buffer, buffer.count, offset)
-      guard count >= 0 else { throw failure() }
-      let piece: [UInt8] = Array(buffer[..<count])
+    for offset in stride(from: 0, to: Int(try file.seek(offset: 0, from: .end)), by: step) {
+      let piece: [UInt8] = try file.bytes(upTo: step + overlap, at: offset)
       version = ExtensionSources.version(in: piece, before: step)
       let marker: Int? = version.flatMap { RuleText.offset(of: "extension/\($0)\0template\0", in: piece) }
       // A program's imports come before its texts, and its debugging information after them.
