@@ -78,6 +78,23 @@ extension NodeTests {
       }
     }
 
+    @Test func aTreeThatCannotTakeTheExtensionIsRefusedUnchanged() async throws {
+      try await onOwnThread {
+        guard let scene = try SetupScene(name: "plain") else { return }
+        try scene.write("\u{7f}ELF", to: scene.tree(0) + "/map-server", mode: 0o755)
+        try scene.write("CXXFLAGS=\"$CXXFLAGS -std=c++14\"\n", to: scene.tree(0) + "/configure.ac")
+        for name in ["atcommand", "atcommand_def", "script", "script_def"] {
+          try scene.write("", to: "\(scene.tree(0))/src/custom/\(name).inc")
+        }
+        let before = try scene.homeConfiguration()
+        let outcome = try scene.run(scene.command(0, ["setup", scene.tree(0), "--yes"]))
+        #expect(outcome.code == ExitCode.refused.rawValue && outcome.errors.contains("needs C++17"), outcome.comment)
+        #expect(try scene.homeConfiguration() == before && scene.isOriginalGameRunning)
+        #expect(
+          scene.text(scene.node(0) + "/keys/network") + scene.text(scene.tree(0) + "/src/custom/script.inc") == "")
+      }
+    }
+
     private func checkUndoWithoutAnAnswer(_ scene: SetupScene) throws {
       let unusable = scene.folder + "/" + String(repeating: "x", count: ControlClient.pathLimit)
       try scene.expect(.socketPathTooLong, 0, "setup", "--undo", "--dry-run", "--socket", unusable)
