@@ -30,7 +30,6 @@ package struct Ending {
   package enum Phase { case running, leaving, closing }
   package var phase = Phase.running
   var doorClosing: DoorClosing = DoorClosing()
-  var finalSaves = FinalSaves()
   var loggedSaves = FinalSaves()
   var writtenSaves: FinalSaves = FinalSaves()
   var writingEndsAt: UInt64?
@@ -116,15 +115,7 @@ extension Shell {
     joining.leaving()
     guard services?.runsMapServers == true else { return releaseShards() }
     gather(.rathena(.ending))
-    stopMapServers()
-  }
-
-  /// Players are saved while their shards are still owned here: nobody else's word would count.
-  func stopMapServers() {
-    guard ending.phase == .leaving else { return }
-    guard ending.finalSaves.haveCome(missing: node.rathena.playersToEvacuate, now: loop.now) else {
-      return schedule(ShellTimer.finalSaves, in: FinalSaves.look)
-    }
+    // Players are saved while their shards are still owned here: nobody else's word would count.
     services?.stopMapServers { [unowned self] in releaseShards() }
   }
 

@@ -28,7 +28,6 @@ extension Shell {
     case ShellTimer.leaveLimit: leaveFinished()
     case ShellTimer.release: goOnLeaving()
     case ShellTimer.doorClosing: closeDoor()
-    case ShellTimer.finalSaves: stopMapServers()
     case ShellTimer.loggedSaves: releaseShards()
     case ShellTimer.closeCheck: checkClosed()
     case ShellTimer.doctor: services?.doctorIsDue(now: now)

@@ -186,6 +186,7 @@ extension Shell {
   package var shards: ShardHost { node.shards }
   package var store: NodeStore { node.store }
   package var worlds: WorldSync { node.worlds }
+  package var refusedHosts: Set<HostID> { node.refusedHosts }
   package var stewardship: Stewardship { node.stewardship }
   package var directory: Directory { node.stewardship.directory }
   package var roles: RathenaRoles { node.rathena }
@@ -293,7 +294,6 @@ package enum ShellTimer {
   static let watchdog: UInt8 = 7
   package static let trim: UInt8 = 8
   static let release: UInt8 = 9
-  static let finalSaves: UInt8 = 10
   static let loggedSaves: UInt8 = 11
   package static let heap: UInt8 = 12
   static let doorClosing: UInt8 = 20

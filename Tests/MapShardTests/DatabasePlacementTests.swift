@@ -3,13 +3,12 @@ import Testing
 import Wire
 
 @Suite struct DatabasePlacementTests {
-  /// Only the first two hosts are of class 0 and reach the database, and every shard is restricted.
+  /// Only the first two hosts are of class 0, and every shard is restricted.
   private func view(_ seed: UInt64) -> PlacementView {
     var sample = PlacementSample(seed: seed)
     var view = sample.view(hosts: 20, shards: 6)
     view.hosts[0].roles.insert(.home)
-    for index in view.hosts.indices { view.hosts[index].trustClass = index < 3 ? 0 : 1 }
-    for index in [0, 2] { view.hosts[index].hasDatabaseProxy = false }
+    for index in view.hosts.indices { view.hosts[index].trustClass = index < 2 ? 0 : 1 }
     for index in view.shards.indices { view.shards[index].databaseNeed = .restricted }
     return view
   }

@@ -45,7 +45,7 @@ struct BridgeReporterTests {
     func map(_ name: String) throws -> LinkMapName { try #require(LinkMapName(name)) }
     let maps = [try map("prontera"), try map("prt_in")]
     handle(.world([ServedShard(shard: prontera, maps: maps), ServedShard(shard: payon, maps: [try map("payon")])]))
-    for host in [home, other] { handle(.host(host, HostTrust(trustClass: 0))) }
+    for host in [home, other] { handle(.host(host, trustClass: 0)) }
     handle(.active(true))
     handle(.upstreamOpened)
     down([0xf9, 0x2a, 0, 0x8c, 0x38, 8, 0, 1, 2, 3, 4])
@@ -61,6 +61,7 @@ struct BridgeReporterTests {
     }
     let address = LinkAddress(ipv4: 0x0a00_0001, port: 7_001)
     handle(.streamOpened(StreamID(1), reign, process: ProcessNumber(1), door: address))
+    handle(.streamExtended(StreamID(1), isLogged: false))
     up(written(60) { $0.loginFrame(user: "s1", password: "p1", address: address) })
     up(written(36) { $0.mapListFrame(maps) })
     up(

@@ -7,28 +7,16 @@ import Wire
 @Suite struct DatabaseAccessTests {
   private let shard: ShardID = ShardID(rawValue: 1)
 
-  private func host(_ id: UInt64, _ revision: LinkRevision = .current, class trust: UInt8 = 0, roles: Roles = .host)
-    -> MeshHost
-  {
-    MeshHost(id: HostID(rawValue: id), roles: roles, trustClass: trust, revision: revision)
+  private func host(_ id: UInt64, class trust: UInt8 = 0) -> MeshHost {
+    MeshHost(id: HostID(rawValue: id), roles: .host, trustClass: trust)
   }
 
-  @Test func bothTheHostAndTheBridgeMustBeNew() {
+  @Test(arguments: [DatabaseNeed.unused, .approved, .restricted])
+  func aVolunteerRunsOnlyApprovedSQL(need: DatabaseNeed) {
     var access = DatabaseAccess()
-    access.adopt([shard: .restricted])
-    let home = host(1, .version010, roles: [.host, .home])
-    let news = [home, home, host(2), host(2, .first), host(2, .trust), host(3, .version010), host(3, .first)].map {
-      access.note($0)
-    }
-    #expect(news == [true, false, false, false, false, true, false])
-    func allowed() -> [Bool] {
-      [home, host(2), host(3), host(4, class: 1)].map { access.mayRun(shard, on: $0, bridge: home.id) }
-    }
-    #expect(allowed() == [true, false, false, false])
-    _ = access.note(host(1))
-    #expect(allowed() == [true, true, false, false])
-    access.adopt([shard: .approved])
-    #expect(allowed() == [true, true, false, true])
+    access.adopt([shard: need])
+    #expect(access.mayRun(shard, on: host(1)))
+    #expect(access.mayRun(shard, on: host(2, class: 1)) == (need != .restricted))
   }
 
   @Test func onlyLastingQueriesOfTheOwnerCount() {

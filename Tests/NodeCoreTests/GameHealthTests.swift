@@ -37,11 +37,9 @@ import Wire
     #expect(evidence.health.troubles == [.noShard, .stalled(players: 4), .shard(town), .shard(field)])
   }
 
-  @Test mutating func silenceIsATroubleUnlessTheHostIsOlder() {
+  @Test mutating func silenceIsATrouble() {
     evidence.pulses[door] = nil
     #expect(evidence.health.troubles == [.shard(field), .silentDoor(door)])
-    evidence.older = [door]
-    #expect(evidence.health.troubles == [])
     #expect(evidence.health.unreportedDoors == 1)
   }
 

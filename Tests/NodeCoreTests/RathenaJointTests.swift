@@ -50,11 +50,11 @@ import WorldData
     own.channelSays(.linkFrame(bridge.host, .register, body))
   }
 
-  /// First bytes of what the bridge is told, besides the probe that opens each link.
+  /// First bytes of what the bridge is told, besides the hello that opens each link.
   private func said() -> [UInt8] {
-    let probe = CharLinkMessage.FromBridge.probe.encoded()
+    let hello = CharLinkMessage.FromHost.hello.encoded()
     return own.script.takeCommands().compactMap { command in
-      if case .linkFrame(.charLink, let body, bridge.host, _) = command, body != probe { body.first } else { nil }
+      if case .linkFrame(.charLink, let body, bridge.host, _) = command, body != hello { body.first } else { nil }
     }
   }
 
@@ -84,41 +84,20 @@ import WorldData
 
   @Test func bridgeShardIsTheReservedOne() { #expect(ShardID.bridge == ShardID(reserved: "@bridge")) }
 
-  /// A bridge of the first release bans a host that sends an unknown kind.
-  @Test func newMessagesFollowTheProbeOfEachLink() throws {
-    let (hello, report, request): (UInt8, UInt8, UInt8) = (13, 7, 15)
-    func useNewMessages() -> [UInt8] {
-      [UInt8](arrayLiteral: 0xb2, 0, 1).withUnsafeBytes { own.handle(.rathena(.received(player, $0))) }
-      own.handle(.rathena(.request(topic: 1, [2])))
-      return said()
-    }
+  /// A node of 0.4.0 holds most messages back until it has the hello. Its own probe and hello change nothing.
+  @Test func eachLinkBeginsWithAHello() throws {
     try nameBridge()
-    own.channelSays(.linkUp(bridge.host))
     playerComes()
-    #expect(said() == [report])
-    #expect(useNewMessages() == [])
-    own.channelSays(.linkFrame(bridge.host, .charLink, CharLinkMessage.FromBridge.probe.encoded()))
-    #expect(said() == [hello])
-    own.channelSays(.linkFrame(bridge.host, .charLink, CharLinkMessage.FromHost.hello(.current).encoded()))
-    // The first report says that the player can change doors.
-    #expect(useNewMessages() == [report, report, request])
-    // The same host may come back with the older program.
-    own.channelSays(.linkDown(bridge.host), .linkUp(bridge.host))
-    #expect(said() == [report])
-    #expect(useNewMessages() == [])
-  }
-
-  @Test func aBridgeProbesEachLink() {
-    var duties = RathenaDuties()
-    duties.bridge = MultiplexerSettings(user: "s1", password: "p1")
-    bridge.handle(.rathena(.begin(duties)))
-    bridge.script.commands = []
-    bridge.channelSays(.linkUp(own.host))
-    let sent = bridge.script.takeCommands().compactMap {
-      if case .linkFrame(.charLink, let body, own.host, _) = $0 { body } else { nil }
+    own.script.commands = []
+    own.channelSays(.linkUp(bridge.host))
+    let sent = own.script.takeCommands().compactMap {
+      if case .linkFrame(.charLink, let body, bridge.host, _) = $0 { body } else { nil }
     }
-    // Kind 0x43 closes a stream, which the first release ignores for an unknown number.
-    #expect(sent == [[0x43, 0xff, 0xff, 0xff, 0xff, 0]])
+    #expect(sent.first == [13, 16, 0] && sent.count > 1)
+    for message: [UInt8] in [[0x43, 0xff, 0xff, 0xff, 0xff, 0], [13, 16, 0]] {
+      own.channelSays(.linkFrame(bridge.host, .charLink, message))
+    }
+    #expect(own.script.takeCommands().allSatisfy { if case .linkCredit = $0 { true } else { false } })
   }
 
   @Test func aHostWhoseCertificateHasNotArrivedCausesNoWarning() {

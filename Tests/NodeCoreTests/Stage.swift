@@ -80,16 +80,18 @@ final class Stage {
   var known: KnownPeer { KnownPeer(key: identity.key, host: host, endpoint: endpoint) }
 
   /// - Parameter recovered: what an earlier life of it has left of its shards.
-  init(_ network: TestNetwork, number: UInt16, roles: Roles = .host, recovered: RecoveredShards = RecoveredShards())
-    throws
-  {
+  init(
+    _ network: TestNetwork, number: UInt16, roles: Roles = .host, recovered: RecoveredShards = RecoveredShards(),
+    version: String = ProtocolLevel.oldest.release
+  ) throws {
     self.network = network
     identity = try network.identity()
     certificate = try network.certificate(for: identity.key, roles: roles)
     roster = Roster(network: network.network, identity: identity)
     guard
       let facts = HostFacts(
-        configuration: [UInt8](repeating: 1, count: 16), build: [UInt8](repeating: 2, count: 16))
+        configuration: ReleaseStamp(version: version).stamping([UInt8](repeating: 1, count: 16)),
+        build: [UInt8](repeating: 2, count: 16))
     else { throw TestNetwork.Unavailable() }
     let signer = RosterSigner(
       roster: roster, certificate: certificate, facts: facts,

@@ -67,6 +67,8 @@ struct BridgeRig {
 
   mutating func receive(_ message: CharLinkMessage.FromHost, from host: HostID = owner) {
     message.encoded().withUnsafeBytes { handle(.message($0, from: host)) }
+    // As in `Rig`.
+    if case .open(let stream, _, _, _) = message { receive(.extended(stream: stream, isLogged: false), from: host) }
   }
 
   mutating func up(_ frame: [UInt8], in reign: Reign = BridgeRig.reign) {
@@ -93,7 +95,7 @@ struct BridgeRig {
   mutating func choice(for player: PlayerKey) -> (host: UInt32?, isExposed: Bool) {
     let map = Made.map("map2")
     let address = bridge.chooseDoor(
-      for: player, on: map, from: .unknown, servingBridge: mesh.ownHost, in: mesh, into: &effects)
+      for: player, on: map, from: .unknown, in: mesh, into: &effects)
     let exposed = CharLinkMessage.FromHost.chosen(player, map, isExposed: true).encoded()
     return (address.map { $0.ipv4 & 0xff }, effects.takeToBridge() == [exposed])
   }
@@ -147,7 +149,7 @@ struct BridgeRig {
     let key = [UInt8](repeating: 7, count: SpareDoors.keySize)
     var rig = BridgeRig(serves: false, ticketKey: key) {
       $0.admit(3, .door, class: 0)
-      $0.admit(4, .door, class: 0, revision: .first)
+      $0.unlinked = [$0.admit(4, .door, class: 0)]
     }
     func keys(after input: BridgeInput) -> [[UInt8]] {
       rig.handle(input)
@@ -156,11 +158,11 @@ struct BridgeRig {
         return if case .order(.spares(let spares))? = message { spares.key } else { nil }
       }
     }
-    let (door, olderDoor) = (HostID(rawValue: 3), HostID(rawValue: 4))
+    let door = HostID(rawValue: 3)
     #expect(keys(after: .linkUp(door)) == [])
     #expect(keys(after: .serve(true)) == [key])
     #expect(keys(after: .linkUp(door)) == [key])
-    #expect(keys(after: .linkUp(olderDoor)) == [] && keys(after: .linkUp(BridgeRig.owner)) == [])
+    #expect(keys(after: .linkUp(BridgeRig.owner)) == [])
     #expect(keys(after: .serve(false)) == [] && keys(after: .linkUp(door)) == [])
   }
 
@@ -313,14 +315,5 @@ struct BridgeRig {
     #expect(players.allSatisfy { rig.choice(for: $0) == (1, true) })
     rig.mesh.dead = Set(rig.mesh.hosts.keys)
     #expect(rig.choice(for: players[0]).host == nil)
-  }
-
-  @Test func anOldBridgeIsNotToldOfExposure() {
-    var rig = BridgeRig(serves: false) { $0.admit(4, .door, class: 1) }
-    let (old, map) = (rig.mesh.admit(6, .bridge, class: 0, revision: .first), Made.map("map2"))
-    _ = rig.bridge.chooseDoor(
-      for: players[0], on: map, from: .unknown, servingBridge: old, in: rig.mesh, into: &rig.effects)
-    #expect(
-      rig.effects.takeToBridge() == [CharLinkMessage.FromHost.chosen(players[0], map, isExposed: false).encoded()])
   }
 }

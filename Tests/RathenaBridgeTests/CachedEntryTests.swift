@@ -20,7 +20,7 @@ import Wire
 
   private init(checksSaves: Bool) {
     rig = Rig.stage(serving: 2) { $0.checksSaves = checksSaves }
-    rig.handle(.streamExtended(stream, isLogged: true, allowsMerging: true))
+    rig.handle(.streamExtended(stream, isLogged: true))
     for number in crowd {
       rig.handle(.door(Made.doorID(UInt64(number)), .holds(Made.doorPlayer(number))))
       load(Made.player(number))

@@ -115,7 +115,7 @@ extension Rig {
     rig.ownersCatchUp = false
     rig.handle(.owner(successor.shard, successor))
     rig.forget()
-    Fork.save().withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(1), sequence: 50, mayCheckMail: false)) }
+    Fork.save().withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(1), sequence: 50)) }
     rig.handle(.caughtUp(successor))
     rig.promote(successor)
     rig.up(StreamID(9), successor, Fork.request())

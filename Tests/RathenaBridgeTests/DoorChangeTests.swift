@@ -93,7 +93,7 @@ private struct DoorsRig {
     let (player, map) = (Made.doorPlayer(number), Made.map("map2"))
     let alias = source.map { AddressAlias(of: Endpoint(ipv4: $0, port: 1), key: []) }
     let address = rig.bridge.chooseDoor(
-      for: player.key, on: map, from: .unknown, source: alias, servingBridge: nil, in: rig.mesh, into: &rig.effects)
+      for: player.key, on: map, from: .unknown, source: alias, in: rig.mesh, into: &rig.effects)
     rig.receive(.chosen(player.key, map, isExposed: false), from: rig.mesh.ownHost)
     let chosen = UInt64((address?.ipv4 ?? 0) & 0xff)
     if let host = arrival(chosen) {

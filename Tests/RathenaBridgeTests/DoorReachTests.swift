@@ -55,7 +55,7 @@ private struct Home {
     return Set(
       (accounts - 31...accounts).compactMap {
         rig.bridge.chooseDoor(
-          for: Made.player($0), on: nil, from: side, servingBridge: nil, in: rig.mesh, into: &rig.effects)?.description
+          for: Made.player($0), on: nil, from: side, in: rig.mesh, into: &rig.effects)?.description
       })
   }
 }

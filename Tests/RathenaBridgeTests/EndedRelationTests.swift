@@ -75,10 +75,9 @@ import Wire
     #expect(!rig.upstream.contains(repeatedDivorce))
   }
 
-  @Test(arguments: 0...2, [true, false])
-  func aRemovalDuringACrossingReachesTheNextExtensionOnce(moment: Int, hasRelay: Bool) {
+  @Test(arguments: 0...2)
+  func aRemovalDuringACrossingReachesTheNextExtensionOnce(moment: Int) {
     var rig = stage()
-    rig.handle(.streamExtended(StreamID(1), isLogged: true, hasRelay: hasRelay))
     rig.send(crossing)
     if moment == 0 { rig.send(removal) }
     rig.follow(player, from: 2, to: 1)
@@ -90,8 +89,7 @@ import Wire
     let target: [UInt8] = written(4) { $0.u32(player.character) }
     var notice = RelayMessage(topic: RelayTopic.friendRemoval.rawValue, .character, target: target)
     (notice.actor, notice.account) = (other.character, other.account)
-    let expected: [StreamID: [RelayMessage]] = hasRelay ? [StreamID(1): [notice]] : [:]
-    #expect(rig.relays == expected)
+    #expect(rig.relays == [StreamID(1): [notice]])
   }
 
   @Test(arguments: [true, false]) func anEndingOutlastsAPauseIfItIsStored(isStored: Bool) throws {
@@ -112,10 +110,10 @@ import Wire
   }
 
   /// The bridge crashes after the divorce, and the host hands the final save with the marriage to the next one.
-  @Test(arguments: [nil, LinkRevision.version030, .current], [true, false])
-  func theNextBridgeRepeatsADivorceAfterTheResentSave(otherBridge: LinkRevision?, hasRow: Bool) {
+  @Test(arguments: [true, false], [true, false])
+  func theNextBridgeRepeatsADivorceAfterTheResentSave(hasOtherBridge: Bool, hasRow: Bool) {
     let save: [UInt8] = Made.save(player, final: true)
-    var rig = BridgeRig { if let otherBridge { $0.admit(3, .bridge, class: 0, revision: otherBridge) } }
+    var rig = BridgeRig { if hasOtherBridge { $0.admit(3, .bridge, class: 0) } }
     rig.startMapServer()
     rig.enter(player, group: 0)
     rig.up(save)
@@ -142,7 +140,7 @@ import Wire
     }
     let written = sent.ranges(of: save).last
     let repeated = sent.ranges(of: repeatedDivorce).last
-    #expect(written != nil && (repeated != nil) == (otherBridge != .version030))
+    #expect(written != nil && repeated != nil)
     #expect(repeated?.lowerBound ?? .max > written?.lowerBound ?? 0)
   }
 

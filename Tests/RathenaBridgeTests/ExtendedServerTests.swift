@@ -27,11 +27,11 @@ import Wire
     return rig
   }
 
-  private func failOver(_ rig: inout Rig, hasExtension: Bool = true) {
+  private func failOver(_ rig: inout Rig) {
     let stream = StreamID(9)
     rig.handle(.owner(second.shard, second))
     rig.handle(.streamOpened(stream, second, process: ProcessNumber(1), door: Made.door(9)))
-    if hasExtension { rig.handle(.streamExtended(stream, isLogged: true)) }
+    rig.handle(.streamExtended(stream, isLogged: true))
     rig.up(stream, second, Made.login(LinkAddress(ipv4: 0x7f00_0001, port: 17_009)))
     rig.up(stream, second, Made.mapList(Rig.shardMaps(1)))
   }

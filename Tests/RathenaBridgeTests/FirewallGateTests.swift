@@ -16,7 +16,7 @@ struct FirewallGateTests {
   private func stage() -> Rig {
     var (rig, settings) = (Rig.stage(serving: 2), FirewallSettings())
     (settings.hardResponse, settings.hardLimits) = (.quarantine, [.zeny: 1_000])
-    rig.handle(.host(reign.host, HostTrust(trustClass: 1)))
+    rig.handle(.host(reign.host, trustClass: 1))
     rig.handle(.firewall(.settings(settings)))
     return rig
   }

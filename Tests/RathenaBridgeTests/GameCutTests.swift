@@ -176,15 +176,6 @@ import Wire
     #expect(ready?.shards == [])
   }
 
-  @Test mutating func anOlderHostGetsNoMessageOfACut() {
-    rig = BridgeRig { $0.admit(2, .host, class: 0, revision: .version010) }
-    start()
-    beginAndAwaitTheOrder()
-    confirm()
-    rig.handle(.endCut(7))
-    #expect(outcome == .success([]) && rig.effects.takeToHosts().isEmpty)
-  }
-
   @Test mutating func aCallerThatNeverEndsTheCutHoldsTheHostsForLessThanTheirOwnLimit() {
     makeReady()
     wait(milliseconds: CutLimits.bridge / 1_000_000 - 300)

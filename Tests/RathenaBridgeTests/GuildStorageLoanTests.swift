@@ -31,7 +31,7 @@ private struct Stage {
   var rig: Rig = Rig.trustStage()
 
   init() {
-    for number in UInt64(1)...3 { rig.handle(.streamExtended(StreamID(number), isLogged: true, hasRelay: true)) }
+    for number in UInt64(1)...3 { rig.handle(.streamExtended(StreamID(number), isLogged: true)) }
     rig.login(.visitor, at: 2)
     rig.login(.other, at: 3)
     rig.down(Person.visitor.guild(with: [.other, .victim]))

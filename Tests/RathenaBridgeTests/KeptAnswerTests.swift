@@ -14,7 +14,7 @@ import Wire
   /// The player is on the volunteer's shard 2.
   private func stage(isReplicated: Bool = false) -> Rig {
     var rig = Rig.trustStage { $0.isDatabaseReplicated = isReplicated }
-    for number in UInt64(1)...3 { rig.handle(.streamExtended(StreamID(number), isLogged: true, hasRelay: true)) }
+    for number in UInt64(1)...3 { rig.handle(.streamExtended(StreamID(number), isLogged: true)) }
     rig.login(player)
     rig.forget()
     return rig

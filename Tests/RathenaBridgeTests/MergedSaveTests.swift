@@ -17,7 +17,7 @@ private let cid: PlayerKey = Made.player(3)
   private var sequence: UInt64 = 5
 
   init() {
-    rig.handle(.streamExtended(StreamID(1), isLogged: true, allowsMerging: true))
+    rig.handle(.streamExtended(StreamID(1), isLogged: true))
     rig.handle(.door(Made.doorID(1), .holds(Made.doorPlayer(1))))
     for player in [ann, bob, cid] { rig.enter(player, at: 1) }
     rig.forget()
@@ -127,7 +127,7 @@ private let cid: PlayerKey = Made.player(3)
     let causes: [MultiplexerInput] = [
       .gone(reign), .ending(reign), .streamClosed(StreamID(1)), .stopMerging,
       .owner(reign.shard, Made.reign(1, host: 5, epoch: 2)),
-      .streamExtended(StreamID(1), isLogged: false, allowsMerging: true),
+      .streamExtended(StreamID(1), isLogged: false),
     ]
     up(checkpoint(ann, 1))
     rig.handle(causes[cause])
@@ -209,14 +209,14 @@ private let cid: PlayerKey = Made.player(3)
     #expect(acknowledged == sequence)
   }
 
-  @Test(arguments: [(LinkRevision.current, true, true), (.version010, true, false), (.current, false, false)])
-  func onlyACurrentHostWithTheExtensionIsMerged(revision: LinkRevision, hasExtension: Bool, isMerged: Bool) {
-    var rig = BridgeRig { $0.admit(2, .host, class: 0, revision: revision) }
+  @Test(arguments: [true, false])
+  func onlyLoggedSavesAreMerged(isLogged: Bool) {
+    var rig = BridgeRig()
     rig.startMapServer()
-    if hasExtension { rig.receive(.extended(stream: 1, isLogged: true)) }
+    rig.receive(.extended(stream: 1, isLogged: isLogged))
     rig.enter(ann, group: 0)
     let before = rig.bridge.multiplexer.counters.passedUp
     rig.up(Made.save(ann))
-    #expect((rig.bridge.multiplexer.counters.passedUp == before) == isMerged)
+    #expect((rig.bridge.multiplexer.counters.passedUp == before) == isLogged)
   }
 }

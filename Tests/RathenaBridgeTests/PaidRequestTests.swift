@@ -47,7 +47,7 @@ import Wire
   /// The player is on shard 2, and has paid if there is a command.
   private func stage(asking command: UInt16? = nil) -> Rig {
     var rig = Rig.stage(serving: 2)
-    rig.handle(.streamExtended(StreamID(2), isLogged: true, hasRelay: true))
+    rig.handle(.streamExtended(StreamID(2), isLogged: true))
     rig.login(player)
     rig.forget()
     if let command {

@@ -107,10 +107,10 @@ struct PandasLinkTests {
   }
 
   @Test func framesWrittenTogetherAreConvertedEach() {
-    let (saved, void) = (GuildStorageFrames.saved(7), GuildStorageFrames.void(7, size: 100))
-    let native = (saved + void).withUnsafeBytes { Self.dialect.storage.written($0, table: .toMapServer) }
-    #expect(native == saved + Self.wide(void, start: 13))
-    #expect(void.withUnsafeBytes { LinkDialect.stock.storage.written($0, table: .toMapServer) } == nil)
+    let (saved, load) = (GuildStorageFrames.saved(7), Made.frame(Command.guildStorage, size: 113, [8: 7]))
+    let native = (saved + load).withUnsafeBytes { Self.dialect.storage.written($0, table: .toMapServer) }
+    #expect(native == saved + Self.wide(load, start: 13))
+    #expect(load.withUnsafeBytes { LinkDialect.stock.storage.written($0, table: .toMapServer) } == nil)
   }
 
   @Test func aDeviceThatTheSourcesDidNotShowIsFoundByTheCharactersSize() throws {

@@ -107,7 +107,7 @@ extension Rig {
     var rig = try Rig.permitStage()
     for key in [".nScout\t.fee", ".nBank\t.guests"] { rig.relay(write(key)) }
     rig.start(1, stream: StreamID(9), epoch: 2)
-    rig.handle(.streamExtended(StreamID(9), isLogged: true, hasRelay: true))
+    rig.handle(.streamExtended(StreamID(9), isLogged: true))
     let bodies = rig.relays[StreamID(9)]?.filter { $0.route == .variable }.map(\.body)
     #expect(bodies == [write("", scripts: 2).body, write("").body])
   }

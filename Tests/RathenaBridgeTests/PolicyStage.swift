@@ -112,8 +112,8 @@ extension Rig {
     class trustClass: UInt8 = 1, ownersClass: UInt8 = 1, _ change: (inout MultiplexerSettings) -> Void = { _ in }
   ) -> Rig {
     var rig = Rig.stage(serving: 0, change)
-    rig.handle(.host(HostID(rawValue: 2), HostTrust(trustClass: trustClass)))
-    rig.handle(.host(HostID(rawValue: 3), HostTrust(trustClass: 1)))
+    rig.handle(.host(HostID(rawValue: 2), trustClass: trustClass))
+    rig.handle(.host(HostID(rawValue: 3), trustClass: 1))
     let castles: [UInt16: LinkMapName] = [11: Made.map("in2"), 12: Made.map("in1")]
     rig.handle(
       .worldRules(WorldRules(ownersTrustClass: ownersClass, castles: castles, bonusScripts: [Array("heal 1,0;".utf8)])))

@@ -123,7 +123,7 @@ import Wire
     }
     for frame in visitor.possessions { rig.down(frame) }
     rig.down(Made.frame(0x3834, [2: visitor.things, 6: visitor.account + 100, 10: visitor.character + 100]))
-    if sample.command == 0x3019 { rig.send(Made.frame(0x3018, [2: visitor.account, 6: visitor.things])) }
+    if sample.command == 0x3019 { rig.handle(.inherit(.guildStorage(visitor.things, Rig.reign(2).shard))) }
     let commands: [(TypedCommand, String)] = [
       (.ban, "1d Otto"), (.banCharacter, "1d Otto"), (.unbanCharacter, "Otto"), (.accountInfo, "Otto"),
       (.partyShareLevel, "5"), (.changeEmail, "a b"),
@@ -141,7 +141,7 @@ import Wire
     var rig = stage(class: 0, for: sample)
     #expect(rig.send(sample.make(.visitor)) == .passed)
     rig = stage(class: 0, for: sample)
-    let isFenced = FrameCatalogue.request(sample.command)?.subject.place == .here || sample.command == 0x3018
+    let isFenced = FrameCatalogue.request(sample.command)?.subject.place == .here
     #expect(rig.send(sample.make(.victim)) == (isFenced ? .refused(.notHere) : .passed))
   }
 

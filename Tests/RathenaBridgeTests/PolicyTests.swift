@@ -92,11 +92,10 @@ extension [UInt8] {
     #expect(rig.settle(request) == .denied(.notRequested))
   }
 
-  @Test(arguments: [true, false]) func aDoorThatCannotReportDoesNotBlockThePlayer(isOldRelease: Bool) {
+  @Test func aDoorThatCannotReportDoesNotBlockThePlayer() {
     var rig = Rig.trustStage()
-    rig.handle(.host(visitor.door.host, HostTrust(trustClass: 0, reportsIntents: !isOldRelease)))
     rig.login(visitor)
-    if !isOldRelease { rig.report(.unreadable, of: visitor) }
+    rig.report(.unreadable, of: visitor)
     #expect(rig.send(Made.frame(0x2b02, [2: visitor.account])) == .passed)
     rig.logout(visitor)
     #expect(rig.send(shop) == .passed)
@@ -169,7 +168,7 @@ extension [UInt8] {
   private func handIn(_ save: [UInt8], after earlier: Rig, class trustClass: UInt8 = 1) -> Rig {
     var rig = Rig.stage(serving: 0)
     rig.ownersCatchUp = false
-    rig.handle(.host(HostID(rawValue: 3), HostTrust(trustClass: trustClass)))
+    rig.handle(.host(HostID(rawValue: 3), trustClass: trustClass))
     for record in earlier.accounts.values { rig.handle(.inherit(.account(record.player.account, record))) }
     rig.handle(.owner(Rig.reign(2).shard, Made.reign(2, host: 3, epoch: 2)))
     rig.passGrace()

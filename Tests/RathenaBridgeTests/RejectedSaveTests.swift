@@ -317,7 +317,7 @@ extension Rig {
     let wish = StorageMessage(.open, guild: guild).relayed
     let answer = Made.frame(Command.guildStorage, size: 13 + content.count, [8: guild])
     var rig = stage()
-    rig.handle(.streamExtended(StreamID(2), isLogged: true, hasRelay: true))
+    rig.handle(.streamExtended(StreamID(2), isLogged: true))
     rig.send(GuildStorageFrames.save(guild, content))
     rig.send(GuildStorageFrames.closed(guild))
     if isReported { rig.work { _ in trigger } }
@@ -350,18 +350,18 @@ extension Rig {
     #expect(rig.multiplexer.adjustedSaves.map(\.cause) == [cause])
   }
 
-  @Test func aSaveThatAnOutdatedLibraryHasRejectedIsWrittenAfterTheRestart() {
+  @Test func anAnswerWithoutATextCountsAsNoLibrary() {
     var rig = rejected(player.save(), for: SQLFailure(number: 1_264, table: "hotkey", message: "out of range"))
     var withoutText = SQLMarker(.after, .char, ticket: 0).answer(nil)
     withoutText[withoutText.count - 3] = 0
     rig.down(withoutText)
-    #expect(rig.multiplexer.outdatedServers == [.char] && rig.multiplexer.hasKeptSaves)
+    #expect(rig.multiplexer.unwatchedServers == [.char] && rig.multiplexer.hasKeptSaves)
     rig.handle(.upstreamClosed)
     rig.connect()
     rig.work()
     rig.tick()
     rig.work { _ in SQLFailure(number: 0, table: "hotkey", message: "out of range") }
-    #expect(rig.multiplexer.outdatedServers.isEmpty && !rig.multiplexer.hasKeptSaves)
+    #expect(rig.multiplexer.unwatchedServers.isEmpty && !rig.multiplexer.hasKeptSaves)
   }
 
   @Test func anotherPlayersBoundItemsDoNotWait() {
@@ -381,9 +381,8 @@ extension Rig {
     #expect(rig.work().isEmpty && rig.row(player.key) == nil && !rig.multiplexer.hasKeptSaves)
   }
 
-  @Test(arguments: [LinkRevision.version020, .version030])
-  func noAcknowledgementCoversARejectedSave(revision: LinkRevision) {
-    var rig = BridgeRig(checksSaves: true) { $0.admit(2, .host, class: 0, revision: revision) }
+  @Test func noAcknowledgementCoversARejectedSave() {
+    var rig = BridgeRig(checksSaves: true)
     rig.startMapServer()
     rig.up(Made.authRequest(player.key))
     rig.down(player.entry())
@@ -396,6 +395,6 @@ extension Rig {
         if case .taken(_, _, let targets)? = try? CharLinkMessage.FromBridge($0) { targets } else { nil }
       }
     }
-    #expect(exceptions == (revision == .version020 ? [] : [[SaveTarget(Command.saveCharacter, of: player.character)]]))
+    #expect(exceptions == [[SaveTarget(Command.saveCharacter, of: player.character)]])
   }
 }

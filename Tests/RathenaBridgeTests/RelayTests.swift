@@ -10,7 +10,7 @@ extension Rig {
   /// Shard 1 is of class 0; shards 2 and 3 are volunteers'.
   static func relayStage() -> Rig {
     var rig = Rig.trustStage()
-    for number in UInt64(1)...3 { rig.handle(.streamExtended(StreamID(number), isLogged: true, hasRelay: true)) }
+    for number in UInt64(1)...3 { rig.handle(.streamExtended(StreamID(number), isLogged: true)) }
     rig.forget()
     return rig
   }
@@ -26,7 +26,7 @@ extension Rig {
   /// Replaces the map-server of shard 3, and returns what the new one is told.
   fileprivate mutating func failOver() -> [RelayMessage] {
     start(3, stream: StreamID(9), epoch: 2)
-    handle(.streamExtended(StreamID(9), isLogged: true, hasRelay: true))
+    handle(.streamExtended(StreamID(9), isLogged: true))
     return relays[StreamID(9)] ?? []
   }
 

@@ -29,13 +29,14 @@ import Wire
   }
 
   /// It has no link yet, and the sender has crossed from shard 2 to shard 1.
-  private func nextBridge(mayCheckMail: Bool = true) -> Rig {
+  private func nextBridge(isOnlyBridge: Bool = true) -> Rig {
     var rig = Rig.stage(serving: 0)
     rig.handle(.upstreamClosed)
     rig.handle(.storedMail(nil))
+    rig.handle(.onlyBridge(isOnlyBridge))
     for shard in [Rig.reign(1), Rig.reign(2)] { rig.handle(.owner(shard.shard, shard)) }
     rig.handle(.restore([PresenceRow(player: player.key, reign: Rig.reign(1))]))
-    mail.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 50, mayCheckMail: mayCheckMail)) }
+    mail.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 50)) }
     return rig
   }
 
@@ -89,28 +90,21 @@ import Wire
   @Test(arguments: [0, 1]) func theNextBridgeCannotTellWhichShardARowIsFrom(rows: Int) {
     var rig = nextBridge()
     let reward: [UInt8] = rewards[0]
-    reward.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 51, mayCheckMail: true)) }
+    reward.withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(2), sequence: 51)) }
     expectRewards(rows: rows, repeated: rows == 0 ? [reward] : [], recorded: rows == 0 ? [] : [reward], &rig)
   }
 
-  @Test func theMailOfAnOlderHostIsOnlyRecorded() {
-    expectOutcome(of: .unreadable, nextBridge(mayCheckMail: false))
+  @Test func mailThatAnotherBridgeCouldDeliverIsOnlyRecorded() {
+    expectOutcome(of: .unreadable, nextBridge(isOnlyBridge: false))
   }
 
-  /// Host 2 hands in the mail of host 3, and the hello of one of them comes later.
-  @Test(arguments: [LinkRevision.version020, .version030], [2, 3] as [UInt64])
-  func theReleasesOfBothHostsCount(revision: LinkRevision, late: UInt64) {
+  @Test func aHostHandsInTheMailOfItsPredecessor() {
     var rig = BridgeRig { $0.admit(3, .host, class: 0) }
-    rig.mesh.admit(late, .host, class: 0, revision: .first)
     rig.handle(.storedMail([]))
     let earlier = Made.reign(2, host: 3, epoch: 0)
     let stored = mail.withUnsafeBytes { try? PackedFrame(Frame($0, table: .toCharServer)).bytes }
     stored?.withUnsafeBytes { rig.receive(.left(earlier, by: BridgeRig.reign.epoch, sequence: 1, $0)) }
-    rig.handle(.hostChanged(rig.mesh.admit(late, .host, class: 0, revision: revision)))
-    rig.mesh.now = Now(monotonic: rig.mesh.now.monotonic + Nanoseconds.seconds(5), wall: rig.mesh.now.wall)
-    rig.handle(.site(DoorSite()))
-    let counters = rig.bridge.multiplexer.counters
-    #expect((revision == .version030 ? counters.leftSavesPassed : counters.leftSavesRefused) == 1)
+    #expect(rig.bridge.multiplexer.counters.leftSavesPassed == 1)
   }
 
   @Test func aRefundThatNobodyCanReceiveIsRecorded() {

@@ -37,7 +37,7 @@ import Wire
     }
     var next = Rig.stage(serving: 0, change)
     for number: UInt64 in 1...2 {
-      if volunteers { next.handle(.host(HostID(rawValue: number), HostTrust(trustClass: 1))) }
+      if volunteers { next.handle(.host(HostID(rawValue: number), trustClass: 1)) }
       next.handle(.owner(Rig.reign(number).shard, Rig.reign(number)))
     }
     for record in rig.accounts.values { next.handle(.inherit(.account(record.player.account, record))) }
@@ -212,7 +212,7 @@ import Wire
     let successor = Made.reign(1, host: 9, epoch: 2)
     let login = KnownLogin(player: Made.doorPlayer(1), loginID2: 88, sex: 1, clientAddress: 0, group: 0, savePoint: nil)
     rig.ownersCatchUp = false
-    rig.handle(.host(successor.host, HostTrust(trustClass: 1)))
+    rig.handle(.host(successor.host, trustClass: 1))
     rig.handle(.owner(successor.shard, successor))
     rig.handle(.restoreLogins(isAtDoor ? [login] : []))
     rig.handle(.restore([]))
@@ -306,7 +306,7 @@ import Wire
     var rig = Rig.stage(serving: 1)
     rig.enter(player, at: 1)
     rig.ownersCatchUp = false
-    if obstacle == .ownersClass { rig.handle(.host(HostID(rawValue: 2), HostTrust(trustClass: 2))) }
+    if obstacle == .ownersClass { rig.handle(.host(HostID(rawValue: 2), trustClass: 2)) }
     for epoch: UInt64 in 2...(obstacle == .forgottenReign ? 40 : 2) {
       rig.handle(.owner(Rig.reign(1).shard, Made.reign(1, host: epoch, epoch: epoch)))
     }
@@ -547,8 +547,8 @@ import Wire
   @Test func aGuildStorageWaitsUntilItsLoanIsStored() {
     var rig = uncommittedEntry()
     rig.commit()
-    rig.up(GuildStorageFrames.ask(5, for: player.account))
-    rig.down(GuildStorageFrames.void(5, size: 80, openedBy: player.account))
+    rig.receive(.relay(stream: 1, StorageMessage(.open, guild: 5).relayed))
+    rig.down(Made.frame(Command.guildStorage, size: 93, [8: 5]))
     #expect(!commands(&rig).contains(Command.guildStorage))
     rig.commit()
     #expect(commands(&rig) == [Command.guildStorage])

@@ -35,7 +35,7 @@ private struct Game {
   mutating func load() throws -> (values: [String: [UInt8]], largestAnswer: Int) {
     streams += 1
     rig.start(3, stream: StreamID(streams), epoch: streams)
-    rig.handle(.streamExtended(StreamID(streams), isLogged: true, hasRelay: true))
+    rig.handle(.streamExtended(StreamID(streams), isLogged: true))
     var (values, largest) = ([String: [UInt8]](), 0)
     func add(_ key: some Collection<UInt8>, _ value: [UInt8]) {
       #expect(values.updateValue(value, forKey: String(decoding: key, as: UTF8.self)) == nil)

@@ -12,7 +12,7 @@ import Wire
   private var rig: Rig = Rig.stage(serving: 2)
 
   init() {
-    rig.handle(.streamExtended(StreamID(1), isLogged: true, allowsMerging: true))
+    rig.handle(.streamExtended(StreamID(1), isLogged: true))
     for player in crowd { rig.enter(player, at: 1) }
     rig.forget()
     save(1)

@@ -240,7 +240,7 @@ struct BlockTests {
     var rig = flooded(doorClass: doorClass)
     var (mesh, effects) = (rig.mesh, RathenaEffects())
     mesh.admit(3, .door, class: 0)
-    mesh.admit(4, .door, class: 0, revision: .first)
+    mesh.unlinked = [mesh.admit(4, .door, class: 0)]
     rig.ledger.distribute(mesh, &effects)
     #expect(effects.toHosts.map(\.host.rawValue) == [3])
     let lists = effects.takeToHosts().compactMap { bytes in

@@ -17,10 +17,9 @@ private struct DoorRig {
   var door: Door = Door()
   var effects: RathenaEffects = RathenaEffects()
 
-  init(readsIntents: Bool = true, packets: FrameTable? = FrameTable.client(date: 2021_11_03)) {
+  init(packets: FrameTable? = FrameTable.client(date: 2021_11_03)) {
     door.settings.playerLimit = 1
     door.settings.packets = packets.map { ($0, $0) }
-    handle(.bridgeUnderstands(readsIntents ? .trust : .first))
     handle(.bridgeOpened)
     handle(.player(DoorRig.client, from: nil))
     client(MapDoorRig.first)
@@ -123,14 +122,6 @@ private struct DoorRig {
     #expect(opaque.takeIntents() == [.unreadable])
   }
 
-  @Test func intentsWaitForABridgeThatReadsThem() {
-    var rig = DoorRig(readsIntents: false)
-    rig.client(characterSelect + unknownPacket)
-    #expect(rig.takeIntents() == [])
-    for _ in 1...2 { rig.handle(.bridgeUnderstands(.trust)) }
-    #expect(rig.takeIntents() == [.unreadable])
-  }
-
   @Test func onlyTheChosenHostAnswersOnAStream() {
     var rig = DoorRig()
     for (host, writes) in [(HostID(rawValue: 3), 0), (DoorRig.owner, 1)] {
@@ -142,12 +133,10 @@ private struct DoorRig {
 }
 
 @Suite struct PlayerAddressTests {
-  @Test(
-    arguments: [(0, LinkRevision.current, true), (1, .current, false), (0, .trust, false)]
-      as [(UInt8, LinkRevision, Bool)])
-  func onlyATrustedHostThatUnderstandsItIsToldTheAddress(trustClass: UInt8, revision: LinkRevision, isTold: Bool) {
+  @Test(arguments: [(0, true), (1, false)] as [(UInt8, Bool)])
+  func onlyATrustedHostIsToldTheAddress(trustClass: UInt8, isTold: Bool) {
     var (mesh, door, effects) = (FakeMesh(), Door(), RathenaEffects())
-    mesh.admit(2, .host, class: trustClass, revision: revision)
+    mesh.admit(2, .host, class: trustClass)
     door.settings.playerLimit = 1
     door.handle(.player(DoorRig.client, from: nil, address: 0xc633_6407), in: mesh, into: &effects)
     _ = MapDoorRig.first.withUnsafeBytes { door.handle(.received($0), on: DoorRig.client, in: mesh, into: &effects) }
@@ -162,27 +151,26 @@ private struct DoorRig {
 }
 
 @Suite struct DoorOfferTests {
-  @Test func onlyACurrentBridgeHearsThatTheDoorIsBusy() {
+  @Test func theBridgeHearsThatTheDoorIsBusy() {
     var (mesh, offers, effects, site) = (FakeMesh(), DoorOffers(), RathenaEffects(), DoorSite())
     mesh.admit(2, .bridge, class: 0)
-    mesh.admit(3, .bridge, class: 0, revision: .version020)
     site.uplink = 10_000_000
     for megabytes: UInt64 in [0, 5, 12] {
       offers.publish(site, bytesSent: megabytes * 1_000_000, in: mesh, into: &effects)
       mesh.now.monotonic += Nanoseconds.seconds(8)
     }
-    let expected = [false, nil, true].map { (isBusy: Bool?) in
+    let expected = [false, true].map { isBusy in
       var offer = DoorOffer()
-      offer.upload = isBusy.map { DoorOffer.Upload(megabits: 10, isBusy: $0) }
+      offer.upload = DoorOffer.Upload(megabits: 10, isBusy: isBusy)
       return CharLinkMessage.FromHost.offer(offer).encoded()
     }
     #expect(effects.takeToHosts() == expected)
   }
 
-  @Test func eachBridgeThatReadsOffersGetsEachChangeOnce() {
+  @Test func eachLinkedBridgeGetsEachChangeOnce() {
     var (mesh, offers, effects) = (FakeMesh(), DoorOffers(), RathenaEffects())
     let bridge = mesh.admit(2, .bridge, class: 0)
-    mesh.admit(3, .bridge, class: 0, revision: .first)
+    mesh.unlinked = [mesh.admit(3, .bridge, class: 0)]
     let (behindBridge, elsewhere) = (LinkAddress(ipv4: 0x0a00_0002, port: 7_001), LinkAddress.virtual)
     offers.check([behindBridge, elsewhere], for: bridge, in: mesh)
     #expect(offers.addressesToProbe == [behindBridge])

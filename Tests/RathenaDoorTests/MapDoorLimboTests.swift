@@ -156,10 +156,10 @@ struct MapDoorLimboTests {
     }
   }
 
-  @Test("a planned move closes the side of the map-server; who fights is left there until he has been quiet")
+  @Test("a change of doors closes the side of the map-server; who fights is left there until he has been quiet")
   func moves() {
     var rig = MapDoorRig.playing()
-    rig.handle(.move(atOnce: false))
+    rig.handle(.verdict(.leave(atOnce: false)))
     #expect(rig.serverCloses == 1 && rig.reports == [Rig.question(.moved)] && rig.toClient.isEmpty)
     let struck = [UInt8](hex: "c808 01000000 80841e00") + [UInt8](repeating: 0, count: 24)
     let strikes = [UInt8](hex: "de01 0500 80841e00") + [UInt8](repeating: 0, count: 25)
@@ -167,7 +167,7 @@ struct MapDoorLimboTests {
       rig = MapDoorRig.playing()
       rig.server(packet)
       rig.pass(Nanoseconds.seconds(4))
-      rig.handle(.move(atOnce: false))
+      rig.handle(.verdict(.leave(atOnce: false)))
       #expect(rig.serverCloses == 0 && rig.events == [.movePostponed])
       rig.pass(Nanoseconds.seconds(5))
       #expect(rig.serverCloses == 0)
@@ -177,7 +177,7 @@ struct MapDoorLimboTests {
     // Not for ever.
     rig = MapDoorRig.playing()
     rig.client("3804 0500 0100 01020304")
-    rig.handle(.move(atOnce: false))
+    rig.handle(.verdict(.leave(atOnce: false)))
     for second in 1...30 {
       #expect(rig.serverCloses == 0, "\(second)")
       rig.pass(Nanoseconds.seconds(1))
@@ -188,35 +188,19 @@ struct MapDoorLimboTests {
     // One who has left it already has nothing to leave.
     rig = MapDoorRig.playing()
     rig.handle(.serverClosed)
-    rig.handle(.move(atOnce: false))
+    rig.handle(.verdict(.leave(atOnce: false)))
     rig.reenter()
     #expect(rig.serverCloses == 0 && rig.reports == [Rig.question(.lost)])
-    // One who is just coming in goes when he is in.
-    rig = MapDoorRig()
-    rig.client(Rig.first)
-    rig.handle(.verdict(.route(Rig.reign, map: Made.map("prontera"))))
-    rig.handle(.serverOpened)
-    rig.handle(.move(atOnce: false))
-    #expect(rig.serverCloses == 0)
-    rig.server(Rig.accepted)
-    #expect(rig.toClient == Rig.accepted && rig.serverCloses == 1 && rig.reports.last == Rig.question(.moved))
   }
 
-  @Test("when a shard must go, nobody stays with the old map-server")
+  @Test("when a door must close, nobody waits for the end of a fight")
   func urgentMoves() {
     var rig = MapDoorRig.playing()
     rig.client("3804 0500 0100 01020304")
-    rig.handle(.move(atOnce: false))
+    rig.handle(.verdict(.leave(atOnce: false)))
     #expect(rig.serverCloses == 0)
-    rig.handle(.move(atOnce: true))
+    rig.handle(.verdict(.leave(atOnce: true)))
     #expect(rig.serverCloses == 1 && rig.reports == [Rig.question(.moved)])
-    // Who cannot be put onto another one is saved, and logs in again.
-    rig = MapDoorRig.playing()
-    rig.pass(Nanoseconds.seconds(60))
-    rig.handle(.move(atOnce: false))
-    #expect(rig.serverCloses == 0 && rig.end == nil)
-    rig.handle(.move(atOnce: true))
-    #expect(rig.serverCloses == 1 && rig.end == .serverLost)
   }
 
   @Test("the door answers ticks for a silent map-server, and leaves it after two minutes")

@@ -38,7 +38,7 @@ struct MapDoorRandomTests {
         case 9: rig.handle(.serverOpened)
         case 10:
           let others: [MapDoorInput] = [
-            .serverClosed, .move(atOnce: false), .move(atOnce: true), .bridgeOpened, .clientClosed,
+            .serverClosed, .verdict(.leave(atOnce: false)), .verdict(.leave(atOnce: true)), .bridgeOpened, .clientClosed,
           ]
           rig.handle(others[chance.happens(0.05) ? 4 : chance.below(4)])
         default: rig.pass(Nanoseconds.milliseconds(UInt64(chance.below(20_000))))

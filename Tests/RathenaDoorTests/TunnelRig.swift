@@ -70,7 +70,7 @@ struct TunnelRig {
       door.settings.secret = [UInt8](repeating: UInt8(host.rawValue), count: 32)
       doors[host] = door
       let spares = SpareDoors(key: TunnelRig.key, entries: entries)
-      for input in [DoorInput.bridgeUnderstands(.current), .bridgeOpened, .spares(spares)] { tell(host, input) }
+      for input in [DoorInput.bridgeOpened, .spares(spares)] { tell(host, input) }
     }
     let (shard, link) = (TunnelRig.reign.shard, PlainConnectionID(PlainConnectionID.acceptedBit | 1))
     for input in [

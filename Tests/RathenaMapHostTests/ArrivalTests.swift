@@ -112,12 +112,4 @@ struct ArrivalTests {
     for _ in 1...2 { rig.handle(.ping) }
     #expect(rig.toMapServer.count { $0 == Made.saveAnswer(player) } == 1)
   }
-
-  @Test("final saves that are cut off are told")
-  func cutOff() {
-    var rig = entered(steps: 5)
-    rig.up(Made.save(Made.player(2), final: true) + Made.save(player, final: true).dropLast())
-    rig.handle(.mapServerClosed)
-    #expect(rig.events == [.finalSavesCutOff(players: 1)])
-  }
 }

@@ -6,60 +6,25 @@ import Wire
 
 @testable import RathenaTestSupport
 
-/// A map-server behind its host, and a bridge that gives the storage whenever it is closed. Frames wait until they are carried.
-private struct Stage {
-  var host = HostLinkRig.serving()
-  var server = StockGuildStorage()
-  var savedItems: UInt32 = 0
-  var isGiven = false
+extension Made {
+  static let guild: UInt32 = 5
 
-  mutating func enter(_ player: UInt32) {
-    host.down(Made.authAccepted(Made.player(player)))
-    host.up(Made.askRegistry(Made.player(player)))
-    host.toBridge.removeLast()
-  }
-
-  mutating func carryDown() throws {
-    if !host.toMapServer.isEmpty { try server.read(host.toMapServer.removeFirst()) }
-  }
-
-  mutating func carryUp() throws {
-    if !server.said.isEmpty { host.up(server.said.removeFirst()) }
-    while !host.toBridge.isEmpty {
-      try host.toBridge.removeFirst().bytes.withUnsafeBytes { try hear(Frame($0, table: .toCharServer)) }
+  static func askGuildStorage(_ account: UInt32) -> [UInt8] {
+    written(10) {
+      $0.command(Command.askGuildStorage)
+      $0.u32(account)
+      $0.u32(guild)
     }
   }
 
-  private mutating func hear(_ frame: Frame) throws {
-    if frame.command == Command.saveGuildStorage {
-      try #require(isGiven, "saved after it was called closed")
-      savedItems = try frame.u32(at: 32)
-    }
-    guard frame.command == Command.askGuildStorage else { return }
-    let account = try frame.u32(at: 2)
-    if account == 0 {
-      let isUsable = server.opener.map(server.players.contains) ?? (server.copy?.hasCapacity == true)
-      try #require(!isUsable, "called closed while it can be used")
-    } else if !isGiven {
-      host.down(Made.guildStorage(account, items: savedItems))
-    }
-    isGiven = account != 0
+  /// Its last number stands for the items.
+  static func saveGuildStorage(_ account: UInt32, items: UInt32) -> [UInt8] {
+    numbers(Command.saveGuildStorage, account, guild, 0, 0, guild, 4, 600, items)
   }
 
-  mutating func carryAll() throws {
-    while !host.toMapServer.isEmpty || !server.said.isEmpty {
-      try carryDown()
-      try carryUp()
-    }
-  }
-
-  mutating func autosave(rounds: Int) throws {
-    for _ in 0..<rounds {
-      try carryAll()
-      for player in server.players.sorted() { server.save(player) }
-      host.handle(.ping)
-      try carryAll()
-    }
+  static func guildStorage(_ account: UInt32, items: UInt32) -> [UInt8] {
+    let save = saveGuildStorage(account, items: items)
+    return [UInt8](hex: "1838 2500") + Array(save[4..<12]) + [1] + Array(save[12...])
   }
 }
 
@@ -69,87 +34,6 @@ struct GuildStorageTests {
   private let two = StreamID(2)
   private let closed = Made.askGuildStorage(0)
   private let question = [UInt8](hex: "1938 00000000 05000000 00")
-
-  @Test("in any order of players and frames it is called closed only when it is", arguments: UInt64(1)...200)
-  func anyOrder(seed: UInt64) throws {
-    var chance = Chance(seed: seed)
-    var stage = Stage()
-    var (items, entered): (UInt32, UInt32) = (0, 0)
-    for _ in 0..<600 {
-      let player = stage.server.players.sorted().randomElement(using: &chance) ?? 0
-      switch Int.random(in: 0..<32, using: &chance) {
-      case 0...1 where stage.server.players.count < 3:
-        entered += 1
-        stage.enter(entered)
-      case 2: stage.server.leave(player, byTeleport: Bool.random(using: &chance))
-      case 3...5: stage.server.open(player)
-      case 6...7: stage.server.close()
-      case 8...9: stage.server.save(player)
-      case 10: if stage.server.putIn() { items += 1 }
-      case 11...20: try stage.carryDown()
-      default: try stage.carryUp()
-      }
-    }
-    try stage.carryAll()
-    stage.server.close()
-    try stage.autosave(rounds: 2)
-    #expect(!stage.isGiven && stage.savedItems == items)
-    #expect(stage.server.opener == nil && stage.server.copy?.hasCapacity != true)
-  }
-
-  @Test("a map-server that would not ask for it again keeps it", arguments: [true, false])
-  func builds(checksCapacity: Bool) throws {
-    var stage = Stage()
-    stage.server.checksCapacity = checksCapacity
-    stage.enter(1)
-    for _ in 0..<2 {
-      try stage.carryAll()
-      stage.server.open(1)
-      try stage.autosave(rounds: 3)
-      #expect(stage.server.opener == 1 && stage.isGiven)
-      stage.server.close()
-      try stage.autosave(rounds: 1)
-      #expect(stage.isGiven == !checksCapacity)
-    }
-  }
-
-  @Test("somebody whom the map-server never took in does not keep it locked")
-  func ghost() throws {
-    var stage = Stage()
-    for player: UInt32 in 1...2 { stage.enter(player) }
-    try stage.carryAll()
-    stage.server.players = [1]
-    stage.server.open(1)
-    try stage.carryAll()
-    stage.server.close()
-    try stage.autosave(rounds: 1)
-    #expect(stage.isGiven)
-    stage.server.said += Array(repeating: [UInt8](hex: "fe2a 0100"), count: 3)
-    try stage.carryAll()
-    #expect(!stage.isGiven)
-  }
-
-  @Test("neither a question for it nor a new link of the map-server frees one that is open")
-  func staysOpen() throws {
-    var stage = Stage()
-    stage.enter(1)
-    try stage.carryAll()
-    stage.server.open(1)
-    try stage.carryAll()
-    stage.server.said.append(Made.askGuildStorage(Made.player(2).account))
-    try stage.autosave(rounds: 2)
-    let before = stage.host.link.guildStorages
-    stage.host = HostLinkRig.serving()
-    stage.host.link.inherit(before)
-    stage.host.handle(.ping)
-    try stage.carryAll()
-    stage.server.said.append(Made.users([Made.player(1)]))
-    try stage.autosave(rounds: 2)
-    #expect(stage.isGiven)
-    stage.server.close()
-    try stage.autosave(rounds: 1)
-    #expect(!stage.isGiven)
-  }
 
   @Test("a host answers a new bridge behind the saves that it has kept", arguments: [true, false])
   func answer(isOpen: Bool) {
@@ -164,18 +48,7 @@ struct GuildStorageTests {
     #expect(host.toBridge.map(\.bytes) == (isOpen ? [] : [closed]) + [Made.users([])])
   }
 
-  /// 46,224 bytes is upstream's `s_storage`.
-  @Test("each write fits into a message to the extension", arguments: [46_224, GuildStorageFrames.sizes.upperBound])
-  func writesFit(size: Int) {
-    var host = HostLinkRig.serving()
-    let content = [UInt8](repeating: 0, count: size)
-    host.down(GuildStorageFrames.changed(Made.guild, content, openedBy: Made.player(1).account))
-    for _ in 0..<6 { host.up([UInt8](hex: "232b")) }
-    #expect(host.toMapServer.contains { $0.command == Command.boundItems }, "it was opened and released")
-    #expect(host.toMapServer.allSatisfy { $0.count <= ExtensionMessage.payloadLimit })
-  }
-
-  /// With an extension that has announced that it borrows storages, and has got one.
+  /// A host whose map-server has borrowed the storage.
   private func borrower() -> HostLinkRig {
     var host = HostLinkRig.serving()
     let load = Made.guildStorage(Made.player(1).account, items: 0)
@@ -186,7 +59,7 @@ struct GuildStorageTests {
     return host
   }
 
-  @Test("an extension that borrows it gets no copies of the host's making, and returns it itself")
+  @Test("the host confirms a return")
   func loan() {
     var host = borrower()
     let save = Made.saveGuildStorage(0, items: 1)
@@ -197,7 +70,7 @@ struct GuildStorageTests {
   @Test("a new bridge hears that a borrowed one is closed only when it has been returned", arguments: [true, false])
   func loanAndNewBridge(isReturned: Bool) {
     var host = HostLinkRig.serving()
-    host.link.inherit(borrower().link.guildStorages)
+    host.link.succeed(borrower().link)
     host.answers = false
     host.handle(.bridgeOpened)
     if isReturned { host.up(closed) }
@@ -234,10 +107,16 @@ struct GuildStorageTests {
     return rig
   }
 
+  private func ask(_ rig: inout Rig, _ number: UInt32) {
+    var message = StorageMessage(.open, guild: Made.guild).relayed
+    message.actor = Made.player(number).character
+    rig.handle(.relay(message, StreamID(UInt64(number))))
+  }
+
   /// Whether the player of this shard gets it.
   private func opens(_ rig: inout Rig, _ number: UInt32) -> Bool {
     let (stream, account) = (StreamID(UInt64(number)), Made.player(number).account)
-    rig.up(stream, Rig.reign(UInt64(number)), Made.askGuildStorage(account))
+    ask(&rig, number)
     guard rig.takeUpstream().last == Made.askGuildStorage(account) else { return false }
     rig.down(Made.guildStorage(account, items: 0))
     return rig.takeDownstream(stream).last == Made.guildStorage(account, items: 0)
@@ -270,7 +149,7 @@ struct GuildStorageTests {
   @Test("it stays free when who asked is gone before the answer")
   func unanswered() {
     var rig = bridge()
-    rig.up(one, Rig.reign(1), Made.askGuildStorage(Made.player(1).account))
+    ask(&rig, 1)
     #expect(!opens(&rig, 2))
     rig.handle(.streamClosed(one))
     rig.down(Made.guildStorage(Made.player(1).account, items: 0))

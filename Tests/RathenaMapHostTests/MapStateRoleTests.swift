@@ -23,12 +23,12 @@ private struct HostRig {
 
   /// - Parameter inherited: the shard's state as an earlier owner has left it.
   init(
-    epoch: UInt64 = 1, inherited: WriteLog = WriteLog(), revision: LinkRevision = .current, first: [MapHostInput] = [],
+    epoch: UInt64 = 1, inherited: WriteLog = WriteLog(), first: [MapHostInput] = [],
     hasSynced: Bool = true
   ) {
     (self.epoch, log, host) = (Epoch(epoch), inherited, MapHost(host: mesh.ownHost))
     mesh.admit(1, .host, class: 0)
-    mesh.admit(2, [.bridge, .door], class: 0, revision: revision)
+    mesh.admit(2, [.bridge, .door], class: 0)
     mesh.members = [mesh.ownHost, HostRig.peer]
     mesh.stored = inherited.entries()
     for input in first + [.begin, .acting(HostRig.shard, self.epoch), .bridgeOpened(HostRig.peer)] { handle(input) }
@@ -62,8 +62,7 @@ private struct HostRig {
     process += 1
     effects.actions = []
     handle(.mapServer(link, HostRig.shard, ProcessNumber(process)))
-    var login = Made.login(.virtual)
-    login.replaceSubrange(ExtensionState.place, with: announcement)
+    let login = Made.hostLogin(announcing: announcement)
     for half in [login[..<52], login[52...]] { say(Array(half)) }
     if let author {
       var message = RelayMessage(.stateAuthor)
@@ -96,6 +95,10 @@ private struct HostRig {
     effects.actions.compactMap {
       if case .write(_, let message) = $0 { [UInt8](effects.bytes(of: message)) } else { nil }
     }
+  }
+
+  func hasWritten(_ frame: [UInt8]) -> Bool {
+    written.contains(frame.withUnsafeBytes { ExtensionMessage.link($0).encoded() })
   }
 
   mutating func end(hasCrashed: Bool) {
@@ -160,15 +163,15 @@ private struct HostRig {
     return bytes
   }
 
-  @Test(arguments: [0x3051, 0x3055, 0x3070, 0x307c, 0x3080, 0x3090] as [UInt16], [LinkRevision.version020, .current])
-  func aPaidRequestOutlivesItsHostUnlessThePeersAreOlder(command: UInt16, revision: LinkRevision) {
+  @Test(arguments: [0x3051, 0x3055, 0x3070, 0x307c, 0x3080, 0x3090] as [UInt16])
+  func aPaidRequestOutlivesItsHost(command: UInt16) {
     let request = paid(command)
-    var rig = HostRig(revision: revision)
+    var rig = HostRig()
     rig.start()
     rig.announce(command)
     rig.commit([request, buyer])
     var successor = HostRig(epoch: 2, inherited: rig.log)
-    #expect(successor.takeSent() == (revision == .current ? [request, buyer] : [buyer]))
+    #expect(successor.takeSent() == [request, buyer])
   }
 
   @Test func manyRecordsAreReplayedAndRestoredInSlices() {
@@ -218,19 +221,6 @@ private struct HostRig {
     var rig = HostRig()
     rig.mesh.members.append(HostID(rawValue: 3))
     rig.start()
-    rig.commit([mail, buyer])
-    var successor = HostRig(epoch: 2, inherited: rig.log)
-    #expect(successor.takeSent() == [mail, buyer])
-  }
-
-  @Test func aMailIsLoggedBeforeAReplicasNewLinkHasStatedItsRevision() {
-    let mail = paid(Command.sendMail, size: 1_032, [4: 1, 8 + 624: 77])
-    var rig = HostRig()
-    rig.mesh.members.append(HostID(rawValue: 3))
-    rig.mesh.admit(3, .host, class: 0)
-    rig.start()
-    rig.handle(.probe)
-    rig.mesh.admit(3, .host, class: 0, revision: .first)
     rig.commit([mail, buyer])
     var successor = HostRig(epoch: 2, inherited: rig.log)
     #expect(successor.takeSent() == [mail, buyer])
@@ -360,26 +350,16 @@ private struct HostRig {
     #expect(successor.start() == [boss])
   }
 
-  @Test func aStoppingHostKeepsTheLastSavesOfAPausedStockServer() {
-    var rig = HostRig()
-    rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place]))
-    rig.handle(.held(HostRig.shard))
-    rig.say(Made.save(Made.player(1), value: 8))
-    #expect(rig.host.links.outbox.count == 0)
-    rig.handle(.ending)
-    #expect(rig.host.links.outbox.count == 1)
-  }
-
-  @Test(.enabled(if: allocation_counter_works() == 1, "the sanitizer has malloc's place"), arguments: [true, false])
-  func theCostOfASaveDoesNotGrowWithThePlayers(hasExtension: Bool) {
+  @Test(.enabled(if: allocation_counter_works() == 1, "the sanitizer has malloc's place"))
+  func theCostOfASaveDoesNotGrowWithThePlayers() {
     func bytesAllocated(amongPlayers count: UInt32) -> UInt64 {
       var rig = HostRig()
-      if hasExtension { rig.start() } else { rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place])) }
+      rig.start()
       func save(_ number: UInt32, value: UInt32) -> UInt64 {
         let frame = Made.save(Made.player(number), value: value)
         (rig.log, rig.effects) = (WriteLog(), RathenaEffects())
         allocation_counter_start()
-        if hasExtension { rig.commit([frame]) } else { rig.say(frame) }
+        rig.commit([frame])
         rig.acknowledge()
         _ = allocation_counter_stop()
         #expect(!rig.log.writes.isEmpty)
@@ -392,20 +372,19 @@ private struct HostRig {
     #expect(bytesAllocated(amongPlayers: 1_000) < 2 * bytesAllocated(amongPlayers: 10))
   }
 
-  @Test(arguments: [LinkRevision.current, .version010])
-  func theOutboxKeepsOnlyTheNewestSaveOfAnExtension(revision: LinkRevision) {
+  @Test func theOutboxKeepsOnlyTheNewestSave() {
     var rig = HostRig()
     rig.start()
     for value: UInt32 in 100...107 { rig.commit([Made.save(Made.player(1), value: value, size: 8_856)]) }
     rig.acknowledge()
     #expect(rig.takeSent().count == 8)
     #expect(rig.host.links.outbox.count == 1)
-    var successor = HostRig(epoch: 2, inherited: rig.log, revision: revision)
+    var successor = HostRig(epoch: 2, inherited: rig.log)
     #expect(successor.takeSent() == [seller])
-    // An older bridge needs the trailing zeros.
-    successor = HostRig(epoch: 2, inherited: rig.log, revision: revision)
+    // It travels without its trailing zeros.
+    successor = HostRig(epoch: 2, inherited: rig.log)
     let size = successor.effects.takeToBridge().joined().count
-    #expect((size > seller.count) == (revision == .version010))
+    #expect(size < seller.count)
   }
 
   /// rAthena's frames have a 16-bit length, so no value of `MAX_STORAGE` or its relatives makes a larger one.
@@ -524,10 +503,10 @@ private struct HostRig {
     var log = WriteLog()
     func reopens(isPrivate: Bool) -> Bool {
       var rig = HostRig(inherited: log, first: isPrivate ? [.privateDatabase] : [])
-      rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place]))
-      rig.say(shop)
+      rig.start()
+      rig.commit([shop])
       log = rig.log
-      return !rig.written.contains(Made.authRefused(Made.player(1), loginID1: 0))
+      return !rig.hasWritten(Made.authRefused(Made.player(1), loginID1: 0))
     }
     let turns = [false, false, true, true, false, false]
     #expect(turns.map(reopens) == [true, true, false, true, false, true])
@@ -535,11 +514,11 @@ private struct HostRig {
 
   @Test func outdatedShopTablesDoNotKeepLaterBotsOut() {
     var rig = HostRig(first: [.privateDatabase])
-    rig.start(announcing: Array(Made.login(.virtual)[ExtensionState.place]))
+    rig.start()
     let refused = [Made.player(1), Made.player(2)].map { player in
       rig.handle(.probe)
-      rig.say([0x23, 0x2b] + Made.authRequest(player, loginID1: 0, autotrade: true))
-      return rig.written.contains(Made.authRefused(player, loginID1: 0))
+      rig.commit([[0x23, 0x2b], Made.authRequest(player, loginID1: 0, autotrade: true)])
+      return rig.hasWritten(Made.authRefused(player, loginID1: 0))
     }
     #expect(refused == [true, false])
   }
@@ -591,11 +570,12 @@ private struct HostRig {
     #expect(rig.takeRelayed().isEmpty && successor.takeRelayed().isEmpty)
   }
 
-  @Test func aQuestionIsAnsweredAtOnceIfTheBridgeHasNoRelay() throws {
+  @Test func aQuestionIsAnsweredAtOnceWithoutABridge() throws {
     var question = RelayMessage(topic: 66, .all, body: [1])
     question.request = 7
-    var rig = HostRig(revision: .first)
+    var rig = HostRig()
     rig.start()
+    rig.handle(.bridgeClosed(isLost: true))
     rig.commit(question)
     #expect(rig.written.last == ExtensionMessage.relay(try #require(question.receipt(receivers: 0))).encoded())
     rig.acknowledge()
@@ -620,22 +600,21 @@ private struct HostRig {
     #expect(rig.takeSent().isEmpty)
   }
 
-  @Test(arguments: [LinkRevision.first, .current])
-  func aSuccessorFindsAWholeBatchOrNothing(revision: LinkRevision) {
+  @Test func aSuccessorFindsAWholeBatchOrNothing() {
     let mail = [UInt8](hex: "4d30 0c00 81841e00 01020304")
-    var rig = HostRig(revision: revision)
+    var rig = HostRig()
     rig.start()
     rig.commit([], state)
     let before = rig.log.writes.count
     rig.commit([mail, seller, buyer], [record(.groundItem, "apple", nil)])
     #expect(
       rig.log.entries(SaveKey.prefix).isEmpty == false
-        && rig.log.entries(LoggedSaves.differencePrefix).isEmpty == (revision == .first))
+        && rig.log.entries(LoggedSaves.differencePrefix).isEmpty == false)
     for count in before...rig.log.writes.count {
       var successor = HostRig(epoch: 2, inherited: WriteLog(writes: Array(rig.log.writes.prefix(count))))
       let isWhole = count == rig.log.writes.count
       #expect(
-        successor.takeSent() == (isWhole ? (revision == .first ? [] : [mail]) + [seller, buyer] : []), "\(count) writes"
+        successor.takeSent() == (isWhole ? [mail, seller, buyer] : []), "\(count) writes"
       )
       #expect(successor.start() == (isWhole ? [state[0], state[2]] : state), "\(count) writes")
       successor.handle(.bridge(.taken(Made.reign(1, host: 1), sequence: 9)))
@@ -719,16 +698,18 @@ private struct HostRig {
   }
 
   @Test(arguments: [[0, 0, 0, 0], [0x4d, 0x58, 2, 0]] as [[UInt8]])
-  func aMapServerWithoutTheExtensionGetsStockFramesAndEndsTheState(announcement: [UInt8]) {
+  func aMapServerWithoutTheExtensionIsRefusedAndTheStateIsKept(announcement: [UInt8]) {
     var rig = HostRig()
     rig.start()
     rig.commit([], state)
     rig.end(hasCrashed: false)
     _ = rig.effects.takeToBridge()
     rig.start(announcing: announcement)
-    #expect(rig.written == [[UInt8](hex: "f92a 00"), Made.welcome] && rig.log.entries().isEmpty)
-    #expect(rig.events == (announcement[0] == 0 ? [] : [.versionMismatch(2)]) + [.discarded(records: 3)])
-    #expect(rig.effects.takeToBridge().contains { $0.suffix(60).elementsEqual(Made.login(.virtual)) })
+    let found: ExtensionState = announcement[0] == 0 ? .absent : .mismatch(version: 2)
+    #expect(rig.events == [.refused(found)] && rig.host.links.extensionState == found)
+    #expect(rig.effects.actions.contains { if case .close(rig.link) = $0 { true } else { false } })
+    #expect(!rig.effects.takeToBridge().contains { $0.suffix(60).starts(with: [0xf8, 0x2a]) })
+    #expect(rig.start() == state)
   }
 
   @Test(arguments: ["ff 00000000", "00 01010100", "01 02000000 0105", "04 01000000 00"])

@@ -6,7 +6,7 @@ import Wire
 
 @testable import RathenaTestSupport
 
-/// The owner of a shard with a stock map-server, which has asked the bridge to empty it for a move.
+/// The owner of a shard with a map-server, which has asked the bridge to empty it for a move.
 private struct MoveRig {
   static let shard: ShardID = ShardID(rawValue: 1)
   static let epoch: Epoch = Epoch(1)
@@ -35,7 +35,7 @@ private struct MoveRig {
 
   mutating func handle(_ input: MapHostInput) { host.handle(input, in: mesh, into: &effects) }
   mutating func charLink(_ input: SocketInput) { _ = host.handle(input, on: link, in: mesh, into: &effects) }
-  mutating func up(_ frame: [UInt8]) { frame.withUnsafeBytes { charLink(.received($0)) } }
+  mutating func up(_ frame: [UInt8]) { Made.batch(frame).withUnsafeBytes { charLink(.received($0)) } }
   mutating func down(_ frame: [UInt8]) { frame.withUnsafeBytes { handle(.bridge(.frame(stream: stream, $0))) } }
   mutating func reportEmpty() { handle(.bridge(.empty(MoveRig.shard, MoveRig.epoch))) }
   mutating func open(_ stream: UInt64) {
@@ -46,7 +46,7 @@ private struct MoveRig {
   mutating func logIn(_ process: ProcessNumber) {
     stream += 1
     handle(.mapServer(link, MoveRig.shard, process))
-    up(Made.login(.virtual))
+    Made.hostLogin().withUnsafeBytes { charLink(.received($0)) }
     down([UInt8](hex: "f92a 00"))
   }
 
@@ -77,17 +77,6 @@ private struct MoveRig {
     rig.handle(.stream(.leave(7), from: MoveRig.peer))
     rig.reportEmpty()
     #expect(rig.moves == (isCancelled ? [] : [MoveRig.move]))
-  }
-
-  @Test func theMoveWaitsForTheFinalSaveOfAPlayerWithoutAConnection() {
-    var rig = MoveRig()
-    let player = Made.player(1)
-    rig.admit(player)
-    rig.reportEmpty()
-    #expect(rig.moves.isEmpty)
-    rig.up(Made.save(player, final: true))
-    rig.reportEmpty()
-    #expect(rig.moves == [MoveRig.move])
   }
 
   @Test(arguments: [true, false])
@@ -136,8 +125,6 @@ private struct MoveRig {
     #expect(rig.moves.isEmpty)
     rig.logIn(ProcessNumber(1))
     rig.down(Made.welcome)
-    rig.reportEmpty()
-    #expect(rig.moves.isEmpty)
     rig.up(Made.save(player, final: true))
     rig.reportEmpty()
     #expect(rig.moves == [MoveRig.move])

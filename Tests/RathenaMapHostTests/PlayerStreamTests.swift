@@ -30,13 +30,14 @@ private struct StreamRig {
   init(doors: [UInt64], hasPlayLink: Bool = true) {
     self.hasPlayLink = hasPlayLink
     for door: UInt64 in 1...4 {
-      mesh.admit(door, .all, class: door == 4 ? 1 : 0, revision: door == 3 ? .version020 : .current)
+      mesh.admit(door, .all, class: door == 4 ? 1 : 0)
     }
     handle(.begin)
     handle(.clientPackets(FrameTable.client(date: 2021_11_03)))
     handle(.acting(Self.shard, Epoch(1)))
     handle(.bridgeOpened(HostID(rawValue: 2)))
     handle(.mapServer(Self.charLink, Self.shard, ProcessNumber(1)))
+    Made.hostLogin().withUnsafeBytes { socket(.received($0), on: Self.charLink) }
     for frame in [[UInt8](hex: "f92a 00"), Made.welcome] {
       frame.withUnsafeBytes { handle(.bridge(.frame(stream: 1, $0))) }
     }
@@ -75,7 +76,7 @@ private struct StreamRig {
 
   /// Answers all pings so far.
   mutating func answerPings() {
-    for _ in 0..<20 { [UInt8](hex: "232b").withUnsafeBytes { socket(.received($0), on: Self.charLink) } }
+    for _ in 0..<20 { Made.batch([0x23, 0x2b]).withUnsafeBytes { socket(.received($0), on: Self.charLink) } }
   }
 
   mutating func act(_ player: Int, _ packet: [UInt8] = tick) {
@@ -138,7 +139,7 @@ private struct StreamRig {
     case .some: break
     case nil:
       let isSound = decoders[door, default: BundleDecoder()].expand(message, deliver)
-      #expect(isSound && mesh.host(door).revision >= .version030)
+      #expect(isSound)
     }
   }
 }
@@ -183,7 +184,7 @@ private struct StreamRig {
     rig.answerPings()
     rig.setLink(to: 2, isFull: false)
     rig.wait(milliseconds: 60)
-    #expect(rig.ended.count == 4 && rig.forcedOut == [0, 1, 3] && rig.received.allSatisfy { $0 == Made.walk(1) })
+    #expect(rig.ended.count == 4 && rig.forcedOut.count == 4 && rig.received.allSatisfy { $0 == Made.walk(1) })
   }
 
   @Test(arguments: [true, false]) func aClosedSocketIsNotFinalWithoutALaterSignOfLife(isPaused: Bool) {

@@ -13,7 +13,7 @@ extension Node {
           delivery.bytes, from: delivery.from, at: delivery.endpoint, hasReachedUs: delivery.isPeersSession), now: now,
         into: &effects.membership)
     case .heartbeat:
-      beat(delivery, now: now, into: &effects)
+      if !refusedHosts.contains(delivery.from) { beat(delivery, now: now, into: &effects) }
     case .world:
       hearOfWorld(delivery.bytes, from: delivery.from, now: now, into: &effects)
     case .streamControl, .path, .time, .survey:
@@ -22,6 +22,7 @@ extension Node {
   }
 
   mutating func follow(_ event: ChannelEvent, now: Now, into effects: inout NodeEffects) {
+    guard !isRefused(event) else { return }
     if case .linkUp(let host) = event { membership.handle(.command(.linked(host)), now: now, into: &effects.membership) }
     if followForRathena(event, now: now, into: &effects) || followForShards(event, now: now, into: &effects) { return }
     switch event {
@@ -65,6 +66,7 @@ extension Node {
     default:
       break
     }
+    noteRelease(event, now: now, into: &effects)
     followForRathena(event, now: now, into: &effects)
     advise(of: event, now: now, into: &effects)
     noteStability(event, now: now, into: &effects)

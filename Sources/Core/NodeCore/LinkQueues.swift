@@ -2,7 +2,7 @@ import RathenaProtocol
 import SecureChannel
 import Wire
 
-/// The links as the rAthena roles use them: which hosts are linked, which messages each understands, and what waits for room.
+/// The links as the rAthena roles use them: which hosts are linked, and what waits for room.
 ///
 /// A link drops a frame for which it has no room, and neither a char-link nor a player stream may lose one.
 struct LinkQueues {
@@ -14,27 +14,19 @@ struct LinkQueues {
     let channel: LinkChannel
   }
 
-  private var revisions: [HostID: LinkRevision] = [:]
+  private var linked: Set<HostID> = []
   private var queues: [Key: MessageQueue] = [:]
 
-  var hosts: [HostID] { revisions.keys.sorted() }
+  var hosts: [HostID] { linked.sorted() }
 
-  /// Nil without a link.
-  func revision(of host: HostID) -> LinkRevision? { revisions[host] }
+  func isLinked(to host: HostID) -> Bool { linked.contains(host) }
   func isCongested(_ host: HostID) -> Bool { queues[Key(host: host, channel: .charLink)] != nil }
 
-  mutating func linkUp(_ host: HostID) { revisions[host] = .first }
+  mutating func linkUp(_ host: HostID) { linked.insert(host) }
 
   mutating func linkDown(_ host: HostID) {
-    revisions[host] = nil
+    linked.remove(host)
     for channel in [LinkChannel.charLink, .players] { queues[Key(host: host, channel: channel)] = nil }
-  }
-
-  /// Returns whether this is the first sign that the host understands more than the first release.
-  mutating func raise(_ host: HostID, to revision: LinkRevision) -> Bool {
-    guard let known = revisions[host], known < revision else { return false }
-    revisions[host] = revision
-    return known == .first
   }
 
   /// Sends one message behind those that wait. False when the queue is full.
@@ -43,7 +35,7 @@ struct LinkQueues {
     through link: inout some PeerChannel, now: Now, into effects: inout ChannelEffects
   ) -> Bool {
     // Roles repeat what matters when a link comes up.
-    guard revisions[host] != nil else { return true }
+    guard linked.contains(host) else { return true }
     let key = Key(host: host, channel: channel)
     if queues[key] == nil, offer(message, key, &link, now, &effects) { return true }
     let limit = channel == .charLink && isBridge ? LinkQueues.bridgeLimit : MessageQueue.usualLimit

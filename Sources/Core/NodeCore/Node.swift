@@ -20,6 +20,8 @@ package struct Node<Channel: PeerChannel> {
   let renewal: (any CertificateRenewal)?
   let hosts: (any CertifiedHosts)?
   var linkQueues: LinkQueues = LinkQueues()
+  /// Members of a release that this one does not speak to.
+  package internal(set) var refusedHosts: Set<HostID> = []
   var health: HealthExchange = HealthExchange()
   var waitingWrites: WaitingWrites = WaitingWrites()
   var isBridgeWaiting: Bool = false

@@ -29,7 +29,7 @@ extension Node {
     guard rathena.duties.isDoor || rathena.duties.runsMapServers else { return nil }
     var report = PlayReport(guests: rathena.unsortedGuests, links: rathena.links) { shards.acts(for: $0, at: now) }
     report.isDoor = rathena.duties.isDoor
-    report.lacksBridge = !rathena.isActive && rathena.bridge.flatMap { linkQueues.revision(of: $0) } == nil
+    report.lacksBridge = !rathena.isActive && rathena.bridge.map(linkQueues.isLinked) != true
     report.hasOtherTree = stewardship.hasOtherTree
     report.doorDistance = doorDistance
     for (shard, entry) in report.shards where entry.server == .standby {
@@ -66,7 +66,7 @@ extension Node {
 
   // MARK: The game's health
 
-  /// Nil without a game, and while the bridge is of an earlier release.
+  /// Nil without a game.
   package func gameHealth(now: Now) -> GameHealth? {
     guard let world = worlds.store.active?.world else { return health.recentReport(now: now) }
     // As long as a probe of the char-server may take.
@@ -85,22 +85,15 @@ extension Node {
         && (host == membership.host || status == .alive || status == .suspect || status == .dead)
     }
     evidence.pulses = health.recentPulses(now: now)
-    evidence.older = Set(linkQueues.hosts.filter { !understandsHealth($0) })
-    for host in evidence.older {
-      evidence.pulses[host] = stewardship.play.current(of: host, now: now).map(HostPulse.init)
-    }
     evidence.pulses[membership.host] = pulse(now: now)
     return evidence.health
   }
 
   /// Doors exist in meshes without a game too. A host without a duty keeps links only to the voters.
   private var expectsHealthReports: Bool {
-    if let bridge = rathena.bridge, linkQueues.revision(of: bridge) ?? .version020 < .version020 { return false }
     let keepsLink = rathena.duties.isDoor || rathena.bridge.map(stewardship.voters.contains) ?? true
     return rathena.duties.runsMapServers || rathena.duties.bridge != nil || health.hasHeardBridge && keepsLink
   }
-
-  private func understandsHealth(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .version020 }
 
   private func pulse(now: Now) -> HostPulse {
     var pulse = health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) {
@@ -113,12 +106,12 @@ extension Node {
   private mutating func exchangeHealth(warning: UInt16, now: Now, into effects: inout NodeEffects) {
     health.ownWarning = warning
     health.forgetOldPulses(now: now)
-    let peers = linkQueues.hosts.filter(understandsHealth)
+    let peers = linkQueues.hosts
     let owners = health.meter.tick(guests: rathena.unsortedGuests, links: rathena.links, echoes: peers.contains)
     for owner in owners { send(.echo(isAnswer: false), to: owner, now: now, into: &effects) }
     if rathena.isActive, let report = gameHealth(now: now) {
       for host in peers { send(.health(report), to: host, now: now, into: &effects) }
-    } else if let bridge = rathena.bridge, understandsHealth(bridge), expectsHealthReports {
+    } else if let bridge = rathena.bridge, linkQueues.isLinked(to: bridge), expectsHealthReports {
       send(.pulse(pulse(now: now)), to: bridge, now: now, into: &effects)
     }
     // Without the bridge's counts, `status` adds up the play reports, which are otherwise several seconds old.
@@ -146,7 +139,7 @@ extension Node {
 
   /// At the steward, every second and after each order.
   mutating func orderDoorsClosed(now: Now, into effects: inout NodeEffects) {
-    let linked = drainedDoors.filter { linkQueues.revision(of: $0) != nil }
+    let linked = drainedDoors.filter(linkQueues.isLinked)
     stewardship.doors.keep(only: linked)
     for host in linked { send(.closeDoor, to: host, now: now, into: &effects) }
   }
@@ -165,13 +158,12 @@ extension Node {
     if drainedDoors.contains(host) { stewardship.doors.note(clearance, of: host) }
   }
 
-  /// The living doors that this host drains as the steward, except those known to be too old for the order.
+  /// The living doors that this host drains as the steward.
   private var drainedDoors: [HostID] {
     guard !stewardship.orders.drained.isEmpty, stewardship.stewardHost(seenBy: membership.host) == membership.host
     else { return [] }
     return stewardship.orders.drained.sorted().filter { host in
       hosts?.certified(host)?.roles.contains(.door) == true && membership.status(of: host) == .alive
-        && linkQueues.revision(of: host) ?? .current >= .version010
     }
   }
 
@@ -262,6 +254,7 @@ extension Node {
     switch event {
     case .linkUp(let host):
       linkQueues.linkUp(host)
+      CharLinkMessage.FromHost.hello.encoded().withUnsafeBytes { send($0, on: .charLink, to: host, now, &effects) }
       run(now, &effects) { $0.linkUp(host, $1, &$2) }
     case .linkDown(let host):
       linkQueues.linkDown(host)
@@ -282,19 +275,11 @@ extension Node {
     _ bytes: UnsafeRawBufferPointer, on carrier: LinkChannel, from host: HostID, _ now: Now,
     _ effects: inout NodeEffects
   ) {
-    guard carrier == .charLink else {
-      return run(now, &effects) { $0.receivePlayerMessage(bytes, from: host, $1, &$2) }
+    if carrier == .charLink {
+      run(now, &effects) { $0.receiveCharLinkMessage(bytes, from: host, $1, &$2) }
+    } else {
+      run(now, &effects) { $0.receivePlayerMessage(bytes, from: host, $1, &$2) }
     }
-    guard let revision = LinkRevision(statedBy: bytes) else {
-      return run(now, &effects) { $0.receiveCharLinkMessage(bytes, from: host, $1, &$2) }
-    }
-    // The hello goes out at once, ahead of any message that depends on it.
-    if linkQueues.raise(host, to: revision) {
-      CharLinkMessage.FromHost.hello(.current).encoded().withUnsafeBytes {
-        send($0, on: .charLink, to: host, now, &effects)
-      }
-    }
-    run(now, &effects) { $0.hostChanged(host, $1, &$2) }
   }
 
   /// The view reads the node through a pointer, so the node is not copied. It never reads `rathena`, which `body` changes.
@@ -357,18 +342,10 @@ extension Node {
   mutating func announceQuarantines(now: Now, into effects: inout NodeEffects) {
     guard let hosts = rathena.quarantined else { return }
     stewardship.noteQuarantined(hosts)
-    for voter in stewardship.voters where linkQueues.revision(of: voter) ?? .first >= .trust {
+    for voter in stewardship.voters where linkQueues.isLinked(to: voter) {
       send(.quarantined(hosts), to: voter, now: now, into: &effects)
     }
   }
-
-  /// Whether the host can read game and play reports, and sights with games and door distances.
-  func understandsGames(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .version010 }
-
-  /// The same for query reports, and sights that mention the database.
-  func understandsQueryReports(_ host: HostID) -> Bool { linkQueues.revision(of: host) ?? .first >= .version020 }
-
-  func hasDatabaseProxy(_ host: HostID) -> Bool { rathena.databaseAccess.hasProxy(host, bridge: rathena.bridge) }
 
   mutating func announce(queryRates: [ShardID: Double], now: Now, into effects: inout NodeEffects) {
     guard let bridge = rathena.bridge,
@@ -376,14 +353,14 @@ extension Node {
     else { return }
     let report = QueryReport(roundTrip: roundTrip, rates: queryRates)
     stewardship.note(report, from: membership.host, now: now)
-    for voter in stewardship.voters where understandsQueryReports(voter) {
+    for voter in stewardship.voters where linkQueues.isLinked(to: voter) {
       send(.queries(report), to: voter, now: now, into: &effects)
     }
   }
 
   mutating func announce(_ report: GameReport, now: Now, into effects: inout NodeEffects) {
     stewardship.games.note(report, from: membership.host, now: now)
-    for host in votersAndPartners where understandsGames(host) {
+    for host in votersAndPartners where linkQueues.isLinked(to: host) {
       send(.games(report), to: host, now: now, into: &effects)
     }
   }
@@ -391,7 +368,7 @@ extension Node {
   mutating func announcePlay(now: Now, into effects: inout NodeEffects) {
     guard let report = playReport(now: now) else { return }
     stewardship.play.note(report, from: membership.host, now: now)
-    for host in votersAndPartners where understandsGames(host) {
+    for host in votersAndPartners where linkQueues.isLinked(to: host) {
       send(.play(report), to: host, now: now, into: &effects)
     }
   }
@@ -524,15 +501,15 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   let now: Now
 
   var ownHost: HostID { node.pointee.membership.host }
+  var protocolLevel: ProtocolLevel { node.pointee.protocolLevel }
   var linkedHosts: [HostID] { node.pointee.linkQueues.hosts }
   var placements: [ShardPlacement] { node.pointee.stewardship.directory.all.map(ShardPlacement.init) }
 
   /// A node without certificates, as in small simulations, trusts every host.
   func host(_ id: HostID) -> MeshHost {
-    let revision = id == ownHost ? .current : node.pointee.linkQueues.revision(of: id) ?? .first
     let (roles, trustClass): (Roles, UInt8) =
       node.pointee.hosts.map { $0.certified(id).map { ($0.roles, $0.trustClass) } ?? ([], 2) } ?? (.all, 0)
-    return MeshHost(id: id, roles: roles, trustClass: trustClass, revision: revision)
+    return MeshHost(id: id, roles: roles, trustClass: trustClass)
   }
 
   func hosts(withRole role: Roles) -> [MeshHost] {
@@ -547,7 +524,7 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   }
 
   func roundTrip(to host: HostID) -> UInt64? { node.pointee.membership.shortRoundTrip(to: host) }
-  func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.revision(of: host) != nil }
+  func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.isLinked(to: host) }
   func isCongested(_ host: HostID) -> Bool { node.pointee.linkQueues.isCongested(host) }
   func playUnderWay(to host: HostID) -> Int {
     LinkChannel.players.credit - node.pointee.channel.linkRoom(.players, to: host)

@@ -59,8 +59,8 @@ package struct RathenaRoles {
   }
   package var missedArrivals: [MissedArrivals] { ownBridge?.missedArrivals ?? [] }
   package var links: [LinkSight] { mapHost.links.sights }
-  /// Players who must leave this host's map-servers before those are stopped.
-  package var playersToEvacuate: Int { mapHost.links.playersToEvacuate() }
+  /// What the latest login of a map-server has said.
+  package var extensionState: ExtensionState? { mapHost.links.extensionState }
   /// This host's saves that the database lacks. While there are any, the bridge's backlog before them counts too.
   package var savesToWrite: Int {
     let own = mapHost.links.outbox.byReign.reduce(0) { $0 + $1.count }
@@ -136,7 +136,7 @@ package struct RathenaRoles {
       case .charClient:
         // A char-server that knows no map-server would move the character to a town for good.
         let waits = ownBridge?.acceptsLogins == false
-        guard !waits || startsCharServer else { return effects.actions.append(.close(id)) }
+        guard !waits || startsCharServer, !isStandby(mesh) else { return effects.actions.append(.close(id)) }
         door.handle(.charClient(id, from: alias, side: site.side(of: peer), waits: waits), in: mesh, into: &effects)
       }
     case .opened(let id): handle(.opened, on: id, mesh, &effects)
@@ -161,8 +161,7 @@ package struct RathenaRoles {
         duties.freshStart = nil
         tell(.freshStart(nil), mesh, &effects)
       }
-      let canReport = bridge.map { mesh.host($0).revision >= .version010 && !mesh.isCongested($0) } ?? false
-      door.handle(.tick(canReport: canReport), in: mesh, into: &effects)
+      door.handle(.tick(canReport: canSendRequest(mesh)), in: mesh, into: &effects)
     case .closeGame: tellBridge(.close, mesh, &effects)
     case .closeDoor:
       isStopping = true
@@ -184,16 +183,14 @@ package struct RathenaRoles {
     case .toHome(let host, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       if !mesh.isLinked(to: host) { effects.commands.append(.wantLink(host, true, forPlayers: false)) }
-      if mesh.host(host).revision >= .version020 { body.withUnsafeBytes { effects.send(.home($0), toPeer: host) } }
+      body.withUnsafeBytes { effects.send(.home($0), toPeer: host) }
     case .fetched(let id, let object, let bytes): door.handle(.fetched(id, object, bytes), in: mesh, into: &effects)
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       if canSendRequest(mesh) { body.withUnsafeBytes { effects.sendToBridge(.request(topic: topic, $0)) } }
     case .reply(let topic, let host, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
-      if mesh.host(host).revision >= .trust {
-        body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
-      }
+      body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
     }
   }
 
@@ -201,6 +198,9 @@ package struct RathenaRoles {
   private var startsCharServer: Bool {
     isActive && duties.bridge?.isDatabaseReplicated == true && ownBridge?.isClosed == false
   }
+
+  /// Only the serving bridge knows the saves, so only its char door may let a player in or change a character.
+  private func isStandby(_ mesh: any MeshView) -> Bool { !isActive && bridge.map(mesh.otherBridges.contains) == true }
 
   private mutating func changeClosure(_ effects: inout RathenaEffects, _ change: (inout GameClosure) -> Void) {
     let wasClosed = closure.isClosed
@@ -230,7 +230,7 @@ package struct RathenaRoles {
 
   func clearance(ofDoor host: HostID, _ mesh: any MeshView) -> DoorClearance? {
     guard host == mesh.ownHost else { return ownBridge?.clearance(of: host, in: mesh) }
-    guard let bridge, mesh.host(bridge).revision >= .version010 else { return DoorClearance(staying: guests.count) }
+    guard let bridge, mesh.reaches(bridge) else { return DoorClearance(staying: guests.count) }
     return offers.clearance ?? DoorClearance(moving: guests.count)
   }
 
@@ -245,7 +245,7 @@ package struct RathenaRoles {
 
   /// Requests never queue behind saves.
   func canSendRequest(_ mesh: any MeshView) -> Bool {
-    bridge.map { mesh.host($0).revision >= .trust && !mesh.isCongested($0) } ?? false
+    bridge.map { mesh.reaches($0) && !mesh.isCongested($0) } ?? false
   }
 
   mutating func seats(standbys: Int, _ reports: PlayReports, _ mesh: any MeshView) -> [ShardID: MapServerSeat] {
@@ -262,7 +262,7 @@ package struct RathenaRoles {
     }
     // A map-server with players stays until its shard has moved.
     seats = seats.filter { shard, seat in
-      databaseAccess.mayRun(shard, on: mesh.host(mesh.ownHost), bridge: bridge)
+      databaseAccess.mayRun(shard, on: mesh.host(mesh.ownHost))
         || seat.isOwner && links.contains { $0.reign.shard == shard && $0.state == .serving }
     }
     for shard in seats.keys { seats[shard]?.players = reports.lastKnownPlayers(of: shard, now: mesh.now) }
@@ -281,15 +281,11 @@ package struct RathenaRoles {
     if duties.hasPrivateDatabase { tell(.privateDatabase, mesh, &effects) }
     if let game = duties.freshStart { tell(.freshStart(game), mesh, &effects) }
     if duties.runsMapServers { tell(.begin, mesh, &effects) }
-    defer { if probes { for host in mesh.linkedHosts { effects.send(.probe, to: host) } } }
     guard let settings = duties.bridge, ownBridge == nil else { return }
     door.settings.announcedAddress = settings.address
     ownBridge = Bridge(settings: settings, freshStart: duties.freshStart)
     tellBridge(.begin, mesh, &effects)
   }
-
-  /// Each role needs to know what its peers understand.
-  private var probes: Bool { ownBridge != nil || duties.runsMapServers || duties.isDoor }
 
   private mutating func handle(
     _ input: SocketInput, on id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
@@ -301,7 +297,7 @@ package struct RathenaRoles {
     while let selection = door.takeSelection() {
       let address = ownBridge?.chooseDoor(
         for: selection.question.player, on: selection.question.map, from: selection.side, source: selection.source,
-        servingBridge: bridge, in: mesh, into: &effects)
+        in: mesh, into: &effects)
       door.handle(.chosen(selection.client, address), in: mesh, into: &effects)
     }
   }
@@ -382,8 +378,8 @@ package struct RathenaRoles {
   }
 
   mutating func linkUp(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    hostChanged(host, mesh, &effects)
     if host == bridge { bridgeReached(host, mesh, &effects) }
-    if probes { effects.send(.probe, to: host) }
     tellBridge(.linkUp(host), mesh, &effects)
     door.handle(.linkUp(host), in: mesh, into: &effects)
     tell(.linkUp(host), mesh, &effects)
@@ -405,10 +401,7 @@ package struct RathenaRoles {
     if door.awaitsCharServer, ownBridge?.acceptsLogins == true {
       door.handle(.charServerReady, in: mesh, into: &effects)
     }
-    for account in door.accountsWithHeldEdits {
-      guard ownBridge?.mayEdit(account: account, servingBridge: bridge, in: mesh, into: &effects) ?? true else {
-        continue
-      }
+    for account in door.accountsWithHeldEdits where multiplexer?.mayEdit(account: account) ?? true && !isStandby(mesh) {
       door.handle(.editAllowed(account: account), in: mesh, into: &effects)
     }
   }
@@ -461,6 +454,7 @@ package struct RathenaRoles {
     do throws(WireError) {
       if CharLinkMessage.isOfBridge(bytes) { return receive(try .init(bytes), from: host, mesh, &effects) }
       switch try CharLinkMessage.FromHost(bytes) {
+      case .hello: break
       case .prepare(let shard): tell(.prepare(shard, from: host), mesh, &effects)
       case .home(let body):
         // After a restart, a link can come before the host's certificate. That is no reason for a warning.
@@ -481,7 +475,7 @@ package struct RathenaRoles {
 
   /// A map-server that has players from before this bridge or this world stays until its shard moves, so that they are saved.
   private func admitsServer(_ shard: ShardID, _ host: HostID, _ epoch: Epoch, _ mesh: any MeshView) -> Bool {
-    !isActive || !mesh.isAdmitted(host) || databaseAccess.mayRun(shard, on: mesh.host(host), bridge: nil)
+    !isActive || !mesh.isAdmitted(host) || databaseAccess.mayRun(shard, on: mesh.host(host))
       || epoch != .none
         && multiplexer?.presence.sorted.contains { $0.reign.shard == shard && $0.reign.host == host } == true
   }
@@ -500,7 +494,6 @@ package struct RathenaRoles {
     switch message {
     case .verdict(let number, let verdict): door.handle(.verdict(door: number, verdict), in: mesh, into: &effects)
     case .reign(let reign): door.handle(.reignBegan(reign), in: mesh, into: &effects)
-    case .leave(let reign, let atOnce): door.handle(.leave(reign, atOnce: atOnce), in: mesh, into: &effects)
     case .order(.check(let addresses)): offers.check(addresses, for: host, in: mesh)
     case .order(.clearance(let clearance)): offers.note(clearance)
     case .order(.spares(let spares)): door.handle(.spares(spares), in: mesh, into: &effects)
@@ -511,7 +504,6 @@ package struct RathenaRoles {
     case .reply(GameClosure.topic, _):
       if !closure.isClosed { events.append(.gameClosed(by: host)) }
       changeClosure(&effects) { $0.note(from: host, now: mesh.now) }
-    case .reply(StandbyEdits.topic, let body): tellBridge(.editPermission(body), mesh, &effects)
     case .reply(let topic, let body): events.append(.reply(topic: topic, [UInt8](body)))
     default: tell(.bridge(message), mesh, &effects)
     }
@@ -519,15 +511,9 @@ package struct RathenaRoles {
 
   // MARK: The serving bridge
 
-  /// The certificate or the link revision of a host may have changed.
+  /// The certificate of a host may have changed.
   mutating func hostChanged(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     tellBridge(.hostChanged(host), mesh, &effects)
-    // It opens its streams again, because they may have been accepted before its hello.
-    if databaseAccess.note(mesh.host(host)), isActive { effects.send(.serving, to: host) }
-    guard host == bridge else { return }
-    let revision = mesh.host(host).revision
-    door.handle(.bridgeUnderstands(revision), in: mesh, into: &effects)
-    tell(.bridgeUnderstands(revision), mesh, &effects)
   }
 
   private func namedBridge(_ mesh: any MeshView) -> Reign? {
@@ -559,7 +545,6 @@ package struct RathenaRoles {
 
   private mutating func bridgeReached(_ host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     tell(.bridgeOpened(host), mesh, &effects)
-    hostChanged(host, mesh, &effects)
     door.handle(.bridgeOpened, in: mesh, into: &effects)
   }
 

@@ -109,6 +109,8 @@ package final class RosterSigner: RecordSigner, CertificateRenewal, CertifiedHos
       contributor: certificate.contributor, capacity: Int(certificate.capacity))
   }
 
+  package func release(of host: HostID) -> ReleaseStamp? { roster.facts(of: host).map { ReleaseStamp(in: $0.configuration) } }
+
   // MARK: Renewal
 
   package func subject(of certificate: [UInt8], at wall: UInt64) -> HostID? {

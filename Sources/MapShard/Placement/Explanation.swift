@@ -159,12 +159,7 @@ extension Unfit {
       (.world, "does not have the active world yet"),
       (.notHome, "fewer than \(rules.minimumHosts) hosts: only hosts with role home own (min_hosts)"),
       (.load, "too weak for this shard's load"),
-      (
-        .database,
-        host.hasDatabaseProxy
-          ? "this shard has SQL that is not approved for volunteers (mesh-ctl sql)"
-          : "this shard uses SQL, and its node or the bridge's is too old to forward queries"
-      ),
+      (.database, "this shard has SQL that is not approved for volunteers (mesh-ctl sql)"),
     ]
     return all.filter { contains($0.0) }.map(\.1)
   }

@@ -22,8 +22,6 @@ package struct PlacementHost: Hashable, Sendable {
   package var isImpaired = false
   package var doorDistance: DoorDistance = .none
   package var grade: HostGrade = .good
-  /// False while its node or the bridge's is too old to forward queries.
-  package var hasDatabaseProxy: Bool = true
   package var isNearDatabase: Bool = false
 
   /// By gossip's *stable* events.
@@ -97,7 +95,7 @@ package struct PlacementShard: Hashable, Sendable {
   /// See `ShardLoad`.
   package var classExponent: Int
   package var players = 0
-  /// A move would reset a game in progress or follow a failover, so the shard is not moved for balance.
+  /// Its players have been through a failover, so the shard is not moved for balance.
   package var staysForGame: Bool = false
   /// What a copy of its state weighs; for forecasts only.
   package var stateBytes: UInt64 = 0
@@ -185,7 +183,7 @@ package struct PlacementView: Sendable {
         | UInt64(host.presence.rawValue) << 24 | (host.isDraining ? 1 << 32 : 0) | (host.hasActiveWorld ? 1 << 33 : 0)
         | (host.isImpaired ? 1 << 34 : 0)
       version = salt(version, host.id.rawValue)
-      version = salt(version, host.hasDatabaseProxy ? flags : flags | 1 << 35)
+      version = salt(version, flags)
       version = salt(version, host.zone ^ UInt64(host.contributor) << 1)
     }
     return version

@@ -68,7 +68,8 @@ enum NodeFactory {
 
   /// What this host states about its settings and its program; without a program that can be read, its version.
   static func facts(_ settings: Settings, program: [UInt8]?) -> HostFacts {
-    let configuration = ReleaseStamp.own.stamping(digest(settings.canonicalBytes))
+    let release = ReleaseStamp(version: ProductVersion.text, commit: ProductVersion.commit)
+    let configuration = release.stamping(digest(settings.canonicalBytes))
     let build = program ?? digest(Array("mesh-build/1 \(ProductVersion.text)".utf8))
     // Both have 16 bytes.
     return HostFacts(configuration: configuration, build: build).unsafelyUnwrapped

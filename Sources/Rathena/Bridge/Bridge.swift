@@ -18,7 +18,6 @@ package struct Bridge {
   private var admission: HostAdmission = HostAdmission()
   private var outgoing: BridgeOutput = BridgeOutput()
   private var doors: BridgeDoors = BridgeDoors()
-  private var standbyEdits: StandbyEdits = StandbyEdits()
   private var isEnding: Bool = false
   private var operations: Operations = Operations()
   private var freshStart: FreshStart?
@@ -107,8 +106,6 @@ package struct Bridge {
       closeStreams(of: host, mesh, &effects)
       if hadPlayers { run(.doorsGone(host), mesh, &effects) }
     case .site(let site):
-      standbyEdits.expire(now: mesh.now)
-      replayDeferredMessages(of: admission.hostsWithWaitingMail, mesh, &effects)
       let hosts = mesh.hosts(withRole: .door)
       for change in doors.directory.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
@@ -133,11 +130,7 @@ package struct Bridge {
     case .drill(let reign): if isActive { operations.beginDrill(reign, multiplexer, now: mesh.now, &effects) }
     case .firewall(let input): run(.firewall(input), mesh, &effects)
     case .keptSaves(let order): run(.keptSaves(order), mesh, &effects)
-    case .editWanted(let account):
-      // This bridge can begin or cease to serve while the client waits.
-      standbyEdits.noteEdit(of: account, now: mesh.now)
-      run(.editWanted(account: account), mesh, &effects)
-    case .editPermission(let body): standbyEdits.note(permission: body)
+    case .editWanted(let account): run(.editWanted(account: account), mesh, &effects)
     case .probeServers: run(.probeServers, mesh, &effects)
     case .storedMail(let stamps): run(.storedMail(stamps), mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
@@ -186,28 +179,15 @@ package struct Bridge {
     if pause != nil, mayServe(mesh) { resume(mesh, &effects) } else { pauseWithoutLease(mesh, &effects) }
     if effects.toHosts.count > first { gateMessages(from: first, mesh, &effects) }
     charServer.flush(isLinked: multiplexer.isLinked, &effects)
-    standbyEdits.answer(multiplexer, &effects)
-  }
-
-  /// Whether an edit that waits at this host's char door may pass. A standby asks the serving bridge.
-  package mutating func mayEdit(
-    account: UInt32, servingBridge: HostID?, in mesh: any MeshView, into effects: inout RathenaEffects
-  ) -> Bool {
-    guard !isActive, let servingBridge, mesh.otherBridges.contains(servingBridge) else {
-      return multiplexer.mayEdit(account: account)
-    }
-    return standbyEdits.ask(servingBridge, for: account, mesh, &effects)
   }
 
   /// The map door for a client of this host's char door. The serving bridge is told which map the client will ask for.
   package mutating func chooseDoor(
     for player: PlayerKey, on map: LinkMapName?, from side: PlayerSide, source: AddressAlias? = nil,
-    servingBridge: HostID?, in mesh: any MeshView, into effects: inout RathenaEffects
+    in mesh: any MeshView, into effects: inout RathenaEffects
   ) -> LinkAddress? {
     let door = doors.choose(for: player, on: map, from: side, source: source, multiplexer, mesh, &events)
-    guard let map, let servingBridge else { return door?.address }
-    let isExposed = door?.isTrusted == false && mesh.host(servingBridge).revision >= .trust
-    effects.sendToBridge(.chosen(player, map, isExposed: isExposed))
+    if let map { effects.sendToBridge(.chosen(player, map, isExposed: door?.isTrusted == false)) }
     return door?.address
   }
 
@@ -255,7 +235,7 @@ package struct Bridge {
     operations.moves = PlannedMoves()
     run(.stopMerging, mesh, &effects)
     run(.closeGame, mesh, &effects)
-    for host in mesh.linkedHosts where mesh.host(host).revision >= .trust {
+    for host in mesh.linkedHosts {
       effects.send(.reply(topic: GameClosure.topic, UnsafeRawBufferPointer(start: nil, count: 0)), to: host)
     }
   }
@@ -370,10 +350,6 @@ package struct Bridge {
     let host = mesh.host(id)
     guard isAllowed(message, from: host, mesh, &effects) else { return }
     if case .clients(let report) = message { return clients.note(report, of: host, now: mesh.now) }
-    if case .request(StandbyEdits.topic, let body) = message {
-      guard let account = standbyEdits.note(question: body, of: id, now: mesh.now) else { return }
-      return run(.editWanted(account: account), mesh, &effects)
-    }
     if case .request(let topic, let body) = message {
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
     }
@@ -393,14 +369,15 @@ package struct Bridge {
       }
       return whole.withUnsafeBytes { receive($0, from: id, mesh, &effects) }
     }
-    guard knowsReign(of: message, from: id, mesh, &effects), !admission.awaitsHello(before: message, from: host, mesh)
-    else { return admission.postpone(bytes, from: id, &effects) }
+    guard knowsReign(of: message, from: id, mesh, &effects) else {
+      return admission.postpone(bytes, from: id, &effects)
+    }
     updateTrust(of: host, mesh, &effects)
     apply(message, from: host, mesh, &effects)
   }
 
   private mutating func updateTrust(of host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    if let trust = admission.updateTrust(of: host) { run(.host(host.id, trust), mesh, &effects) }
+    if admission.noteClass(of: host) { run(.host(host.id, trustClass: host.trustClass), mesh, &effects) }
   }
 
   /// Refuses the message if its sender lacks the role. There is no penalty, because roles change while hosts run.
@@ -463,10 +440,7 @@ package struct Bridge {
     case .frame(let number, let epoch, let sequence, let bytes):
       if let id = streams[host, number] { run(.frame(bytes, id, epoch, sequence: sequence), mesh, &effects) }
     case .extended(let number, let isLogged):
-      if let id = streams[host, number] {
-        let (hasRelay, allowsMerging) = (sender.revision >= .version010, sender.revision >= .version020)
-        run(.streamExtended(id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging), mesh, &effects)
-      }
+      if let id = streams[host, number] { run(.streamExtended(id, isLogged: isLogged), mesh, &effects) }
     case .relay(let number, let message): if let id = streams[host, number] { run(.relay(message, id), mesh, &effects) }
     case .marker(let number, let id, let hasRecords):
       guard let stream = streams[host, number],
@@ -477,11 +451,7 @@ package struct Bridge {
       guard multiplexer.owner(of: earlier.shard) == reign(earlier.shard, epoch) else { return }
       let packed = try? PackedFrame(stored: bytes, table: .toCharServer)
       let whole = packed.map { save in written(save.frameSize) { save.write(into: &$0) } } ?? [UInt8](bytes)
-      let mayCheckMail =
-        Command.of(bytes) == Command.sendMail && StoredMail.mayCheck(mailOf: earlier.host, from: sender, mesh)
-      whole.withUnsafeBytes {
-        run(.leftSave($0, earlier, sequence: sequence, mayCheckMail: mayCheckMail), mesh, &effects)
-      }
+      whole.withUnsafeBytes { run(.leftSave($0, earlier, sequence: sequence), mesh, &effects) }
     case .caughtUp(let shard, let epoch): run(.caughtUp(reign(shard, epoch)), mesh, &effects)
     case .close(let number): if let id = streams.close(host, number) { run(.streamClosed(id), mesh, &effects) }
     case .gone(let shard, let epoch):
@@ -495,7 +465,7 @@ package struct Bridge {
       advanceMoves(mesh, &effects)
     case .leaving(let shard, let epoch):
       guard multiplexer.owner(of: shard) == reign(shard, epoch) else { return }
-      run(PlannedMoves.evacuate(reign(shard, epoch), multiplexer, doors, &effects), mesh, &effects)
+      run(.ending(reign(shard, epoch)), mesh, &effects)
     case .door(let number, let report):
       if isClosed, report != .closed { return effects.send(.verdict(door: number, .refused), to: host) }
       if doors.notePlayer(at: host) { tellOwners(to: host, &effects) }
@@ -503,10 +473,7 @@ package struct Bridge {
       let door = DoorID(host: host, number: number)
       doors.arrivals.note(report, of: door, multiplexer.scene.sessions.doors, mesh)
       run(.door(door, report), mesh, &effects)
-    case .chosen(let player, let map, let isExposed):
-      // A bridge of the first release chooses among all doors, and does not say which.
-      let mayBeExposed = sender.revision < .trust && mesh.hosts(withRole: .door).contains { $0.trustClass != 0 }
-      run(.chosen(player, map, isExposed: isExposed || mayBeExposed), mesh, &effects)
+    case .chosen(let player, let map, let isExposed): run(.chosen(player, map, isExposed: isExposed), mesh, &effects)
     case .prepare, .hello, .home, .offer, .clients, .request, .update: break  // handled earlier
     }
   }
@@ -552,7 +519,7 @@ package struct Bridge {
   }
 
   private mutating func advanceMoves(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for input in operations.moves.advance(multiplexer, doors, mesh, &effects) { run(input, mesh, &effects) }
+    for input in operations.moves.advance(multiplexer, &effects) { run(input, mesh, &effects) }
   }
 
   private mutating func advanceCut(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -568,7 +535,7 @@ package struct Bridge {
   /// Moves the players of a door that is draining or stopping.
   private mutating func vacate(_ host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let state = doors.directory.state(of: host.id)
-    guard isActive, state.isClosing, host.revision >= .version010 else { return }
+    guard isActive, state.isClosing, mesh.reaches(host.id) else { return }
     let census = census(of: host.id, mesh)
     for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
     effects.send(.order(.clearance(census.clearance)), to: host.id)

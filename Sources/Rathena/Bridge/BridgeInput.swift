@@ -16,7 +16,7 @@ package enum BridgeInput {
   /// An encoded `CharLinkMessage.FromHost`.
   case message(UnsafeRawBufferPointer, from: HostID)
   case linkUp(HostID)
-  /// The certificate or the link revision of a host may have changed.
+  /// The certificate of a host may have changed.
   case hostChanged(HostID)
   case linkDown(HostID)
   /// Comes once a second.
@@ -32,10 +32,8 @@ package enum BridgeInput {
   case firewall(FirewallInput)
   case block(BlockOrder)
   case keptSaves(KeptSaveOrder)
-  /// A client at the char door waits for `Bridge.mayEdit`.
+  /// A client at the char door waits for `Multiplexer.mayEdit`.
   case editWanted(account: UInt32)
-  /// The body of the serving bridge's reply to `StandbyEdits`.
-  case editPermission(UnsafeRawBufferPointer)
   /// Asks for a check although no answer waits for one, in order to notice the start or the end of an outage.
   case checkDatabase
   /// Answers `BridgeEvent.databaseCheck`.

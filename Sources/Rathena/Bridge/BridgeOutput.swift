@@ -93,7 +93,6 @@ struct BridgeOutput {
       unkept[taken.reign.shard] = StateEntry.acknowledgement(taken, except: kept).write(multiplexer.settings)
     }
     let keeper = (multiplexer.settings.breaks(.takenToldToMaker) ? nil : owner?.host) ?? taken.reign.host
-    guard kept.isEmpty || mesh.host(keeper).revision >= .version030 else { return }
     effects.send(.taken(taken.reign, sequence: taken.sequence, except: kept), to: keeper)
   }
 

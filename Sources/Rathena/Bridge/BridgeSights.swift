@@ -56,14 +56,6 @@ extension Multiplexer {
   /// Whom the register names, as far as this bridge has been told.
   package func owner(of shard: ShardID) -> Reign? { shards[shard].owner }
 
-  /// Whether the shard's map-server has the extension, or its last one had.
-  func hasExtension(_ shard: ShardID) -> Bool { shards[shard].lastServer?.hasExtension ?? false }
-
-  /// Whether anybody at this map-server can be taken away by a door, or is on the way there.
-  func hasClients(at reign: Reign) -> Bool {
-    presence.all.contains { $0.reign == reign && !sessions.isClientless($0.player.account) }
-  }
-
   /// Whether the shard's map-server has ended, and none has been admitted since.
   func isMapServerGone(_ shard: ShardID) -> Bool { shards[shard].isGone }
 

@@ -3,32 +3,14 @@ import Wire
 
 /// Decides whether a host's message counts, and keeps it until the bridge can act on it.
 struct HostAdmission {
-  /// A new link's revision is known after a round trip, which a busy host can stretch.
-  static let helloTime: UInt64 = Nanoseconds.seconds(5)
-
   private var histories: [HostID: SaveHistory] = [:]
   /// What the multiplexer was last told of each host.
-  private var trust: [HostID: HostTrust] = [:]
+  private var classes: [HostID: UInt8] = [:]
   /// Messages that wait until this bridge has heard of their reign or their sender's certificate, or has a lease again.
   private var deferred: [HostID: MessageQueue] = [:]
-  /// For each host whose mail has had to wait on its present link, when it began to.
-  private var mailWaits: [HostID: UInt64] = [:]
 
   func hasDeferred(_ host: HostID) -> Bool { deferred[host] != nil }
   var deferredHosts: [HostID] { deferred.keys.sorted() }
-  var hostsWithWaitingMail: [HostID] { deferredHosts.filter { mailWaits[$0] != nil } }
-
-  /// A host hands its log in as soon as its link is up. Every host looks old until its hello, and an old host's mail
-  /// is not repeated.
-  mutating func awaitsHello(before message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView) -> Bool
-  {
-    guard case .left(let earlier, _, _, let bytes) = message, Command.of(bytes) == Command.sendMail,
-      mesh.otherBridges.isEmpty, !StoredMail.mayCheck(mailOf: earlier.host, from: host, mesh)
-    else { return false }
-    let since = mailWaits[host.id] ?? mesh.now.monotonic
-    mailWaits[host.id] = since
-    return mesh.now.monotonic < since + HostAdmission.helloTime
-  }
 
   mutating func postpone(_ bytes: UnsafeRawBufferPointer, from id: HostID, _ effects: inout RathenaEffects) {
     if !deferred[id, default: MessageQueue()].append(bytes) { effects.commands.append(.breakLink(id)) }
@@ -37,31 +19,25 @@ struct HostAdmission {
   @discardableResult
   mutating func removeDeferred(of host: HostID) -> MessageQueue? { deferred.removeValue(forKey: host) }
 
-  mutating func linkDown(_ host: HostID) {
-    (deferred[host], histories[host], mailWaits[host]) = (nil, nil, nil)
-  }
+  mutating func linkDown(_ host: HostID) { (deferred[host], histories[host]) = (nil, nil) }
 
-  mutating func stopServing() { (deferred, histories, mailWaits) = ([:], [:], [:]) }
+  mutating func stopServing() { (deferred, histories) = ([:], [:]) }
 
   /// The whole save. Nil when the update does not fit the host's earlier saves.
   mutating func decode(_ update: SaveUpdate, from id: HostID) -> [UInt8]? {
     try? histories[id, default: SaveHistory()].decode(update)
   }
 
-  /// Nil when nothing has changed since the last call.
-  mutating func updateTrust(of host: MeshHost) -> HostTrust? {
-    let current = HostTrust(trustClass: host.trustClass, reportsIntents: host.revision >= .trust)
-    guard trust[host.id] != current else { return nil }
-    trust[host.id] = current
-    return current
+  /// False when the host's class has not changed since the last call.
+  mutating func noteClass(of host: MeshHost) -> Bool {
+    classes.updateValue(host.trustClass, forKey: host.id) != host.trustClass
   }
 
   /// Checks the sender's roles. The multiplexer checks class and ownership. Releasing a stream or a door needs no role.
   static func missingRole(for message: CharLinkMessage.FromHost, from host: MeshHost, _ mesh: any MeshView) -> Roles? {
     switch message {
     case .begin, .close, .door(_, .closed), .prepare, .hello, .home: nil
-    case .chosen, .request(StandbyEdits.topic, _):
-      host.id == mesh.ownHost || host.roles.contains(.bridge) ? nil : .bridge
+    case .chosen: host.id == mesh.ownHost || host.roles.contains(.bridge) ? nil : .bridge
     // A bridge's char door reports too.
     case .clients: host.roles.contains(.door) || host.roles.contains(.bridge) ? nil : .door
     case .offer, .door: host.roles.contains(.door) ? nil : .door

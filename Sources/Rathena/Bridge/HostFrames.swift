@@ -79,7 +79,7 @@ struct HostFrames {
 
   /// Handles a save that an owner had received before it ended, handed in by the shard's present owner.
   mutating func recover(
-    _ bytes: UnsafeRawBufferPointer, of reign: Reign, sequence: UInt64, mayCheckMail: Bool, _ guards: inout Safeguards,
+    _ bytes: UnsafeRawBufferPointer, of reign: Reign, sequence: UInt64, _ guards: inout Safeguards,
     _ scene: inout Scene, _ step: inout Step
   ) {
     let handled = scene.backend.shards.handled(of: reign)
@@ -93,7 +93,7 @@ struct HostFrames {
     var refusal: FrameRefusal? = .malformed
     if let frame {
       let mayRepeat =
-        !PaidRequests.mayRecover(frame, mayCheckMail: mayCheckMail, scene, layout: step.dialect.mail)
+        !guards.paid.mayRecover(frame, scene, layout: step.dialect.mail)
         && !scene.backend.shards.isWitnessed(sequence, of: reign)
       refusal =
         handled == .forgotten || mayRepeat ? .staleReign : authorise(frame, from: sender, &guards, &scene, &step)
@@ -174,10 +174,8 @@ struct HostFrames {
     let isHandshake = try? scene.backend.servers.receiveHandshake(
       frame, from: stream, shards: scene.backend.shards, isCharServerAway: !scene.isLinked, &step)
     guard isHandshake == false else { return isHandshake == nil ? .malformed : nil }
-    // A warm standby asks for clans before it is let in, and for castles at a host of an older release.
-    let isPreparing =
-      (stream.phase == .loggedIn || stream.phase == .listed)
-      && (frame.command == Command.askClans || frame.command == Command.askCastles)
+    // A warm standby asks for clans before it is let in.
+    let isPreparing = (stream.phase == .loggedIn || stream.phase == .listed) && frame.command == Command.askClans
     guard isPreparing || isInReign(stream, epoch, scene.backend.shards) || scene.settings.breaks(.nobodyFenced) else {
       return .staleReign
     }
@@ -316,7 +314,10 @@ struct HostFrames {
         users: try UserListFrame(frame).players, from: stream, mayAdopt: !isVolunteer, &scene.backend, &step)
     case Command.allOffline: scene.sessions.setAllOffline(at: stream.reign, &scene.backend, &step)
     case Command.authRequest: return try enter(frame, at: stream, &guards, &scene, &step)
-    case Command.askGuildStorage: return try openGuildStorage(frame, at: stream, &guards, &scene, &step)
+    // Only the return of a loan counts. A request is a relay message.
+    case Command.askGuildStorage:
+      guard try frame.u32(at: 2) == GuildStorageFrames.nobody else { break }
+      scene.guildStorages.close(try frame.u32(at: 6), at: stream.reign.shard)
     case Command.changeServer where try scene.backend.shards.hasMap(ChangeServerFrame(frame).map):
       return try guards.grantCrossing(frame, from: stream, &scene, &step)
     case Command.changeServer, Command.backToCharSelect:
@@ -335,8 +336,7 @@ struct HostFrames {
       if case .everyone(let readers)? = Chat.mirror(of: frame.command).flatMap(FrameCatalogue.route) {
         audience = guards.policy.readers(of: frame, readers, in: scene)
       }
-      let isForCharServer = try scene.chat.receive(
-        frame, from: stream.id, hasRelay: stream.hasRelay, audience: audience, &step)
+      let isForCharServer = try scene.chat.receive(frame, from: stream.id, audience: audience, &step)
       if isForCharServer { return guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step) }
     }
     return nil
@@ -424,27 +424,5 @@ struct HostFrames {
       $0.u32(login.loginID2)
     }
     return bytes
-  }
-
-  /// 3018: a player wants the storage, or the host says that it is closed.
-  private mutating func openGuildStorage(
-    _ frame: Frame, at stream: Downstream, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
-  ) throws(WireError) -> FrameRefusal? {
-    let (account, guild) = (try frame.u32(at: 2), try frame.u32(at: 6))
-    guard account != GuildStorageFrames.nobody else {
-      scene.guildStorages.close(guild, at: stream.reign.shard)
-      return nil
-    }
-    guard let player = scene.presence.row(account: account)?.player else { return .notHere }
-    if let obstacle = scene.guildStorages.obstacle(toOpening: guild, scene.sessions.unjudged, scene.backend, &step) {
-      step.counters.answeredHere &+= 1
-      if let name = guards.policy.accounts.record(of: PlayerIDs(player))?.name, !name.isEmpty {
-        step.whisper(obstacle, from: "Guild storage", to: name, at: stream.id)
-      }
-      return nil
-    }
-    if let refusal = guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step) { return refusal }
-    scene.guildStorages.asked(for: guild, by: stream, &step)
-    return nil
   }
 }

@@ -114,7 +114,7 @@ package struct Multiplexer {
       scene.relay.adopt(rules, at: step.time)
       guards.policy.adopt(rules, shards: scene.backend.shards)
     case .world(let world): scene.backend.shards.adopt(world)
-    case .host(let host, let trust): guards.policy.describe(host, as: trust)
+    case .host(let host, let trustClass): guards.policy.describe(host, trustClass: trustClass)
     case .owner(let shard, let reign): setOwner(of: shard, to: reign, &step)
     case .gone(let reign): mapServerGone(reign, &step)
     case .ending(let reign):
@@ -136,7 +136,7 @@ package struct Multiplexer {
     case .inherit(.acknowledgement(let taken, [], _)):
       scene.sessions.noteInheritance()
       scene.backend.shards.setHandled(taken.sequence, of: taken.reign)
-    // A host of an earlier release was told nothing while saves were kept, and resends all.
+    // The host may have missed it, and then resends all.
     case .inherit(.acknowledgement(let taken, let kept, _)): hosts.restore(writtenOf: taken.reign, taken.sequence, except: Set(kept))
     case .unverifiedAnswer(let number, let character): scene.backend.upstream.paid.noteUnverified(number, of: character)
     case .storedMail(let stamps):
@@ -181,18 +181,17 @@ package struct Multiplexer {
     case .hostBegins(let host): scene.backend.shards.makeRoom(for: host)
     case .streamOpened(let id, let reign, let process, let door):
       openStream(Downstream(id: id, reign: reign, process: process, door: door), &step)
-    case .streamExtended(let id, let isLogged, let hasRelay, let allowsMerging):
-      scene.backend.servers.noteExtension(
-        of: id, isLogged: isLogged, hasRelay: hasRelay, allowsMerging: allowsMerging, shards: &scene.backend.shards)
+    case .streamExtended(let id, let isLogged):
+      scene.backend.servers.noteLog(of: id, isLogged: isLogged, shards: &scene.backend.shards)
     case .sync: scene.backend.upstream.sync(&step)
     case .relay(let message, let id):
       hosts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &guards, &scene, &step)
     case .frame(let bytes, let id, let epoch, let sequence):
       step.sequence = sequence
       hosts.receive(bytes, from: id, epoch: epoch, sequence: sequence, &guards, &scene, &step)
-    case .leftSave(let bytes, let reign, let sequence, let mayCheckMail):
+    case .leftSave(let bytes, let reign, let sequence):
       step.sequence = sequence
-      hosts.recover(bytes, of: reign, sequence: sequence, mayCheckMail: mayCheckMail, &guards, &scene, &step)
+      hosts.recover(bytes, of: reign, sequence: sequence, &guards, &scene, &step)
     case .caughtUp(let reign):
       guard owner(of: reign.shard) == reign, !scene.backend.shards[reign.shard].isFull else { return }
       scene.backend.shards.update(reign.shard) { $0.isCaughtUp = true }
@@ -287,7 +286,7 @@ package struct Multiplexer {
       shards: &scene.backend.shards, upstream: scene.backend.upstream, quarantined: firewall.quarantined, &step
     ) { stream, step in
       scene.guildStorages.askHost(of: stream, &step)
-      scene.relay.admit(stream, trustClass: guards.policy.trust(in: stream.reign.host).trustClass, &step)
+      scene.relay.admit(stream, trustClass: guards.policy.trustClass(of: stream.reign.host), &step)
     }
     for stream in scene.backend.servers.takeWithdrawn() { scene.chat.forget(stream, &step) }
     let joined = scene.relay.follow(scene.backend.servers, guards.policy, quarantined: firewall.quarantined, &step)

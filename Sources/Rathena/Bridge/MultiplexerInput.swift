@@ -37,7 +37,7 @@ package enum MultiplexerInput {
   case dialect(LinkDialect)
   case worldRules(WorldRules)
   /// Comes before any message of the host. A host that was never described counts as class 2.
-  case host(HostID, HostTrust)
+  case host(HostID, trustClass: UInt8)
   /// What the register says of a shard; nil: nobody owns it.
   case owner(ShardID, Reign?)
   /// The map-server of this reign is gone for good, though the reign goes on: it will start anew or elsewhere.
@@ -98,16 +98,15 @@ package enum MultiplexerInput {
   /// A map-server of a host has begun its char-link, for its host's reign or as a warm standby before it. `door` is where
   /// clients of its shard are sent. It follows its host into later reigns.
   case streamOpened(StreamID, Reign, process: ProcessNumber, door: LinkAddress)
-  /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state.
-  case streamExtended(StreamID, isLogged: Bool, hasRelay: Bool = false, allowsMerging: Bool = false)
+  /// Precedes the map-server's admission. `isLogged` is false while the shard's log does not take its state.
+  case streamExtended(StreamID, isLogged: Bool)
   case relay(RelayMessage, StreamID)
   /// One whole frame, sent in that reign. `sequence` rises within a reign; whatever is not above the last one has been
   /// handled before. 0: not numbered (`Command.isNumbered`).
   case frame(UnsafeRawBufferPointer, StreamID, Epoch, sequence: UInt64)
   /// A save that a host's outbox has kept of an earlier reign of a shard that it owns now, under the reign and sequence that
   /// it was logged with; rising within a reign. The caller has checked that the sender is the owner.
-  /// `mayCheckMail`: no other bridge shares the char-server, and the host forgets a mail that has been refunded.
-  case leftSave(UnsafeRawBufferPointer, Reign, sequence: UInt64, mayCheckMail: Bool = false)
+  case leftSave(UnsafeRawBufferPointer, Reign, sequence: UInt64)
   /// The owner has handed in all that was left when its reign began; only now its map-server is let in. Said once in a
   /// reign, and again to each bridge.
   case caughtUp(Reign)

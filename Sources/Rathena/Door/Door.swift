@@ -49,7 +49,6 @@ package struct Door {
   private var spareOutput: MapDoorEffects?
   private var links: PlayerLinks = PlayerLinks()
   private var isBridgeReached: Bool = false
-  private var bridgeRevision: LinkRevision = .first
   private var lastSession: UInt64 = 0
   private var lastStream: UInt64 = 0
 
@@ -116,18 +115,12 @@ package struct Door {
       loseStreams(mesh, &effects) {
         $0.reign.shard == new.shard && $0.reign.epoch < new.epoch && $0.reign.host != new.host
       }
-    case .leave(let reign, let atOnce):
-      for number in sessions(where: { $0.door.reign == reign }) { run(.move(atOnce: atOnce), number, mesh, &effects) }
     case .bridgeOpened, .bridgeClosed:
       isBridgeReached = if case .bridgeOpened = input { true } else { false }
       if isBridgeReached { clients.bridgeOpened() }
       for number in sessions.keys.sorted() {
         run(isBridgeReached ? .bridgeOpened : .bridgeClosed, number, mesh, &effects)
       }
-    case .bridgeUnderstands(let revision):
-      let earlier: LinkRevision = bridgeRevision
-      bridgeRevision = revision
-      if isBridgeReached { reportAgain(since: earlier, mesh, &effects) }
     case .spares(let spares): tunnels.note(spares, mesh, &effects)
     case .catalogue(let version, let root): tunnels.noteCatalogue(version: version, root: root, &effects)
     case .fetched(let client, let object, let bytes):
@@ -230,16 +223,13 @@ package struct Door {
     output.reuse(with: effects.buffer)
     defer { spareOutput = output }
     // In place: each read of a session from the table copies all of it.
-    func handle(_ session: inout DoorSession, _ reportsTypedText: Bool)
-      -> (PlainConnectionID, Bool, Bool, DoorPlayer?, DoorSession.Stream?, Bool)
+    func handle(_ session: inout DoorSession) -> (PlainConnectionID, Bool, Bool, DoorPlayer?, DoorSession.Stream?, Bool)
     {
       let (wasKnown, wasMovable) = (session.door.player != nil, session.door.isMovable)
-      session.door.reportsTypedText = reportsTypedText
       session.door.handle(input, now: mesh.now, into: &output)
       return (session.client, wasKnown, wasMovable, session.door.player, session.stream, session.tunnel != nil)
     }
-    let (client, wasKnown, wasMovable, player, stream, isTunnelled) = handle(
-      &sessions.values[index], bridgeRevision >= .version010)
+    let (client, wasKnown, wasMovable, player, stream, isTunnelled) = handle(&sessions.values[index])
     if !wasKnown, let player {
       guard clients.identify(client, as: player.key.account, at: mesh.now.monotonic) else {
         if sessions.removeValue(forKey: number)?.tunnel != nil { tunnels.close(client, .protocolError, &effects) }
@@ -250,14 +240,7 @@ package struct Door {
     if output.closesClient != nil || sessions.values[index].door.inspector?.hasNews == true {
       clients.collect(from: &sessions.values[index].door.inspector, of: client, at: mesh.now.monotonic, &effects)
     }
-    for report in output.reports {
-      switch report {
-      case .intent where bridgeRevision < .trust, .claim where bridgeRevision < .version010: break
-      case .tookOver(let player) where bridgeRevision < .version010:
-        effects.sendToBridge(.door(number: number, .holds(player)))
-      default: effects.sendToBridge(.door(number: number, report))
-      }
-    }
+    for report in output.reports { effects.sendToBridge(.door(number: number, report)) }
     // The bridge keeps this with the session that the reports above have opened.
     if case .bridgeOpened = input {
       reportMovable(number, &effects)
@@ -290,21 +273,8 @@ package struct Door {
     events.append(.mapDoorEnded(account, end))
   }
 
-  /// Sends the reports that the bridge could not read at its earlier revision.
-  private mutating func reportAgain(since earlier: LinkRevision, _ mesh: any MeshView, _ effects: inout RathenaEffects)
-  {
-    if earlier < .trust, bridgeRevision >= .trust {
-      for number in sessions(where: { $0.door.isUnreadable }) {
-        effects.sendToBridge(.door(number: number, .intent(.unreadable)))
-      }
-    }
-    guard earlier < .version010, bridgeRevision >= .version010 else { return }
-    for number in sessions.keys.sorted() { reportMovable(number, &effects) }
-    for number in sessions(where: { $0.door.isResuming }) { run(.bridgeOpened, number, mesh, &effects) }
-  }
-
   private func reportMovable(_ number: UInt64, _ effects: inout RathenaEffects) {
-    guard bridgeRevision >= .version010, let session = sessions[number], session.door.isMovable else { return }
+    guard let session = sessions[number], session.door.isMovable else { return }
     effects.sendToBridge(.door(number: number, .movable(session.origin.side)))
   }
 
@@ -509,7 +479,6 @@ extension MeshView {
     if let owner = placement(of: reign.shard)?.owner, owner.epoch > reign.epoch, owner.host != reign.host {
       return false
     }
-    return reign.host == ownHost
-      || isAlive(reign.host) && isLinked(to: reign.host) && host(reign.host).revision >= .version010
+    return isAlive(reign.host) && reaches(reign.host)
   }
 }

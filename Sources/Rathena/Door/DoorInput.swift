@@ -20,12 +20,8 @@ package enum DoorInput {
   case verdict(door: UInt64, DoorVerdict)
   /// This reign has begun, so earlier reigns of other hosts have ended.
   case reignBegan(Reign)
-  /// The players of this reign must leave their map-server.
-  case leave(Reign, atOnce: Bool)
   case bridgeOpened
   case bridgeClosed
-  /// The revision of the serving bridge.
-  case bridgeUnderstands(LinkRevision)
   case spares(SpareDoors)
   /// The active world's catalogue for clients.
   case catalogue(version: UInt64, root: Digest)

@@ -44,8 +44,8 @@ package struct DoorOffers {
       publicPort: site.publicPort, local: Array(site.local.prefix(DoorOffer.addressLimit)),
       checks: addressesToProbe.compactMap { address in probes[address].map { DoorOffer.Check(address, isOpen: $0) } })
     (offer.state, offer.roundTrips) = (state, roundTrips)
-    for bridge in mesh.hosts(withRole: .bridge) where bridge.revision >= .version010 {
-      offer.upload = bridge.revision >= .version030 ? site.uplink.map(meter.upload) : nil
+    for bridge in mesh.hosts(withRole: .bridge) where mesh.reaches(bridge.id) {
+      offer.upload = site.uplink.map(meter.upload)
       guard sent[bridge.id] != offer else { continue }
       sent[bridge.id] = offer
       effects.send(.offer(offer), toPeer: bridge.id)

@@ -34,11 +34,11 @@ struct DoorSession {
   /// Tells the owner of a new stream what it must know before the first packet.
   mutating func introduce(to owner: MeshHost, addressTrustClass: UInt8, _ effects: inout RathenaEffects) {
     guard let number = stream?.number else { return }
-    if let address = origin.address, owner.revision >= .version010, owner.trustClass <= addressTrustClass {
+    if let address = origin.address, owner.trustClass <= addressTrustClass {
       effects.send(.address(number, address), to: owner.id)
     }
     tunnel?.beginStream()
-    guard let token = tunnel?.token, owner.revision >= .version010 else { return }
+    guard let token = tunnel?.token else { return }
     stream?.isKept = true
     effects.send(.keep(number, token: token), to: owner.id)
   }

@@ -25,8 +25,6 @@ package struct MapDoor {
   /// Whose map-server serves him, did so last, or is being reached.
   package var reign: Reign? { entry.reign }
 
-  /// Whether the bridge understands `ClientIntent.typed`.
-  package var reportsTypedText: Bool = false
   var inspector: PacketInspector?
 
   private var entry: ServerEntry
@@ -103,9 +101,6 @@ package struct MapDoor {
       entry.end(!isLeaving && now.monotonic &- lastHeard >= settings.silence ? .silent : .left, into: &effects)
     // rAthena also closes on an entry that comes too early.
     case .serverClosed, .forcedOut: loseServer(now: now, into: &effects)
-    case .move(let isUrgent):
-      movesSince = movesSince ?? now.monotonic
-      leaveServer(isUrgent: isUrgent, now: now, into: &effects)
     case .bridgeClosed: entry.bridgeClosed()
     case .bridgeOpened:
       entry.bridgeOpened(now: now, into: &effects)
@@ -247,7 +242,7 @@ package struct MapDoor {
 
   private mutating func reportIntent(in packet: UnsafeRawBufferPointer, into effects: inout MapDoorEffects) {
     guard player != nil, phase != .ended, phase != .redirected else { return }
-    if reportsTypedText, let typed = ClientIntent.typed(in: packet),
+    if let typed = ClientIntent.typed(in: packet),
       typedBudget.take(of: MapDoor.intentRate, at: lastHeard)
     {
       effects.reports.append(.intent(typed))
@@ -538,7 +533,7 @@ package struct MapDoor {
       counters.reentries &+= 1
       effects.events.append(.reentered(cause, after: now.monotonic &- limbo.since))
     }
-    // With the extension, a planned move also closes the stream. Only the next reign shows that the shard has moved.
+    // A planned move also closes the stream. Only the next reign shows that the shard has moved.
     if let lost = lostWhileSettled, let reign, reign.shard == lost.shard, reign.epoch > lost.epoch { losses.count -= 1 }
     lostWhileSettled = nil
     entry.complete()
@@ -546,7 +541,7 @@ package struct MapDoor {
     if movesSince != nil { leaveServer(now: now, into: &effects) }
   }
 
-  /// For a planned move. One who fights would be kept by his map-server after he has left it.
+  /// For a change of doors. One who fights would be kept by his map-server after he has left it.
   private mutating func leaveServer(isUrgent: Bool = false, now: Now, into effects: inout MapDoorEffects) {
     guard let since = movesSince else { return }
     guard canReturn(now) else {

@@ -22,8 +22,6 @@ package enum MapDoorInput {
   case serverClosed
   /// Instead of `serverClosed`: the map-server has closed it, and goes on running.
   case forcedOut
-  /// The shard moves to another host: the player is to leave this map-server as soon as he can, or at once.
-  case move(atOnce: Bool)
   /// Another bridge serves, or the same one again after a break: it is told what it must know.
   case bridgeOpened
   /// No bridge serves, or none can be reached: who has no map-server waits for one however long that takes.
@@ -125,7 +123,7 @@ package struct MapDoorSettings: Sendable {
   package var silence = Nanoseconds.seconds(60)
   /// Stock map-servers keep a player who has fought for so long after his client is gone (`prevent_logout`).
   package var quiet = Nanoseconds.seconds(10)
-  /// Longest time that a planned move waits for a player who goes on fighting.
+  /// Longest time that a change of doors waits for a player who goes on fighting.
   package var moveLimit = Nanoseconds.seconds(30)
   /// How long a client that was sent to another door may keep its connection.
   /// An idle client sends a packet every 10 s.

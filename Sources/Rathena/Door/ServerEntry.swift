@@ -130,7 +130,6 @@ struct ServerEntry {
 
   mutating func redirect(to address: LinkAddress, _ place: DoorPlace, now: Now, into effects: inout MapDoorEffects) {
     guard phase == .asking, isIn, var waiting = limbo else { return }
-    // An older bridge repeats the order.
     guard !staysHere else { return end(.serverLost, into: &effects) }
     waiting.settle()
     redirection = (now.monotonic, waiting)

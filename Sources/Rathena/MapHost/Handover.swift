@@ -1,11 +1,11 @@
 package import RathenaProtocol
 package import Wire
 
-/// Planned moves of this host's shards with players: the next owner loads a map-server, players go over one by one, then the
-/// shard.
+/// Planned moves of this host's shards with players: the next owner loads a map-server, the present one stops, and
+/// then the shard goes.
 package struct PlannedHandovers: Sendable {
   /// Until one is begun anew. A stock map-server is ready after two to ten seconds, and a small host loads several of them one
-  /// after the other; then players have `Bridge.leavingTime`.
+  /// after the other.
   static let limit: UInt64 = Nanoseconds.seconds(300)
   /// Well below the 5 s after which the players who have left come back.
   private static let retryPause: UInt64 = Nanoseconds.milliseconds(250)
@@ -82,14 +82,12 @@ package struct PlannedHandovers: Sendable {
   mutating func forget(_ shard: ShardID) -> Epoch? { entries.removeValue(forKey: shard)?.epoch }
 }
 
-/// A wait that lasts while saves get on: for players to leave a map-server before it is stopped, for it would send all
-/// their saves at once and lose what the kernel has no room for; and for logs to take the saves before their shards are given away.
+/// A wait that lasts while saves get on: for logs to take the saves before their shards are given away.
 package struct FinalSaves: Sendable {
-  /// Who has not gone by then stays: a shop without a client, or somebody who fights.
   static let patience: UInt64 = Nanoseconds.milliseconds(500)
   /// For a log that is slow or paused, and will go on.
   static let longPatience: UInt64 = Nanoseconds.seconds(10)
-  /// How often it is looked whether somebody has gone.
+  /// How often the progress is checked.
   package static let look: UInt64 = Nanoseconds.milliseconds(10)
 
   private var missing: Int = Int.max

@@ -71,7 +71,7 @@ package struct HostLink {
   var mailReaders: Set<UInt32> = []
   /// Accounts whose pet has been asked for. A slow char-server may still owe an answer to the player's last map-server.
   var petOwners: Set<UInt32> = []
-  package internal(set) var guildStorages = OpenGuildStorages()
+  var guildStorages: LentGuildStorages = LentGuildStorages()
   /// 2b00 so far, and the 2b23 that each brings: what was written before a ping has been read when it is answered.
   var pings: UInt64 = 0
   var answeredPings: UInt64 = 0
@@ -105,11 +105,7 @@ package struct HostLink {
     guard state != .gone else { return }
     switch input {
     case .mapServer(let bytes): receive(bytes, into: &effects)
-    case .mapServerClosed:
-      if !cutter.remainder.isEmpty, !loggingOut.isEmpty, users.count > 0 {
-        effects.events.append(.finalSavesCutOff(players: users.count))
-      }
-      end(into: &effects)
+    case .mapServerClosed: end(into: &effects)
     case .bridgeOpened: openBridge(into: &effects)
     case .bridgeClosed: closeBridge(into: &effects)
     case .bridge(let bytes): receiveOfBridge(bytes, into: &effects)

@@ -78,10 +78,6 @@ package enum HostLinkEvent: Hashable, Sendable {
   case beginsAnew
   /// A frame for the bridge had no room while that is away.
   case heldFull
-  /// Its link has ended in the middle of final saves; those of so many players are missing.
-  case finalSavesCutOff(players: Int)
-  /// Too many are open there, or its size is none that is known.
-  case guildStorageNotOpened
   /// The map-server has not run `EntryScript`. Saves are corrected, but the player respawns at the place of entry.
   case savePointNotRestored
 }

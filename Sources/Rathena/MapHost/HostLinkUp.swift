@@ -14,7 +14,6 @@ extension HostLink {
           // The link may have been given up by an earlier frame.
           guard state != .gone, let frame = try? Frame(frame, table: dialect.toCharServer) else { return }
           receive(frame, into: &effects)
-          watchGuildStorages(frame, into: &effects)
         }
         if !fits, state != .gone { closeMapServer(.fault(.tooLong(Command.of(native))), into: &effects) }
       }

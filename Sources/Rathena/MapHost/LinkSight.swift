@@ -8,19 +8,17 @@ package struct LinkSight: Hashable, Sendable {
   package var isOwner: Bool
   package var users: Int
   package var counters: HostLinkCounters
-  package var extensionState: ExtensionState
   package var answeredPings: UInt64
 
   package init(
     reign: Reign, state: HostLink.State, isOwner: Bool, users: Int, counters: HostLinkCounters,
-    extensionState: ExtensionState = .absent, answeredPings: UInt64 = 0
+    answeredPings: UInt64 = 0
   ) {
     self.reign = reign
     self.state = state
     self.isOwner = isOwner
     self.users = users
     self.counters = counters
-    self.extensionState = extensionState
     self.answeredPings = answeredPings
   }
 }

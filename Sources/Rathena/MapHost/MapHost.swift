@@ -23,7 +23,7 @@ package enum MapHostInput {
   case playLink(PlainConnectionID, ShardID, ProcessNumber)
   /// The shard's map-server has ended, and this host is not starting another one.
   case mapServerGone(ShardID, hasCrashed: Bool = false)
-  /// The shard's map-server is to be emptied of players, stopped and replaced.
+  /// The shard's map-server is to be stopped and replaced.
   case replace(ShardID)
   case reload(ShardID, ReloadRequest)
   /// This node is about to stop all its map-servers.
@@ -47,7 +47,6 @@ package enum MapHostInput {
   case suspected(HostID)
 
   case bridgeOpened(HostID)
-  case bridgeUnderstands(LinkRevision)
   /// `isLost` is false when the same bridge only asks for a fresh start.
   case bridgeClosed(isLost: Bool)
   case bridge(CharLinkMessage.FromBridge)
@@ -82,7 +81,7 @@ package enum MapHostEvent: Sendable {
 /// their shards.
 package struct MapHost {
   enum TimerKind: UInt8 {
-    case moreSaves, handover, ping, entrance, emptying, parked, cut, handoverRetry, batch, closed, slices
+    case moreSaves, handover, ping, entrance, parked, cut, handoverRetry, batch, closed, slices
   }
 
   /// At least `ShardSettings.moveLimit`. By then a move has been cancelled, or the shard is held until its outcome is known.
@@ -98,7 +97,6 @@ package struct MapHost {
   private var standbys: Standbys = Standbys()
   /// Reigns for which another host was asked to load a map-server, because this host's is being replaced.
   private var successors: [ShardID: Epoch] = [:]
-  private var emptying: [ShardID: FinalSaves] = [:]
 
   package init(host: HostID) { links = MapServerLinks(host: host) }
 
@@ -165,7 +163,6 @@ package struct MapHost {
     case .bridgeOpened(let host) where isRunning:
       bridge = host
       links.bridgeOpened(host, mesh, &effects)
-    case .bridgeUnderstands(let revision): links.bridgeUnderstands(revision, mesh, &effects)
     case .acting, .prepare, .suspected, .bridgeOpened: break
     case .bridgeClosed(let isLost):
       if isLost { handovers.bridgeIsLost() }
@@ -213,7 +210,6 @@ package struct MapHost {
     case .closed: if players.closedSockets.needPing(links) { links.ping(mesh, &effects, as: .probe) }
     case .entrance: players.lookAtEntrance(of: shard)
     case .batch: players.endBatch(mesh, &effects)
-    case .emptying: stopWhenEmpty(shard, mesh, &effects)
     case .parked: players.closeExpired(now: mesh.now, &effects)
     case .cut: links.endCut(timer.subject, mesh, &effects)
     case nil: assertionFailure("unknown timer \(timer.kind)")
@@ -320,7 +316,7 @@ package struct MapHost {
     switch handovers.postpone(shard, epoch, now: mesh.now) {
     case .retry(let token, let time):
       effects.schedule(TimerKind.handoverRetry.rawValue, for: .mapHost, subject: shard.rawValue, token: token, at: time)
-    case .overdue: evacuate(shard, epoch, mesh, &effects)
+    case .overdue: evacuate(shard, epoch, &effects)
     case nil: break
     }
   }
@@ -335,7 +331,7 @@ package struct MapHost {
   /// Whether a player is entering the shard's map-server, is in it, or has left without a final save yet.
   private func isOccupied(_ shard: ShardID) -> Bool {
     guard links.seats[shard]?.isGone == false else { return false }
-    return players.hasStream(to: shard) || links.playersToEvacuate(from: shard) > 0 || links.hasUnlinkedPlayers(shard)
+    return players.hasStream(to: shard) || links.hasUnlinkedPlayers(shard)
   }
 
   /// The first request makes another host load a map-server. The keeper asks again, and then the players leave: for that
@@ -349,27 +345,12 @@ package struct MapHost {
       return effects.send(.prepare(shard), toPeer: next)
     }
     successors[shard] = nil
-    evacuate(shard, epoch, mesh, &effects)
+    evacuate(shard, epoch, &effects)
   }
 
-  /// Sends all players away at once, and stops the map-server.
-  private mutating func evacuate(
-    _ shard: ShardID, _ epoch: Epoch, _ mesh: any MeshView, _ effects: inout RathenaEffects
-  ) {
+  /// Stops the map-server, which saves its players.
+  private func evacuate(_ shard: ShardID, _ epoch: Epoch, _ effects: inout RathenaEffects) {
     effects.sendToBridge(.leaving(shard, epoch))
-    emptying[shard] = FinalSaves()
-    stopWhenEmpty(shard, mesh, &effects)
-  }
-
-  private mutating func stopWhenEmpty(_ shard: ShardID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    guard let isEmpty = emptying[shard]?.haveCome(missing: links.playersToEvacuate(from: shard), now: mesh.now) else {
-      return
-    }
-    if isEmpty {
-      emptying[shard] = nil
-      return effects.actions.append(.stop(shard))
-    }
-    effects.schedule(
-      TimerKind.emptying.rawValue, for: .mapHost, subject: shard.rawValue, at: mesh.now.monotonic &+ FinalSaves.look)
+    effects.actions.append(.stop(shard))
   }
 }

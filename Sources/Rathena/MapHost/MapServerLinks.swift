@@ -26,8 +26,6 @@ package struct MapServerLinks {
     var restore: MapState.Restore?
     /// What the extension gets after the restore.
     var afterRestore: [UInt8] = []
-
-    var hasExtension: Bool { extensionLink.state == .active }
   }
 
   /// What this host has of a shard.
@@ -57,7 +55,8 @@ package struct MapServerLinks {
   /// Shards that this host owns, and whose journal it is still reading.
   private var replays: [ShardID: (reign: Reign, replay: MapJournal.Replay)] = [:]
   private var outlet: BridgeOutlet = BridgeOutlet()
-  private var readers: LogReaders = LogReaders()
+  /// What the latest login of a map-server has said.
+  package private(set) var extensionState: ExtensionState?
   package private(set) var isBridgeThere: Bool = false
   /// Of map-servers that have lost their link, and may make a new one.
   private var unlinked: [ShardID: (process: ProcessNumber, link: HostLink)] = [:]
@@ -79,9 +78,7 @@ package struct MapServerLinks {
     entries.sorted { ($0.value.link.reign.shard, $0.key) < ($1.value.link.reign.shard, $1.key) }.map(\.value).map {
       LinkSight(
         reign: $0.link.reign, state: $0.link.state, isOwner: seats[$0.link.reign.shard] != nil,
-        users: $0.link.userCount,
-        counters: $0.link.counters, extensionState: $0.extensionLink.state ?? .absent,
-        answeredPings: $0.link.answeredPings)
+        users: $0.link.userCount, counters: $0.link.counters, answeredPings: $0.link.answeredPings)
     }
   }
 
@@ -148,14 +145,17 @@ package struct MapServerLinks {
   private mutating func read(
     _ bytes: UnsafeRawBufferPointer, _ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    guard entries[id]?.extensionLink.isStock == false, let shard = entries[id]?.link.reign.shard else {
-      return handle(.mapServer(bytes), id, mesh, &effects)
-    }
+    guard let shard = entries[id]?.link.reign.shard else { return }
     for output in entries[id]?.extensionLink.receive(bytes) ?? [] {
       switch output {
-      case .announced(.absent): break
-      case .announced(.active): describeExtension(id, &effects)
-      case .announced(.mismatch(let version)): events.append(.mapState(shard, .versionMismatch(version)))
+      case .announced(let state):
+        extensionState = state
+        guard state != .active else {
+          describeLog(of: id, &effects)
+          continue
+        }
+        events.append(.mapState(shard, .refused(state)))
+        effects.actions.append(.close(id))
       case .batch(let received):
         guard let batch = refundRequests(in: received, id, mesh, &effects) else { continue }
         batch.link.withUnsafeBytes { handle(.mapServer($0), id, batch: batch, mesh, &effects) }
@@ -221,7 +221,7 @@ package struct MapServerLinks {
 
   /// Tells the shard's extension which player connects from an alias.
   func tell(address: UInt32, of alias: AddressAlias, to shard: ShardID, _ effects: inout RathenaEffects) {
-    for id in links(of: shard) where entries[id]?.hasExtension == true && entries[id]?.link.state == .serving {
+    for id in links(of: shard) where entries[id]?.link.state == .serving {
       effects.write(ExtensionMessage.address(alias: alias.endpoint.ipv4, real: address), to: id)
     }
   }
@@ -229,7 +229,7 @@ package struct MapServerLinks {
   /// Without an answer, the node replaces the map-server.
   func send(_ request: ReloadRequest, to shard: ShardID, _ effects: inout RathenaEffects) {
     guard let message = request.relayed else { return }
-    for id in links(of: shard) where entries[id]?.hasExtension == true && entries[id]?.link.state == .serving {
+    for id in links(of: shard) where entries[id]?.link.state == .serving {
       effects.write(ExtensionMessage.relay(message), to: id)
     }
   }
@@ -320,7 +320,6 @@ package struct MapServerLinks {
   }
 
   /// The map-servers are about to stop. The last saves of a paused shard are read now, and wait for its log instead.
-  /// A stock map-server's frames also go to the bridge, which refuses those of a term that has ended.
   mutating func end(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     isEnding = true
     for shard in seats.keys.sorted() { readWaiting(of: shard, mesh, &effects) }
@@ -347,7 +346,7 @@ package struct MapServerLinks {
     guard let wasLogged = states[shard]?.isLogged else { return }
     if let barrier { states[shard]?.acknowledge(barrier, now: mesh.now) } else { states[shard]?.writeFailed(&effects) }
     // Characters matter more than map state, so their saves go on. The bridge hears first that the state is outdated.
-    if states[shard]?.isLogged != wasLogged { for id in links(of: shard) { describeExtension(id, &effects) } }
+    if states[shard]?.isLogged != wasLogged { for id in links(of: shard) { describeLog(of: id, &effects) } }
     outlet.release(shard, through: barrier ?? .max, into: &effects)
     takeEvents(of: shard)
     readWaiting(of: shard, mesh, &effects)
@@ -387,12 +386,6 @@ package struct MapServerLinks {
     entries.values.contains { $0.link.reign.shard == shard && $0.link.isCrowded }
   }
 
-  /// Players who must leave before their map-server is stopped. The extension saves its players when it is stopped.
-  package func playersToEvacuate(from shard: ShardID? = nil) -> Int {
-    entries.values.lazy.filter { !$0.hasExtension && (shard == nil || $0.link.reign.shard == shard) }
-      .reduce(0) { $0 + $1.link.userCount }
-  }
-
   /// The shard's map-server has lost its link with players inside. It saves those who quit only over its next link.
   func hasUnlinkedPlayers(_ shard: ShardID) -> Bool {
     unlinked[shard]?.link.userCount ?? 0 > 0 && links(of: shard).isEmpty
@@ -400,7 +393,6 @@ package struct MapServerLinks {
 
   /// Those that serve are asked for a sign of life. A frozen one is not: it would have a heap to answer.
   mutating func ping(_ mesh: any MeshView, _ effects: inout RathenaEffects, as input: HostLinkInput = .ping) {
-    readers.noteLinks(mesh)
     for id in entries.keys.sorted() where mayPass(id) { handle(input, id, mesh, &effects) }
     for shard in seats.keys.sorted() where seats[shard]?.mayAct == true { states[shard]?.tick(now: mesh.now, &effects) }
   }
@@ -409,23 +401,12 @@ package struct MapServerLinks {
     entries.filter { $0.value.link.reign.shard == shard }.keys.sorted()
   }
 
-  /// Only an extension that announces a request recognises a second answer to it.
-  private func announcements(
-    in batch: ExtensionLink.Batch?, of id: PlainConnectionID, _ mesh: any MeshView
-  ) -> [RelayMessage] {
-    let messages = (batch?.relays ?? []).filter { $0.topic == RelayTopic.answer.rawValue }
-    guard !messages.isEmpty, let shard = entries[id]?.link.reign.shard else { return [] }
-    return readers.recoverRequests(since: .version030, of: shard, hasBridge: isBridgeThere, mesh) ? messages : []
-  }
-
   // MARK: The bridge
 
   mutating func bridgeOpened(_ bridge: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard !isBridgeThere else { return }
     isBridgeThere = true
     outlet.reset(isRemote: bridge != host)
-    outlet.revision = mesh.host(bridge).revision
-    readers.note(bridge: bridge, mesh)
     effects.sendToBridge(.begin)
     handle(.bridgeOpened, mesh, &effects)
     for id in entries.keys.sorted() { openStream(id, mesh, &effects) }
@@ -440,24 +421,17 @@ package struct MapServerLinks {
     for shard in seats.keys.sorted() { readWaiting(of: shard, mesh, &effects) }
   }
 
-  mutating func bridgeUnderstands(_ revision: LinkRevision, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    readers.noteLinks(mesh)
-    guard isBridgeThere, revision != outlet.revision else { return }
-    outlet.revision = revision
-    for id in entries.keys.sorted() { describeExtension(id, &effects) }
-  }
-
   private mutating func openStream(_ id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard let (reign, process, number) = entries[id].map({ ($0.link.reign, $0.process, $0.number) }),
       entries[id]?.link.state != .gone
     else { return }
     effects.sendToBridge(.open(stream: number, reign.shard, reign.epoch, process))
-    describeExtension(id, &effects)
+    describeLog(of: id, &effects)
     handle(.bridgeOpened, id, mesh, &effects)
   }
 
-  private func describeExtension(_ id: PlainConnectionID, _ effects: inout RathenaEffects) {
-    guard outlet.revision >= .version010, let entry = entries[id], entry.hasExtension else { return }
+  private func describeLog(of id: PlainConnectionID, _ effects: inout RathenaEffects) {
+    guard isBridgeThere, let entry = entries[id], entry.extensionLink.isAnnounced else { return }
     effects.sendToBridge(.extended(stream: entry.number, isLogged: states[entry.link.reign.shard]?.isLogged ?? true))
   }
 
@@ -471,9 +445,9 @@ package struct MapServerLinks {
     guard let entry = connection(stream).flatMap({ entries[$0] }), entry.link.bridge == .there else { return false }
     let shard = entry.link.reign.shard
     guard entry.link.state == .serving, seats[shard]?.mayAct == true, !outlet.isHeld(shard),
-      !entry.hasExtension || states[shard]?.isRestored(into: entry.process) == true
+      states[shard]?.isRestored(into: entry.process) == true
     else { return false }
-    let records = entry.hasExtension ? states[shard]?.records : nil
+    let records = states[shard]?.records
     if let records { events.append(.marked(shard, cut: cut, records: records)) }
     send(.marker(stream: stream, cut: cut, hasRecords: records != nil), of: shard, &effects)
     outlet.hold(shard, for: cut)
@@ -506,9 +480,7 @@ package struct MapServerLinks {
     case .relay(let stream, let message) where message.topic == RelayTopic.stateAuthor.rawValue:
       if let id = connection(stream) { entries[id]?.authorClass = message.trustClass }
     case .relay(let stream, let message):
-      guard let id = connection(stream), entries[id]?.hasExtension == true, entries[id]?.link.state == .serving else {
-        return
-      }
+      guard let id = connection(stream), entries[id]?.link.state == .serving else { return }
       KeptAnswer.frame(in: message)?.withUnsafeBytes {
         counted.toMapServer[Command.of($0), default: 0] &+= 1
         forgetMail(answeredBy: $0, on: id, mesh, &effects)
@@ -542,12 +514,10 @@ package struct MapServerLinks {
   ) {
     var said = HostLinkEffects(buffer: effects.buffer)
     let sequenceBefore = entries[id]?.link.sequence ?? 0
-    let announced = announcements(in: batch, of: id, mesh)
-    entries[id]?.link.announcements = announced
+    entries[id]?.link.announcements = (batch?.relays ?? []).filter { $0.topic == RelayTopic.answer.rawValue }
     entries[id]?.link.handle(input, into: &said)
     // Not the entry itself: a second reference would copy its tables at the next change.
-    guard let reign = entries[id]?.link.reign, let number = entries[id]?.number, let process = entries[id]?.process,
-      let hasExtension = entries[id]?.hasExtension
+    guard let reign = entries[id]?.link.reign, let number = entries[id]?.number, let process = entries[id]?.process
     else { return }
     let shard = reign.shard
     if said.events.contains(.serving) { promote(id, mesh, &effects) }
@@ -561,11 +531,7 @@ package struct MapServerLinks {
     }
     for message in said.toMapServer {
       counted.toMapServer[Command.of(effects.bytes(of: message)), default: 0] &+= 1
-      if hasExtension {
-        write(.link(effects.bytes(of: message)), to: id, &effects)
-      } else {
-        effects.actions.append(.write(id, message))
-      }
+      write(.link(effects.bytes(of: message)), to: id, &effects)
     }
     for event in said.events { events.append(.mapServer(shard, event)) }
     // A takeover may be waiting for this standby.
@@ -577,7 +543,7 @@ package struct MapServerLinks {
   /// A relay message is never kept or repeated, so it cannot take effect twice.
   private mutating func relay(_ message: RelayMessage, from id: PlainConnectionID, _ effects: inout RathenaEffects) {
     guard let (number, shard) = entries[id].map({ ($0.number, $0.link.reign.shard) }) else { return }
-    if outlet.revision >= .version010, entries[id]?.link.state == .serving {
+    if isBridgeThere, entries[id]?.link.state == .serving {
       send(.relay(stream: number, message), of: shard, &effects)
     } else if let receipt = message.receipt(receivers: 0) {
       write(.relay(receipt), to: id, &effects)
@@ -608,22 +574,17 @@ package struct MapServerLinks {
     guard let entry = entries[id] else { return }
     let shard = entry.link.reign.shard
     let areTablesCurrent = ShopTableMark.claim(shard, isPrivate: hasPrivateDatabase, mesh, &effects)
-    var hasShopRecords = false
-    if entry.hasExtension {
-      let saved = restored.removeValue(forKey: shard)
-      let screen = StateScreen(permits, shard: shard, authorClass: saved?.authorClass ?? entry.authorClass, mesh)
-      let isDistrusted = saved?.isDistrusted ?? entry.isDistrusted
-      let restore = states[shard]?.beginRestore(
-        into: entry.process, isDistrusted: isDistrusted, screen: screen, now: mesh.now, &effects)
-      if restore == nil, states[shard] != nil {
-        effects.write(ExtensionMessage.restore(hasState: true, isReduced: false), to: id)
-      }
-      hasShopRecords = restore == nil ? states[shard] != nil : states[shard]?.isRestoredWhole == true
-      entries[id]?.restore = restore
-      advanceRestore(id, mesh, &effects)
-    } else {
-      states[shard]?.discard(&effects)
+    let saved = restored.removeValue(forKey: shard)
+    let screen = StateScreen(permits, shard: shard, authorClass: saved?.authorClass ?? entry.authorClass, mesh)
+    let isDistrusted = saved?.isDistrusted ?? entry.isDistrusted
+    let restore = states[shard]?.beginRestore(
+      into: entry.process, isDistrusted: isDistrusted, screen: screen, now: mesh.now, &effects)
+    if restore == nil, states[shard] != nil {
+      effects.write(ExtensionMessage.restore(hasState: true, isReduced: false), to: id)
     }
+    let hasShopRecords = restore == nil ? states[shard] != nil : states[shard]?.isRestoredWhole == true
+    entries[id]?.restore = restore
+    advanceRestore(id, mesh, &effects)
     // During a fresh start, `setup` has just filled this host's tables.
     entries[id]?.link.refusesShops = !areTablesCurrent && !hasShopRecords && erased == nil
     takeEvents(of: shard)
@@ -634,13 +595,8 @@ package struct MapServerLinks {
     _ effects: inout RathenaEffects
   ) {
     guard !said.saves.isEmpty || !said.paid.isEmpty || batch != nil else { return }
-    let isCurrent = (!said.saves.isEmpty || !said.paid.isEmpty) && readers.readDifferences(of: reign.shard, mesh)
     // A batch has the payment, so the request must outlive this host as well.
-    let paid = (batch != nil ? said.paid : []).filter {
-      let isMail = Command.of(effects.bytes(of: $0.message)) == Command.sendMail
-      return readers.recoverRequests(
-        since: isMail ? .version010 : .version030, of: reign.shard, hasBridge: isBridgeThere, mesh)
-    }
+    let paid = batch != nil ? said.paid : []
     var kept = SaveOutboxEffects(buffer: effects.buffer)
     for save in paid.isEmpty ? said.saves : (said.saves + paid).sorted(by: { $0.sequence < $1.sequence }) {
       let frame = effects.bytes(of: save.message)
@@ -649,10 +605,9 @@ package struct MapServerLinks {
     }
     if kept.isFull { events.append(.outboxFull) }
     if let batch {
-      states[reign.shard]?.log(
-        batch, outbox: kept.log, savesAfter: sequence, asDifferences: isCurrent, now: mesh.now, &effects)
+      states[reign.shard]?.log(batch, outbox: kept.log, savesAfter: sequence, now: mesh.now, &effects)
     } else {
-      states[reign.shard]?.log(kept.log, asDifferences: isCurrent, &effects)
+      states[reign.shard]?.log(kept.log, &effects)
     }
   }
 
@@ -671,7 +626,7 @@ package struct MapServerLinks {
     var said = SaveOutboxEffects(buffer: effects.buffer)
     outbox.handle(input, into: &said)
     var resent: [Reign] = []
-    for write in said.log { states[write.shard]?.log([write], asDifferences: false, &effects) }
+    for write in said.log { states[write.shard]?.log([write], &effects) }
     for message in said.toBridge {
       switch message {
       case .left(let reign, let epoch, let sequence, let frame):

@@ -12,7 +12,7 @@ package enum ClientIntent: Hashable, Sendable {
   case command(TypedCommand, argument: [UInt8])
   /// The door cannot split this client's stream into packets, and will report nothing more.
   case unreadable
-  /// Any chat line that may be a command, with at most 255 bytes. Needs `LinkRevision.version010`.
+  /// Any chat line that may be a command, with at most 255 bytes.
   case typed([UInt8])
 
   /// Enough for a duration and a character name.

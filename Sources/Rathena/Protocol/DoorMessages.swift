@@ -61,13 +61,13 @@ package enum DoorReport: Hashable, Sendable {
   case holds(DoorPlayer)
   /// The client is gone.
   case closed
-  /// What the client has asked its map-server for. Not understood by bridges of the first release.
+  /// What the client has asked its map-server for.
   case intent(ClientIntent)
-  /// The client can be sent to another door that works from this side. Needs `LinkRevision.version010`.
+  /// The client can be sent to another door that works from this side.
   case movable(PlayerSide)
-  /// A question: the client has a ticket of this other door, and its stream is gone. Needs `LinkRevision.version010`.
+  /// A question: the client has a ticket of this other door, and its stream is gone.
   case claim(DoorPlayer, from: DoorID)
-  /// Like `holds`, for a session that began at another door. Needs `LinkRevision.version010`.
+  /// Like `holds`, for a session that began at another door.
   case tookOver(DoorPlayer)
 }
 

@@ -28,16 +28,8 @@ package struct SQLMarker: Hashable, Sendable {
   package enum Outcome: Hashable, Sendable {
     case clean
     case failed(SQLFailure)
-    /// The server runs without the library.
+    /// The server runs without a library that this node can use.
     case unknown
-  }
-
-  /// What a clean answer can add.
-  package enum Remark: Hashable, Sendable {
-    /// The database has stored the nearest value, or left out a row. The number is 0.
-    case adjusted(SQLFailure)
-    /// The server still runs with the library of 0.3.0, which adjusts nothing.
-    case outdatedLibrary
   }
 
   package static let size: Int = 13
@@ -78,18 +70,19 @@ package struct SQLMarker: Hashable, Sendable {
   /// An answer has a frame of texts and then one of numbers. Nil for the second.
   package static func outcome(in answer: Frame) throws(WireError) -> Outcome? { try read(answer)?.outcome }
 
-  package static func read(_ answer: Frame) throws(WireError) -> (outcome: Outcome, remark: Remark?)? {
+  /// `adjusted`: the database has stored the nearest value, or left out a row.
+  package static func read(_ answer: Frame) throws(WireError) -> (outcome: Outcome, adjusted: SQLFailure?)? {
     var reader = Reader(answer.bytes)
     _ = try reader.take(13)
     guard try reader.u8() == 1 else { return nil }
     guard try reader.u16() > 0, try reader.shortBytes() == variable else { return (.unknown, nil) }
     let (number, text) = try (reader.u32(), reader.shortBytes().prefix { $0 != 0 })
     if number == 0, text.elementsEqual(noRemark.utf8) { return (.clean, nil) }
-    if number == 0, text.isEmpty { return (.clean, .outdatedLibrary) }
+    if number == 0, text.isEmpty { return (.unknown, nil) }
     let table = text.prefix { $0 != UInt8(ascii: "\t") }
     let message = String(decoding: text.dropFirst(table.count + 1), as: UTF8.self)
     let failure = SQLFailure(number: number, table: String(decoding: table, as: UTF8.self), message: message)
-    return number == 0 ? (.clean, .adjusted(failure)) : (.failed(failure), nil)
+    return number == 0 ? (.clean, failure) : (.failed(failure), nil)
   }
 
   /// The frame of texts, as a server with the library sends it.

@@ -56,7 +56,8 @@ private struct EmptyMesh: MeshView {
   let linkedHosts: [HostID] = []
   let placements: [ShardPlacement] = []
 
-  func host(_ id: HostID) -> MeshHost { MeshHost(id: id, roles: [], trustClass: 2, revision: .first) }
+  func host(_ id: HostID) -> MeshHost { MeshHost(id: id, roles: [], trustClass: 2) }
+  var protocolLevel: ProtocolLevel { .oldest }
   func hosts(withRole role: Roles) -> [MeshHost] { [] }
   func isAdmitted(_ host: HostID) -> Bool { false }
   func isAlive(_ host: HostID) -> Bool { host == ownHost }

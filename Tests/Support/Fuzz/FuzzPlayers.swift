@@ -91,7 +91,7 @@ enum FuzzPlayers {
         .frame(stream: 1, home.epoch, sequence: 1, frame), .left(home, by: home.epoch, sequence: 1, frame),
         .caughtUp(home.shard, home.epoch), .close(stream: 1), .gone(home.shard, home.epoch),
         .moving(home.shard, home.epoch, to: stranger.host), .leaving(home.shard, home.epoch), .prepare(home.shard),
-        .chosen(player.key, map, isExposed: false), .hello(.current), .request(topic: 1, frame),
+        .chosen(player.key, map, isExposed: false), .hello, .request(topic: 1, frame),
         .door(number: 1, .enter(player)), .door(number: 1, .closed),
         .door(number: 1, .movable(.lan(1))), .door(number: 1, .tookOver(player)),
         .door(number: 1, .claim(player, from: DoorID(host: stranger.host, number: 1))),
@@ -111,11 +111,11 @@ enum FuzzPlayers {
         .verdict(door: 1, .resume(from: home, place, isDead: true)),
         .order(.check([.virtual])), .order(.clearance(DoorClearance(moving: 1))),
         .verdict(door: 1, .redirect(.virtual, place)), .verdict(door: 1, .leave(atOnce: true)),
-        .order(.spares(spares)), .verdict(door: 1, .granted), .verdict(door: 1, .outage), .leave(home, atOnce: false),
-        .leave(home, atOnce: true), .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
+        .order(.spares(spares)), .verdict(door: 1, .granted), .verdict(door: 1, .outage), .leave(home),
+        .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
         .empty(home.shard, home.epoch), .successor(home.shard, home.epoch, stranger.host), .reign(home), .serving,
         .blocks(BlockList(acknowledged: 1, blocks: ClientsFuzz.report.blocks)),
-        .probe, .reply(topic: 1, frame),
+        .reply(topic: 1, frame),
       ].map { (message: CharLinkMessage.FromBridge) in message.encoded() }
     }
     let players = frame.withUnsafeBytes { frame in
@@ -150,7 +150,7 @@ struct FuzzBridge {
         ServedShard(shard: home.shard, maps: [FuzzPlayers.map]),
         ServedShard(shard: stranger.shard, maps: [FuzzPlayers.strangersMap]),
       ]))
-    for host in [home.host, stranger.host] { handle(.host(host, HostTrust(trustClass: 1))) }
+    for host in [home.host, stranger.host] { handle(.host(host, trustClass: 1)) }
     handle(.active(true))
     handle(.upstreamOpened)
     // Taken; how storages are called; welcome to a server; no fame yet.
@@ -176,6 +176,7 @@ struct FuzzBridge {
     }
     let address = LinkAddress(ipv4: 0x7f00_0001, port: 17_000)
     handle(.streamOpened(StreamID(reign.host.rawValue), reign, process: ProcessNumber(1), door: address))
+    handle(.streamExtended(StreamID(reign.host.rawValue), isLogged: false))
     _ = hear(written(60) { $0.loginFrame(user: "s1", password: "p1", address: address) }, from: reign)
     _ = hear(written(64) { $0.mapListFrame([map]) }, from: reign)
   }
@@ -194,7 +195,7 @@ struct FuzzBridge {
   /// A message of the host's extension; what all extensions get.
   mutating func relay(_ message: RelayMessage, from reign: Reign) -> [RelayMessage] {
     for host in [FuzzPlayers.home.host, FuzzPlayers.stranger.host] {
-      handle(.streamExtended(StreamID(host.rawValue), isLogged: true, hasRelay: true, allowsMerging: true))
+      handle(.streamExtended(StreamID(host.rawValue), isLogged: true))
     }
     multiplexer.handle(.relay(message, StreamID(reign.host.rawValue)), now: now, into: &effects)
     defer { effects.removeAll() }

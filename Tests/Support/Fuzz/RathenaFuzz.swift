@@ -9,8 +9,6 @@ import Wire
 func fuzzLinkMessage(_ bytes: UnsafeRawBufferPointer) {
   if let message = try? CharLinkMessage.FromHost(bytes) { keep(message.encoded().count) }
   if let message = try? CharLinkMessage.FromBridge(bytes) { keep(message.encoded().count) }
-  keep(Int(LinkRevision(statedBy: bytes)?.rawValue ?? 0))
-  keep(Int(StandbyEdits.read(bytes)?.0 ?? 0))
   if let message = try? PlayerMessage(bytes) {
     precondition(message.encoded().elementsEqual(bytes), "a player's message has two encodings")
   }

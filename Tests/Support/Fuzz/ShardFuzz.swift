@@ -105,7 +105,7 @@ enum FuzzShards {
       .echo(isAnswer: true), .pulse(HostPulse(play: PlayReport(shards: [shard: PlayReport.Shard(served: 2)]))),
       .health(GameHealth(troubles: [.noDoor, .shard(shard), .warning(158, at: follower.host)])),
       .queries(QueryReport(roundTrip: 40_000_000, rates: [shard: 9])),
-      .games(GameReport(extensionState: .mismatch(version: 2), shardsInPlay: [shard])),
+      .games(GameReport(extensionState: .mismatch(version: 2))),
       .play(PlayReport(shards: [shard: PlayReport.Shard(server: .serving, users: 3, served: 2, waiting: 1)])),
     ]
     return messages.compactMap { $0.encoded() }
@@ -165,7 +165,7 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .pulse(let pulse)?: precondition(StewardMessage.pulse(pulse).encoded()?.count == bytes.count, "one size")
   case .health(let report)?: precondition(StewardMessage.health(report).encoded() != nil, "it fits its limit")
   case .queries(let report)?: keep(report.busy.count)
-  case .games(let report)?: keep(report.shardsInPlay.count)
+  case .games(let report)?: keep(report.extensionState == .active ? 1 : 0)
   case .play(let report)?: precondition(StewardMessage.play(report).encoded()?.count == bytes.count, "one size")
   case .sight(let sight)?: keep(sight.hosts.count + sight.shards.count)
   case nil: break

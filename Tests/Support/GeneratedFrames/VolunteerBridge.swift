@@ -32,12 +32,14 @@ package final class VolunteerBridge {
     let inputs: [MultiplexerInput] = [
       .dialect(dialect), .world([ServedShard(shard: reign.shard, maps: [map])]),
       .worldRules(rules),
-      .host(reign.host, HostTrust(trustClass: 1)), .active(true), .upstreamOpened, .owner(reign.shard, reign),
+      .host(reign.host, trustClass: 1), .active(true), .upstreamOpened, .owner(reign.shard, reign),
       .caughtUp(reign),
     ]
     inputs.forEach(handle)
     pendingLogin = { [unowned self] in
       handle(.streamOpened(StreamID(1), reign, process: ProcessNumber(1), door: address))
+      // Each save must reach the char-server, so none is merged.
+      handle(.streamExtended(StreamID(1), isLogged: false))
       send(written(60) { $0.loginFrame(user: "s1", password: "p1", address: address) })
       send(written(20) { $0.mapListFrame([map]) })
     }
@@ -45,7 +47,7 @@ package final class VolunteerBridge {
 
   /// Asks for the character as a shop, which needs no client. Only class 0 may do that unasked.
   package func admit(_ player: PlayerKey) {
-    handle(.host(reign.host, HostTrust(trustClass: 0)))
+    handle(.host(reign.host, trustClass: 0))
     send(
       written(20) {
         $0.u16(Command.authRequest)
@@ -54,7 +56,7 @@ package final class VolunteerBridge {
         $0.zeros(9)
         $0.u8(1)
       })
-    handle(.host(reign.host, HostTrust(trustClass: 1)))
+    handle(.host(reign.host, trustClass: 1))
   }
 
   /// A frame of the map-server.

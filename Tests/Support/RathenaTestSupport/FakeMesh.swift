@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// A mesh as a test describes it. Host n is alive at 10.0.0.n:7000, and every host is linked.
+/// A mesh as a test describes it. Host n is alive at 10.0.0.n:7000, and linked unless it is listed.
 struct FakeMesh: MeshView {
   final class Counter { var count = 0 }
 
@@ -10,7 +10,9 @@ struct FakeMesh: MeshView {
   var now: Now = Now(monotonic: 1_000_000_000_000, wall: 1_000)
   var ownHost: HostID = HostID(rawValue: 1)
   var hosts: [HostID: MeshHost] = [:]
+  var protocolLevel: ProtocolLevel = .oldest
   var dead: Set<HostID> = []
+  var unlinked: Set<HostID> = []
   var hasLeases = true
   /// In place of the usual ones.
   var endpoints: [HostID: Endpoint] = [:]
@@ -22,17 +24,15 @@ struct FakeMesh: MeshView {
   var stored: [(key: [UInt8], value: [UInt8])] = []
 
   @discardableResult
-  mutating func admit(_ number: UInt64, _ roles: Roles, class trustClass: UInt8, revision: LinkRevision = .current)
-    -> HostID
-  {
+  mutating func admit(_ number: UInt64, _ roles: Roles, class trustClass: UInt8) -> HostID {
     let id = HostID(rawValue: number)
-    hosts[id] = MeshHost(id: id, roles: roles, trustClass: trustClass, revision: revision)
+    hosts[id] = MeshHost(id: id, roles: roles, trustClass: trustClass)
     return id
   }
 
-  var linkedHosts: [HostID] { hosts.keys.filter { $0 != ownHost }.sorted() }
+  var linkedHosts: [HostID] { hosts.keys.filter { $0 != ownHost && isLinked(to: $0) }.sorted() }
 
-  func host(_ id: HostID) -> MeshHost { hosts[id] ?? MeshHost(id: id, roles: [], trustClass: 2, revision: .first) }
+  func host(_ id: HostID) -> MeshHost { hosts[id] ?? MeshHost(id: id, roles: [], trustClass: 2) }
   func hosts(withRole role: Roles) -> [MeshHost] {
     scans.count += 1
     return hosts.keys.sorted().map(host).filter { $0.roles.contains(role) }
@@ -43,7 +43,7 @@ struct FakeMesh: MeshView {
     endpoints[host] ?? Endpoint(ipv4: 0x0a00_0000 | UInt32(host.rawValue), port: 7_000)
   }
   func roundTrip(to host: HostID) -> UInt64? { roundTrips[host] }
-  func isLinked(to host: HostID) -> Bool { true }
+  func isLinked(to host: HostID) -> Bool { !unlinked.contains(host) }
   func isCongested(_ host: HostID) -> Bool { false }
   func playUnderWay(to host: HostID) -> Int { underWay[host] ?? 0 }
   func placement(of shard: ShardID) -> ShardPlacement? { placements.first { $0.shard == shard } }

@@ -45,6 +45,8 @@ struct Rig {
 
   /// Owners say at once that nothing is left of earlier reigns, unless a test does it.
   var ownersCatchUp = true
+  /// Hosts send `extended` for each new stream. No save is merged until a test says that the log takes the state.
+  var describesLogs: Bool = true
   /// The replicas of `@bridge` confirm each ticket at once.
   var commits: Bool = true
   var lastTicket: UInt64?
@@ -61,6 +63,9 @@ struct Rig {
     default: break
     }
     multiplexer.handle(input, now: now, into: &effects)
+    if describesLogs, case .streamOpened(let stream, _, _, _) = input {
+      multiplexer.handle(.streamExtended(stream, isLogged: false), now: now, into: &effects)
+    }
     if ownersCatchUp, case .owner(_, let reign?) = input {
       multiplexer.handle(.caughtUp(reign), now: now, into: &effects)
     }
@@ -110,7 +115,7 @@ struct Rig {
   }
 
   private mutating func describe(_ host: HostID) {
-    if !described.contains(host) { handle(.host(host, HostTrust(trustClass: 0))) }
+    if !described.contains(host) { handle(.host(host, trustClass: 0)) }
   }
 
   /// Time passes, and what is due happens.

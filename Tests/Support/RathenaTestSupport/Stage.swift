@@ -60,3 +60,17 @@ extension Rig {
 
   func row(_ player: PlayerKey) -> PresenceRow? { multiplexer.presence.row(account: player.account) }
 }
+
+extension Made {
+  /// The first bytes of a map-server's link to its host.
+  static func hostLogin(announcing announcement: [UInt8] = ExtensionState.announcement) -> [UInt8] {
+    var frame = login(.virtual)
+    frame.replaceSubrange(ExtensionState.place, with: announcement)
+    return frame
+  }
+
+  /// Char-link bytes, as the extension sends them to its host.
+  static func batch(_ bytes: [UInt8]) -> [UInt8] {
+    bytes.withUnsafeBytes { ExtensionMessage.link($0).encoded() } + ExtensionMessage.commit(replacesAll: false).encoded()
+  }
+}

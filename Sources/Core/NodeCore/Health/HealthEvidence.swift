@@ -11,8 +11,6 @@ package struct HealthEvidence {
   package var doors: [HostID] = []
   /// Only recent ones.
   package var pulses: [HostID: HostPulse] = [:]
-  /// Hosts of an earlier release, whose silence means nothing.
-  package var older: Set<HostID> = []
 
   package init() {}
 
@@ -44,7 +42,7 @@ package struct HealthEvidence {
     return health
   }
 
-  private func isSilent(_ host: HostID) -> Bool { pulses[host] == nil && !older.contains(host) }
+  private func isSilent(_ host: HostID) -> Bool { pulses[host] == nil }
 
   private func isServed(_ shard: ShardID) -> Bool {
     servers[shard].map { !isSilent($0) && pulses[$0]?.play.shards[shard]?.server != .frozen } ?? false

@@ -6,6 +6,8 @@ package protocol CertifiedHosts: AnyObject {
   /// All admitted hosts of which a valid certificate is held, this one included, in ascending order.
   var admitted: [HostID] { get }
   func certified(_ host: HostID) -> CertifiedHost?
+  /// Nil until the host's metadata has come.
+  func release(of host: HostID) -> ReleaseStamp?
 }
 
 package struct CertifiedHost: Sendable {

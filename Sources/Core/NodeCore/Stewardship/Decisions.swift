@@ -89,7 +89,6 @@ extension Node {
     placed.isImpaired = stewardship.impaired.contains(host)
     placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
     placed.grade = stewardship.grades[host] ?? .good
-    placed.hasDatabaseProxy = hasDatabaseProxy(host)
     // A volunteer could claim any distance.
     placed.isNearDatabase = certificate.trustClass == 0 && stewardship.queries.isNear(host)
     let isSuspect = membership.status(of: host) == .suspect
@@ -116,7 +115,6 @@ extension Node {
         member == shards.me || (member.host != membership.host && channel.life(of: member.host) == member.life)
       }
     }
-    placed.staysForGame = stewardship.games.wouldReset(placed, now: now)
     return placed
   }
 

@@ -32,19 +32,15 @@ package enum StewardMessage: Sendable {
   /// {kind 132}: a host asks the steward what it sees, because a person asks that host.
   case look
   case sight(StewardSight)
-  /// {kind 134, count 2, hosts 8 each}: from the serving bridge, and only over links of revision `trust` or later.
+  /// {kind 134, count 2, hosts 8 each}: from the serving bridge.
   case quarantined([HostID])
-  /// Only over links of revision `mapState` or later.
   case games(GameReport)
-  /// Only over links of revision `playReports` or later.
   case play(PlayReport)
-  /// {kind 161}: from the steward to a host that it drains, and only over links of revision `drains` or later.
+  /// {kind 161}: from the steward to a host that it drains.
   case closeDoor
   /// {kind 162, moving 2, staying 2}: the answer.
   case clearance(DoorClearance)
-  /// Only over links of revision `database` or later.
   case queries(QueryReport)
-  /// These three only over links of revision `health` or later.
   case pulse(HostPulse)
   case health(GameHealth)
   /// {kind 172, is answer 1}: a door tests its link to a host that serves some of its players.

@@ -376,7 +376,7 @@ extension Node {
   mutating func send(
     _ message: StewardMessage, to host: HostID, now: Now, into effects: inout NodeEffects
   ) {
-    guard let body = message.encoded() else { return }
+    guard !refusedHosts.contains(host), let body = message.encoded() else { return }
     channel.handle(.command(.linkFrame(.register, body, to: host)), now: now, into: &effects.channel)
   }
 

@@ -35,11 +35,12 @@ extension Announcement {
         )
       case .limit(let limit):
         (.gameLimit, .warning, "\(shard) is \(limit.isBeyond ? "beyond" : "near") a limit: \(limit.subject)")
-      case .versionMismatch(let version):
+      case .refused(let state):
         (
           .extensionFault, .error,
-          "the map-server of \(shard) has version \(version) of the extension, but this node needs version "
-            + "\(ExtensionState.version), so map state is not kept. Run mesh-ctl rathena write --extension and rebuild"
+          "the map-server of \(shard) is refused, because it has "
+            + (state == .absent ? "no extension" : "the extension of another release")
+            + ". Run mesh-ctl rathena write --extension and rebuild"
         )
       case .fault(let error):
         (.extensionFault, .error, "the extension of \(shard) sent a bad message (\(error)); its link is closed")
@@ -56,17 +57,11 @@ extension Announcement {
           "the log of \(shard) has refused map state, so a failover would restore only bosses and variables. "
             + "Check this host's disk"
         )
-      case .discarded(let records):
-        (
-          .mapStateDropped, .warning,
-          "the map-server of \(shard) has no extension, so \(Plural.of(records, "record")) of map state are discarded"
-        )
       }
     let code: ErrorCode? =
       switch event {
-      case .versionMismatch: .extensionVersion
+      case .refused(let state): state == .absent ? .extensionMissing : .extensionVersion
       case .limit(let limit): limit.isBeyond ? .beyondLimit : .nearLimit
-      case .discarded: .extensionMissing
       case .reduced, .full, .logged(false): .mapStateLost
       case .restored(let restore): restore.dropped > 0 ? .mapStateLost : nil
       case .report, .fault, .logged(true): nil
@@ -80,7 +75,7 @@ extension RestoreReduction {
     switch self {
     case .crashes: "two map-servers in a row crashed within a minute of a restore"
     case .damaged: "the stored state is incomplete"
-    case .distrusted: "the previous owner is quarantined, had no extension, or could not write its log"
+    case .distrusted: "the previous owner is quarantined or could not write its log"
     }
   }
 }

@@ -128,23 +128,11 @@ struct RathenaAnnouncer {
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: own,
         text: "something that the map-server of \(shards(shard)) said was dropped: too much waits for the bridge")
-    case .finalSavesCutOff(let players):
-      Announcement(
-        name: .bridgeLimit, level: .warning, subject: own,
-        text:
-          "the map-server of \(shards(shard)) has closed before all was sent: \(Plural.of(players, "final save")) lost; "
-          + "drain its host or stop its node instead, or let net.ipv4.tcp_rmem allow 100 KB for each player")
     case .savePointNotRestored:
       Announcement(
         name: .bridgeLimit, level: .warning, subject: own,
         text: "the map-server of \(shards(shard)) did not restore a player's save point, so the player respawns at "
           + "the place of entry; the stored save point is intact. Look for a script error in the map-server's output")
-    case .guildStorageNotOpened:
-      Announcement(
-        name: .bridgeLimit, level: .warning, subject: own,
-        text:
-          "a guild's storage stays closed at the map-server of \(shards(shard)): too many are open, or its size is unknown"
-      )
     case .loggedIn: nil
     }
   }

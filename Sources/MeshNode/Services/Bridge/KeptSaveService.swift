@@ -69,8 +69,6 @@ final class KeptSaveService: Service {
     }
     if let server = SQLMarker.Server.allCases.first(where: multiplexer.unwatchedServers.contains) {
       warnings.append(Warning(.sqlErrorsUnseen, ["server": server.name]))
-    } else if let server = SQLMarker.Server.allCases.first(where: multiplexer.outdatedServers.contains) {
-      warnings.append(Warning(.sqlLibraryOutdated, ["server": server.name]))
     }
     for save in multiplexer.adjustedSaves where loop.now.monotonic &- save.time < KeptSaveService.adjustedNoticeTime {
       warnings.append(Warning(.valueAdjusted, ["owner": "\(save.target.owner)", "reason": save.cause.text]))

@@ -148,7 +148,7 @@ final class DrillService: Service {
       players: drill.players, returned: times.count, lost: drill.lost,
       medianSeconds: times.isEmpty ? nil : times[times.count / 2], longestSeconds: times.last,
       oldestSaveSeconds: Double(drill.oldestSave) / 1e9)
-    report.savesEveryChange = drill.savesEveryChange
+    report.savesEveryChange = true
     report.silence = silence
     book?.append(report)
     tell(

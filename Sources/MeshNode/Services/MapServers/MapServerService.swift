@@ -251,12 +251,8 @@ final class MapServerService: Service {
     database?.profileFinding ?? supervisor?.sandboxFinding ?? Finding(.sandbox, .skip, "this host runs no map-servers")
   }
 
-  /// `nil` if this host runs no map-servers. Running processes count before the program, which may have been rebuilt.
-  var ownExtension: ExtensionState? {
-    guard canServe else { return nil }
-    let running = shell.roles.links.filter { $0.state != .gone }.map(\.extensionState)
-    return running.first { $0 != .active } ?? running.first ?? builtExtension
-  }
+  /// `nil` if this host runs no map-servers. The latest login counts before the program, which may have been rebuilt.
+  var ownExtension: ExtensionState? { canServe ? shell.roles.extensionState ?? builtExtension : nil }
 
   /// What each shard costs this host, for placement.
   var work: [ShardID: MapServerWork] {

@@ -77,11 +77,6 @@ final class CallSiteService: Service {
         notices.append(notice([shard.name.text], "off \(name(of: pin)) despite the pin: \(reason)"))
       }
     }
-    let outdated = identity.roster.hosts.filter { !shell.roles.databaseAccess.hasProxy($0, bridge: nil) }
-    let shards = world.shards.filter(\.needsOperatorDatabase).map(\.name.text)
-    if !outdated.isEmpty, !shards.isEmpty {
-      notices.append(notice(shards, "on fewer hosts until you upgrade \(Plural.named(outdated) { name(of: $0) })"))
-    }
     // Without a volunteer, the restriction excludes no host.
     if identity.roster.hosts.contains(where: { (identity.roster.certificate(of: $0)?.trustClass ?? 0) > 0 }) {
       notices += world.restrictions.map { notice($0.shards, "on class 0 hosts: \($0.cause.printable(limit: 300))") }
@@ -96,10 +91,8 @@ final class CallSiteService: Service {
   /// Why the host may not run the shard's map-server.
   private func obstacle(of host: HostID, to shard: ShardID) -> String? {
     guard let certificate = identity.roster.certificate(of: host) else { return nil }
-    let (access, bridge) = (shell.roles.databaseAccess, shell.roles.bridge)
-    let described = MeshHost(id: host, roles: certificate.roles, trustClass: certificate.trustClass, revision: .current)
-    guard !access.mayRun(shard, on: described, bridge: bridge) else { return nil }
-    guard access.hasProxy(host, bridge: bridge) else { return "its node or the bridge's is too old to forward queries" }
+    let described = MeshHost(id: host, roles: certificate.roles, trustClass: certificate.trustClass)
+    guard !shell.roles.databaseAccess.mayRun(shard, on: described) else { return nil }
     let site = activeWorld()?.world.unapprovedSites(of: shard).first
     return "\(site?.location.printable(limit: 300) ?? "the shard's SQL") is not approved for volunteers"
   }

@@ -72,7 +72,7 @@ final class MembersService: Service {
       report.build = MembersReport.digits(facts.build)
       report.settings = MembersReport.digits(ReleaseStamp.hash(in: facts.configuration))
       let release = ReleaseStamp(in: facts.configuration)
-      (report.version, report.commit) = (release.version, release.commit)
+      (report.version, report.commit) = (release.version, release.commit.isEmpty ? nil : MembersReport.digits(release.commit))
     }
     report.why = why(view, certificate, isSelf: isSelf, now: now)
     return report

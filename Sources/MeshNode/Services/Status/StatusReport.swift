@@ -142,6 +142,7 @@ final class StatusService: Service {
         subject: hostName(host))
     }
     warnings += ownWarnings(now: now) + certificateWarnings(views, now: now) + doorWarnings(views)
+    warnings += releaseWarnings + bridgeWarnings
     return warnings
   }
 
@@ -182,6 +183,26 @@ final class StatusService: Service {
       warnings.append(Warning(.memoryNotLocked, ["reason": "the limit on locked memory is too small"], subject: own))
     }
     return warnings
+  }
+
+  private var releaseWarnings: [Warning] {
+    shell.refusedHosts.sorted().prefix(StatusService.warningsOfAKind).compactMap { host in
+      guard !identity.roster.isRevoked(host), let facts = identity.roster.facts(of: host) else { return nil }
+      let version = ReleaseStamp(in: facts.configuration).version
+      return Warning(
+        .hostTooOld, ["host": name(of: host), "version": version, "oldest": ProtocolLevel.oldest.release],
+        subject: hostName(host))
+    }
+  }
+
+  /// With failover of home, each bridge has the role `home` too.
+  private var bridgeWarnings: [Warning] {
+    let bridges = identity.roster.hosts.filter { !identity.roster.isRevoked($0) }
+      .compactMap { identity.roster.certificate(of: $0) }.filter { $0.roles.contains(.bridge) }
+    guard let spare = bridges.last(where: { !$0.roles.contains(.home) }),
+      let other = bridges.first(where: { $0.hostID != spare.hostID })
+    else { return [] }
+    return [Warning(.secondBridge, ["host": spare.name, "other": other.name], subject: hostName(spare.hostID))]
   }
 
   private func doorWarnings(_ views: [MemberView]) -> [Warning] {

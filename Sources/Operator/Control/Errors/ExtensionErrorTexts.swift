@@ -17,19 +17,18 @@ extension ErrorCode {
     "the map-server of {host} has extension version {version}, which its node cannot use",
     help: "mesh-ctl rathena write DIR --extension  # where you build rAthena, then rebuild",
     """
-    The map-server was built with the extension of another release. It runs as a stock map-server, so a failover or \
-    move resets its map state. At home, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
+    The map-server was built with the extension of another release. The mesh refuses it, so it serves \
+    no players. At home, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
     `mesh-ctl deploy`. If the host has its own build, do the first two steps there and run `mesh-ctl reload`.
     """)
 
   package static let extensionMissing: ErrorCode = ErrorCode(
-    "M134", "map-server lacks the extension", "{host} lacks the extension, so a failover to it would reset {shards}",
+    "M134", "map-server lacks the extension", "the map-server of {host} lacks the extension, so it serves no players",
     help: "mesh-ctl rathena write DIR --extension  # where you build rAthena, then rebuild",
     """
-    The owner runs these shards with the extension. If the named host takes over, bosses, ground items, instances and \
-    script state are reset. At home, run `mesh-ctl rathena write DIR --extension`, rebuild rAthena and run \
-    `mesh-ctl deploy`. If the host has its own build, do the first two steps there and run `mesh-ctl reload`. \
-    The warning is expected while you install the extension one host at a time.
+    The mesh needs the extension in every map-server. At home, run `mesh-ctl rathena write DIR --extension`, rebuild \
+    rAthena and run `mesh-ctl deploy`. If the host has its own build, do the first two steps there and run \
+    `mesh-ctl reload`.
     """)
 
   package static let upgradeBlocked: ErrorCode = ErrorCode(

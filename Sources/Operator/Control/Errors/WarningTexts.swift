@@ -4,6 +4,7 @@ extension ErrorCode {
     .notJoined, .hostSuspect, .hostDead, .viewsDiffer, .impaired, .identityConflict, .folderCopied,
     .certificateExpiring, .renewalsEnding, .untrustedDoor, .certificateExpired, .settingsDiffer, .alone, .revokedHere,
     .stateNotWritten, .memoryNotLocked, .limitHit, .selfTestFailed, .unsafeEnvironment, .auditBroken,
+    .hostTooOld, .secondBridge,
   ]
 
   package static let notJoined = ErrorCode(
@@ -83,6 +84,23 @@ extension ErrorCode {
     """
     This node is close to delivering its last pre-signed certificates. Run `mesh-ctl renew all` to sign another \
     year.
+    """)
+
+  package static let hostTooOld: ErrorCode = ErrorCode(
+    "M036", "host too old", "{host} runs {version} and is refused: upgrade it to {oldest} first",
+    help: "mesh-ctl members --wide",
+    """
+    A node works only with its own release and the one before. It gives an older host no shard, replica or player. \
+    Upgrade that host to the named release first, with that release's upgrade guide. It is accepted again as soon as \
+    it has restarted. You can also stop all hosts and upgrade them together, because stored data of every release opens.
+    """)
+
+  package static let secondBridge: ErrorCode = ErrorCode(
+    "M037", "second bridge", "{host} cannot be a bridge beside {other}", help: "mesh-ctl home enable --help",
+    """
+    Two bridges on one char-server can lose mail, so only `mesh-ctl home enable` gives the role to further hosts. To \
+    remove the role, run `mesh-ctl init` on the host, admit its request line without `bridge`, run `mesh-ctl accept` \
+    there and restart its node. To replace the only bridge, stop it before you admit the new one, and then revoke it.
     """)
 
   package static let untrustedDoor: ErrorCode = ErrorCode(

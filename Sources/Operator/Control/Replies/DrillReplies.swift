@@ -33,7 +33,7 @@ package struct DrillReport: Codable, Hashable, Sendable {
   package var longestSeconds: Double?
   /// How old the newest save of a player was at most: what he may have lost.
   package var oldestSaveSeconds: Double
-  /// True with the extension. An old save then only means that its player was idle.
+  /// True unless an earlier release has stored the drill. An old save then only means that its player was idle.
   package var savesEveryChange: Bool?
   /// Nil for a drill of an earlier release.
   package var silence: Silence?

@@ -94,9 +94,7 @@ package struct PlacementScreen {
     if let weight = reply.leastWeight, weight > 1 { text += "; hosts below a weight of \(weight) are too weak for it" }
     if reply.staysForGame == true {
       text +=
-        ". It is not moved for balance: either its players have been through a failover, or it has had players in the "
-        + "last 12 hours and a host with a replica lacks the extension, so a move could reset bosses and instances. "
-        + "A drain or pin still moves it"
+        ". It is not moved for balance, because its players have been through a failover. A drain or pin still moves it"
     } else {
       text +=
         ". LOAD is a host's over its fair share; above \(Figures.decimal(bound, 2)) it gives this shard away, "

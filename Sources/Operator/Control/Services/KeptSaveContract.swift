@@ -5,7 +5,7 @@ extension ServiceContract {
     replies: [ReplySchema(KeptSavesReply.self, "bridge saves")],
     errors: [
       .savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept, .keptSaveRefused, .framesRefused,
-      .valueAdjusted, .sqlLibraryOutdated,
+      .valueAdjusted,
     ])
 }
 
@@ -82,15 +82,6 @@ extension ErrorCode {
     hold, or has left out a row that it cannot hold. Nobody is locked out. Ordinary play can cause this, such as a \
     hotkey for more than 255 items. If the value matters, widen the column. The log of the char-server or the \
     login-server has the original statement. The notice ends after ten minutes.
-    """)
-
-  package static let sqlLibraryOutdated: ErrorCode = ErrorCode(
-    "M541", "restart needed after upgrade",
-    "a value that does not fit its column locks its player out until you restart the {server}",
-    help: "mesh-ctl rathena start --restart  # at home", severity: .notice,
-    """
-    This server still runs with the `mesh-sql-errors.so` of release 0.3.0. Players stay in the game during the restart. \
-    Afterwards, the bridge writes the saves that it has kept for such a value.
     """)
 
   package static let nothingKept: ErrorCode = ErrorCode(

@@ -41,11 +41,27 @@ struct AdmissionOptions: ParsableArguments {
     guard weightCap <= Certificate.capacityLimit else { throw ValidationError("--weight-cap is 0 to 64.") }
   }
 
-  func terms(_ console: Console) throws(Fault) -> Invitation.Terms {
+  /// - Parameter hosts: those to be admitted, if they are known.
+  func terms(for hosts: [HostID] = [], _ console: Console) throws(Fault) -> Invitation.Terms {
+    try refuseSecondBridge(among: hosts, console)
     // A door can read and act for its players, so only the operator's machines get that role unasked.
-    Invitation.Terms(
+    return Invitation.Terms(
       roles: roles?.roles ?? (trustClass == 0 ? [.host, .door] : .host), trustClass: trustClass,
       contributor: contributor, capacity: weightCap, lifetime: try console.certificateLifetime(lifetime.days),
       isLimited: lifetime.days != nil)
+  }
+
+  /// The first hosts are admitted before a node runs. `status` checks those.
+  private func refuseSecondBridge(among hosts: [HostID], _ console: Console) throws(Fault) {
+    guard let roles = roles?.roles, roles.contains(.bridge), !roles.contains(.home), let client = try? console.connect()
+    else { return }
+    let reply: MembersReply = try client.ask(.members)
+    let ids: [String] = hosts.map(\.description)
+    guard
+      let bridge = reply.members.first(where: {
+        $0.state == .alive && $0.roles.contains("bridge") && !ids.contains($0.id)
+      })
+    else { return }
+    throw Fault(.secondBridge, ["host": "a new host", "other": bridge.name ?? bridge.id])
   }
 }

@@ -97,7 +97,7 @@ struct AdmitCommand: ParsableCommand {
         console.say("note: another host is called \(request.name) already: \(taken.id) (\(taken.state.rawValue))")
       }
       let peers = try WelcomePeers(console, keyring, given: admission.peer?.endpoint).choose()
-      let terms = try admission.terms(console)
+      let terms = try admission.terms(for: requests.map(\.key.hostID), console)
       let welcomes = try keyring.withOperator(operatorOptions, of: network, command: "admit", console) {
         signer throws(Fault) in
         var welcomes: [AdmitReply.Welcome] = []

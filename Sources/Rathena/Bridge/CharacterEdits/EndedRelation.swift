@@ -18,7 +18,7 @@ package struct EndedRelation: Hashable, Sendable {
 
   func tell(_ character: UInt32, at stream: Downstream, _ step: inout Step) {
     if kind == .marriage { return step.send(.frame(Command.divorced, character, other.character), to: stream.id) }
-    guard stream.hasRelay, other.account != 0 else { return }
+    guard other.account != 0 else { return }
     let target: [UInt8] = written(4) { $0.u32(character) }
     var notice = RelayMessage(topic: RelayTopic.friendRemoval.rawValue, .character, target: target)
     (notice.actor, notice.account) = (other.character, other.account)

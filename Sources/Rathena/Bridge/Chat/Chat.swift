@@ -6,7 +6,6 @@ import Wire
 /// The char-server relays these to every link but the sender's. All map-servers share one link, so the bridge relays them.
 struct Chat {
   private var whispers: Whispers = Whispers()
-  private var announcements: RepeatedAnnouncements = RepeatedAnnouncements()
   private var clans: ClanCounts = ClanCounts()
 
   func stream(ofWhisperer name: UnsafeRawBufferPointer) -> StreamID? { whispers.stream(ofSender: name) }
@@ -28,17 +27,14 @@ struct Chat {
 
   /// Handles a frame of a map-server, and returns whether it goes on to the char-server.
   ///
-  /// - Parameters:
-  ///   - hasRelay: the sender runs a clock event only if no other map-server does, so a repeated text is intended.
-  ///   - audience: the map-servers that may read the frame's `mirror`.
+  /// - Parameter audience: the map-servers that may read the frame's `mirror`.
   mutating func receive(
-    _ frame: Frame, from sender: StreamID, hasRelay: Bool, audience: [StreamID], _ step: inout Step
+    _ frame: Frame, from sender: StreamID, audience: [StreamID], _ step: inout Step
   ) throws(WireError) -> Bool {
     switch frame.command {
     case Command.whisper: whispers.asked(try frame.bytes(at: 8, count: 24), by: sender)
     case Command.whisperResult:
       return whispers.answered(try frame.u32(at: 2), by: sender, isNotHere: try frame.u8(at: 6) == 1)
-    case Command.announcement where !hasRelay && announcements.isRepeated(frame, by: sender, at: step.time): break
     case Command.clanJoined, Command.clanLeft:
       let clan = try frame.u32(at: 2)
       guard let members = clans.change(clan, joined: frame.command == Command.clanJoined) else { break }

@@ -95,7 +95,7 @@ package struct ClientLedger {
     guard hasBlocked else { return }
     // A bridge has a char door.
     let outdated = mesh.hosts(withRole: []).filter {
-      ($0.roles.contains(.door) || $0.roles.contains(.bridge)) && $0.revision >= .version010
+      ($0.roles.contains(.door) || $0.roles.contains(.bridge)) && mesh.reaches($0.id)
         && doors[$0.id]?.sentVersion != table.version && !mesh.isCongested($0.id)
     }
     guard !outdated.isEmpty else { return }

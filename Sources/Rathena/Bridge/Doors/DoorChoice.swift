@@ -28,10 +28,10 @@ struct DoorChoice {
     return (best(of: doors, for: account, owner: owner), !proven.isEmpty)
   }
 
-  /// The doors that players from this side can be moved to. A host without a link has the first revision.
+  /// The doors that players from this side can be moved to.
   func openDoors(for side: PlayerSide) -> [DoorAddress] {
     admitted(directory.doors(for: side, mesh)).filter {
-      directory.state(of: $0.host) == .open && mesh.host($0.host).revision >= .version010
+      directory.state(of: $0.host) == .open && mesh.reaches($0.host)
     }
   }
 

@@ -103,7 +103,7 @@ struct DoorDirectory {
       return [own.port, site.stockPort].compactMap { $0.map { LinkAddress(ipv4: own.ipv4, port: $0) } }
     }
     let addresses = Array(all.filter(\.isPublic).prefix(DoorOffer.addressLimit))
-    let outside = entries.filter { !$0.isBehindOwnRouter && $0.publicAddress != nil && $0.host.revision >= .version010 }
+    let outside = entries.filter { !$0.isBehindOwnRouter && $0.publicAddress != nil && mesh.reaches($0.host.id) }
     let chosen = outside.map(\.host).sorted { ($0.trustClass, $0.id) < ($1.trustClass, $1.id) }
       .prefix(DoorDirectory.witnessLimit).map(\.id)
     for host in Set(witnesses.keys).union(chosen).sorted() {

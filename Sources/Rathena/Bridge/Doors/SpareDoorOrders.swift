@@ -10,7 +10,7 @@ struct SpareDoorOrders {
   /// A restarted door needs the key before its first client. The next `publish` repeats the order.
   mutating func linkUp(_ host: MeshHost, _ effects: inout RathenaEffects) {
     informed.remove(host.id)
-    guard let latest, host.roles.contains(.door), host.revision >= .version010 else { return }
+    guard let latest, host.roles.contains(.door) else { return }
     effects.send(.order(.spares(latest)), to: host.id)
   }
 
@@ -23,10 +23,10 @@ struct SpareDoorOrders {
     key: [UInt8], to hosts: [MeshHost], _ directory: DoorDirectory, _ mesh: any MeshView,
     _ effects: inout RathenaEffects
   ) {
-    let doors = hosts.filter { $0.revision >= .version010 }
+    let doors = hosts.filter { mesh.reaches($0.id) }
     guard !doors.isEmpty else { return }
     let open = directory.provenDoors(mesh).filter {
-      mesh.host($0.host).revision >= .version010 && directory.state(of: $0.host) == .open
+      mesh.reaches($0.host) && directory.state(of: $0.host) == .open
     }
     let entries = (open.filter(\.isTrusted) + open.filter { !$0.isTrusted }).prefix(SpareDoors.entryLimit)
     let spares = SpareDoors(key: key, entries: entries.map { SpareDoors.Entry(host: $0.host, address: $0.address) })

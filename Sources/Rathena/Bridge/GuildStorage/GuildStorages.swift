@@ -18,8 +18,8 @@ struct GuildStorages {
     let until: UInt64
   }
 
-  /// How long a shard may borrow the storage for the items of a member who has left: a round of autosaves at a holder
-  /// without the extension, and a little more.
+  /// How long a shard may borrow the storage for the items of a member who has left, which may have to wait for another
+  /// shard's failover.
   private static let leaversGrace: UInt64 = Nanoseconds.seconds(400)
 
   /// Beyond it, closed storages are forgotten.
@@ -54,28 +54,11 @@ struct GuildStorages {
     if holders[guild]?.shard == shard, holders[guild]?.state == .open { holders[guild]?.state = .closed }
   }
 
-  /// What to tell a player for whom the storage cannot be opened now. Nil when it can.
-  mutating func obstacle(toOpening guild: UInt32, _ unjudged: UnjudgedSaves, _ backend: Backend, _ step: inout Step)
-    -> String?
-  {
-    if isTaken(guild, backend) { return "Another member is using it. Try again in a moment." }
-    // Should this bridge die, the next one takes an unproven save only while the storage has no other holder.
-    let isReachable =
-      backend.upstream.isReady && !backend.upstream.hasUnprovenStorage(ofGuild: guild)
-      && !unjudged.holdsStorage(ofGuild: guild)
-    return isReachable && makeRoom(for: guild, &step) ? nil : "It cannot be reached now. Try again later."
-  }
-
   private func isTaken(_ guild: UInt32, _ backend: Backend) -> Bool {
     guard let holder = holders[guild], holder.state != .closed else { return false }
     // A shard that has left the world closes nothing any more.
     let shard = backend.shards[holder.shard]
     return holder.state == .asked(nil) || !shard.maps.isEmpty || shard.serving != nil
-  }
-
-  mutating func asked(for guild: UInt32, by stream: Downstream, _ step: inout Step) {
-    requests.remove(for: guild) { $0.stream == stream.id }
-    lend(guild, to: stream, &step)
   }
 
   /// The contents wait until the new holder is stored, so that the next bridge accepts that shard's saves.
@@ -99,7 +82,7 @@ struct GuildStorages {
     // The answer for a disbanded guild names no guild.
     guard (try? answer.u32(at: 8)) == guild else {
       returned[guild] = nil
-      if let server, server.hasRelay { step.relay(StorageMessage(.gone, guild: guild).relayed, to: [server.id]) }
+      if let server { step.relay(StorageMessage(.gone, guild: guild).relayed, to: [server.id]) }
       return false
     }
     if request.stream == nil { storeReturnedItems(in: answer, of: guild, &backend, &step) }
@@ -152,8 +135,7 @@ struct GuildStorages {
   }
 
   private mutating func recall(_ guild: UInt32, _ backend: Backend, _ step: inout Step) {
-    guard let holder = holders[guild], holder.state == .open, let stream = backend.shards[holder.shard].serving,
-      backend.servers[stream]?.hasRelay == true
+    guard let holder = holders[guild], holder.state == .open, let stream = backend.shards[holder.shard].serving
     else { return }
     var verb = requests.takeNews(for: guild)
     if returned[guild]?.isPassedOn == false { verb = .evict }
@@ -170,7 +152,7 @@ struct GuildStorages {
     }
     guard !backend.upstream.hasRejectedStorage(ofGuild: guild) else { return }
     let shard = server?.reign.shard ?? .bridge
-    // As in `obstacle`.
+    // Should this bridge die, the next one takes an unproven save only while the storage has no other holder.
     guard holders[guild]?.shard == shard || !backend.upstream.hasUnprovenStorage(ofGuild: guild) else {
       return backend.upstream.prove(&step)
     }

@@ -31,9 +31,6 @@ struct SQLWatch {
   static let silence: SQLFailure = SQLFailure(number: 0, table: "", message: "the login-server does not answer")
   /// From the moment at which the char-server has passed the variables on.
   private static let loginPatience: UInt64 = Nanoseconds.seconds(10)
-  /// rAthena inserts cooldowns without deleting the stored ones, so a repeated save meets its own rows. Only the library
-  /// of 0.3.0 reports that.
-  private static let (saveCooldowns, duplicateKey): (UInt16, UInt32) = (0x2b15, 1_062)
   /// Each is a notice in `status`.
   private static let adjustedLimit: Int = 4
 
@@ -41,8 +38,6 @@ struct SQLWatch {
   private var lastTicket: UInt32 = 0
   /// The servers that run without the library.
   private(set) var unwatched: Set<SQLMarker.Server> = []
-  /// The servers whose library adjusts no values.
-  private(set) var outdated: Set<SQLMarker.Server> = []
   /// The latest of each table, oldest first.
   private(set) var adjusted: [AdjustedSave] = []
   /// The latest error outside a save.
@@ -92,12 +87,7 @@ struct SQLWatch {
   }
 
   mutating func read(_ answer: Frame, to marker: SQLMarker, at time: UInt64) -> [Report] {
-    guard case (var outcome, let remark)? = try? SQLMarker.read(answer) else { return [] }
-    if remark == .outdatedLibrary {
-      outdated.insert(marker.server)
-    } else if outcome == .clean || outcome == .unknown {
-      outdated.remove(marker.server)
-    }
+    guard let (outcome, adjustment) = try? SQLMarker.read(answer) else { return [] }
     if outcome == .unknown { unwatched.insert(marker.server) } else { unwatched.remove(marker.server) }
     if marker.side == .before, case .failed(let failure) = outcome { strayFailure = (failure, time) }
     guard marker.side == .after, open[marker.server]?.contains(where: { $0.ticket == marker.ticket }) == true else {
@@ -108,14 +98,9 @@ struct SQLWatch {
     if marker.server == .char, let index = open[.login]?.lastIndex(where: { $0.ticket == marker.ticket }) {
       open[.login]?[index].deadline = time &+ SQLWatch.loginPatience
     }
-    if case .adjusted(let cause) = remark {
+    if let cause = adjustment {
       adjusted = adjusted.filter { $0.cause.table != cause.table }.suffix(SQLWatch.adjustedLimit - 1)
       adjusted.append(AdjustedSave(target: question.target, cause: cause, time: time))
-    }
-    if question.target.command == SQLWatch.saveCooldowns, case .failed(let failure) = outcome,
-      failure.number == SQLWatch.duplicateKey
-    {
-      outcome = .clean
     }
     return skipped + [Report(target: question.target, ticket: question.ticket, outcome: outcome)]
   }

@@ -97,7 +97,6 @@ extension Multiplexer {
   package var adjustedSaves: [AdjustedSave] { scene.backend.upstream.checks.watch.adjusted }
 
   /// Home's servers that have run since before an upgrade, and adjust no values.
-  package var outdatedServers: Set<SQLMarker.Server> { scene.backend.upstream.checks.watch.outdated }
 
   /// Home's servers that cannot report SQL errors.
   package var unwatchedServers: Set<SQLMarker.Server> { scene.backend.upstream.checks.watch.unwatched }

@@ -31,11 +31,8 @@ struct Downstream {
   let door: LinkAddress
   fileprivate(set) var phase: Phase = .opened
   fileprivate(set) var users: UInt16 = 0
-  fileprivate(set) var hasExtension: Bool = false
-  /// Its host passes relay messages on.
-  fileprivate(set) var hasRelay: Bool = false
-  /// Its saves are logged, and its outbox keeps only the newest of each kind.
-  fileprivate var allowsMerging: Bool = false
+  /// Whether the shard's log takes its map state. Nil until its host has said so, which precedes its admission.
+  fileprivate var isLogged: Bool?
   /// A newer link has taken its place for good.
   fileprivate(set) var isReplaced: Bool = false
   /// From its 2af8.
@@ -90,20 +87,14 @@ struct MapServers {
 
   mutating func setUsers(_ count: UInt16, of id: StreamID) { streams[id]?.users = count }
 
-  mutating func noteExtension(
-    of id: StreamID, isLogged: Bool, hasRelay: Bool, allowsMerging: Bool, shards: inout ShardTable
-  ) {
-    streams[id]?.allowsMerging = allowsMerging && isLogged
-    streams[id]?.hasExtension = true
-    streams[id]?.hasRelay = hasRelay
+  mutating func noteLog(of id: StreamID, isLogged: Bool, shards: inout ShardTable) {
+    streams[id]?.isLogged = isLogged
     guard let stream = streams[id], shards.servingStream(of: stream.reign) == id else { return }
-    shards.update(stream.reign.shard) {
-      $0.lastServer = ShardTable.LastServer(host: stream.reign.host, hasExtension: true, isLogged: isLogged)
-    }
+    shards.update(stream.reign.shard) { $0.lastServer?.isLogged = isLogged }
   }
 
   func mayDelaySaves(of id: StreamID, in reign: Reign, shards: ShardTable, at time: UInt64) -> Bool {
-    streams[id]?.allowsMerging == true && shards.isCurrent(reign) && shards.servingStream(of: reign) == id
+    streams[id]?.isLogged == true && shards.isCurrent(reign) && shards.servingStream(of: reign) == id
       && !shards[reign.shard].isEnding(reign, at: time)
   }
 
@@ -224,8 +215,9 @@ struct MapServers {
           $0.u8(0)
         }
         step.send(replay.storageTable, to: id)
-      case .listed where replay.isComplete && shards.awaitsMapServer(of: stream.reign, at: step.time):
-        if stream.hasExtension, let last = shards[stream.reign.shard].lastServer, last.host != stream.reign.host,
+      case .listed
+      where stream.isLogged != nil && replay.isComplete && shards.awaitsMapServer(of: stream.reign, at: step.time):
+        if let last = shards[stream.reign.shard].lastServer, last.host != stream.reign.host,
           !last.isLogged || quarantined[last.host] != nil
         {
           step.effects.distrusted.append(id)
@@ -260,8 +252,7 @@ struct MapServers {
         $0.formerHost = $0.lastServer?.host
       }
       $0.lastProcess = stream.process
-      $0.lastServer = ShardTable.LastServer(
-        host: stream.reign.host, hasExtension: stream.hasExtension, isLogged: stream.hasExtension)
+      $0.lastServer = ShardTable.LastServer(host: stream.reign.host, isLogged: true)
       $0.ending = nil
     }
     step.wakesDoors = true

@@ -6,9 +6,8 @@ struct ShardTable {
   /// The map-server that serves a shard, or did so last.
   struct LastServer {
     let host: HostID
-    let hasExtension: Bool
     /// The shard's log has that map-server's state.
-    let isLogged: Bool
+    var isLogged: Bool
   }
 
   struct Entry {
@@ -115,13 +114,12 @@ struct ShardTable {
 
   /// Where a player who has lost a map-server of `shard` enters again.
   ///
-  /// Without the extension, dead players and players in an instance return to the save point, as after a logout.
+  /// If the shard has left the world, dead players and players in an instance return to the save point, as after a logout.
   /// The client knows an instance by the name of its template.
   func destination(from place: DoorPlace, in shard: ShardID, isDead: Bool, _ savePoint: DoorPlace?)
     -> (place: DoorPlace, shard: ShardID?)
   {
-    // A new bridge waits for the shard's next map-server to know.
-    let isRestored = !self[shard].maps.isEmpty && self[shard].lastServer?.hasExtension != false
+    let isRestored = !self[shard].maps.isEmpty
     if !isDead || isRestored, hasMap(place.map) {
       guard isTemplate(place.map) else { return (place, self.shard(of: place.map)) }
       if isRestored { return (place, shard) }

@@ -24,8 +24,6 @@ package struct Drill: Sendable {
   package let players: Int
   /// How old the newest save of a player was at most, in nanoseconds: what he may have lost.
   package let oldestSave: UInt64
-  /// An old save then only means that its player was idle.
-  package let savesEveryChange: Bool
   /// How long each player had no map-server, in nanoseconds, in the order of their return.
   package private(set) var times: [UInt64] = []
   /// Who left the game, or was dropped.
@@ -40,7 +38,6 @@ package struct Drill: Sendable {
   init(_ reign: Reign, in multiplexer: Multiplexer, now: Now) {
     // An autotrader has no door, and its shop reopens by a new login.
     let players = multiplexer.players(of: reign.shard).filter { $0.row?.state == .playing && $0.door != nil }
-    savesEveryChange = multiplexer.hasExtension(reign.shard)
     self.reign = reign
     server = multiplexer.server(of: reign.shard)
     start = now

@@ -13,7 +13,7 @@ package enum CutFailure: Error, Hashable, Sendable {
 package struct CutContent: Sendable {
   package struct Shard: Hashable, Sendable {
     package let reign: Reign
-    /// Its owner has set the map records aside. False without the extension.
+    /// Its owner has set the map records aside. False until a map-server has committed any.
     package let hasRecords: Bool
     package let authorClass: UInt8
     package let isDistrusted: Bool
@@ -99,7 +99,7 @@ struct GameCut {
       deadline = wake(after: CutLimits.bridge, mesh, &effects)
       return .report(.began)
     case .pausingSQL(let until) where now >= until:
-      askForMarkers(multiplexer, streams, mesh, &effects)
+      askForMarkers(multiplexer, streams, &effects)
       phase = .marking(until: wake(after: GameCut.markLimit, mesh, &effects))
       return advance(multiplexer, streams, mesh, &effects)
     // A claim changes the database by itself, and marked shards begin no further one.
@@ -140,10 +140,8 @@ struct GameCut {
     return .success(content)
   }
 
-  func releaseHosts(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for host in Set(asked.values).sorted() where mesh.host(host).revision >= .version020 {
-      effects.send(.endCut(id), to: host)
-    }
+  func releaseHosts(_ effects: inout RathenaEffects) {
+    for host in Set(asked.values).sorted() { effects.send(.endCut(id), to: host) }
   }
 
   private func failure(_ multiplexer: Multiplexer, at now: UInt64) -> CutFailure? {
@@ -153,10 +151,10 @@ struct GameCut {
   }
 
   private mutating func askForMarkers(
-    _ multiplexer: Multiplexer, _ streams: HostStreams, _ mesh: any MeshView, _ effects: inout RathenaEffects
+    _ multiplexer: Multiplexer, _ streams: HostStreams, _ effects: inout RathenaEffects
   ) {
     for stream in multiplexer.scene.backend.servers.serving {
-      guard let origin = streams[stream], mesh.host(origin.host).revision >= .version020 else { continue }
+      guard let origin = streams[stream] else { continue }
       asked[stream] = origin.host
       effects.send(.mark(stream: origin.number, cut: id), to: origin.host)
     }

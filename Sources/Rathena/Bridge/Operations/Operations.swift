@@ -73,7 +73,7 @@ struct Operations {
   ) -> MultiplexerInput? {
     switch cut?.advance(multiplexer, streams, mesh, &effects) {
     case .sync: return .sync
-    case .report(let event): report(event, mesh, &effects, &events)
+    case .report(let event): report(event, &effects, &events)
     case nil: break
     }
     return nil
@@ -84,14 +84,12 @@ struct Operations {
     _ events: inout [BridgeEvent]
   ) {
     guard let cut, cut.id == id else { return }
-    report(.ended(isPaused ? .failure(.unlinked) : cut.outcome(multiplexer, mesh)), mesh, &effects, &events)
+    report(.ended(isPaused ? .failure(.unlinked) : cut.outcome(multiplexer, mesh)), &effects, &events)
   }
 
-  private mutating func report(
-    _ event: CutEvent, _ mesh: any MeshView, _ effects: inout RathenaEffects, _ events: inout [BridgeEvent]
-  ) {
+  private mutating func report(_ event: CutEvent, _ effects: inout RathenaEffects, _ events: inout [BridgeEvent]) {
     guard let id = cut?.id else { return }
     events.append(.cut(id, event))
-    if case .ended = event { cut.take()?.releaseHosts(mesh, &effects) }
+    if case .ended = event { cut.take()?.releaseHosts(&effects) }
   }
 }

@@ -76,7 +76,7 @@ struct AttachmentClaims {
     // An escrow replaces new claims. Those from before `home enable` are still settled.
     let mayClaim =
       frame.command == Command.takeAttachment && isExclusive && !backend.upstream.settings.isDatabaseReplicated
-      && backend.upstream.isReady && backend.servers[stream]?.hasRelay == true
+      && backend.upstream.isReady
     guard mayClaim || lines[character] != nil else { return false }
     guard lines[character].map({ $0.requests.count < Self.requestLimit }) ?? (lines.count < Self.lineLimit) else {
       step.hitLimit(.keptAnswers)

@@ -102,7 +102,7 @@ enum PaidAnswers {
   private static func give(_ answer: KeptAnswer, at stream: Downstream, _ paid: inout PaidRecords, _ step: inout Step) {
     // A mail's own shard erases the mail as the refund passes, so it need not wait. After a refund elsewhere, the next
     // bridge would repeat the mail unless it finds the refund.
-    guard stream.hasRelay, let record = paid[answer.number],
+    guard let record = paid[answer.number],
       record.state == .given || record.ticket != nil && record.reign?.shard == stream.reign.shard
     else { return }
     step.relay(answer.message, to: [stream.id])
@@ -136,7 +136,7 @@ enum PaidAnswers {
         backend.upstream.submit($0, stream: nil, reign: row.reign, shards: backend.shards, &step)
       }
     }
-    guard stream.flatMap({ backend.servers[$0] })?.hasExtension == true,
+    guard backend.servers.linked(stream) != nil,
       let mail = ReturnedAttachment.mail(with: attachment, layout: step.dialect.mail)
     else { return }
     backend.upstream.paid.noteUnsaved(mail, of: row.player, in: row.reign)

@@ -227,8 +227,8 @@ struct PaidRecords {
     return true
   }
 
-  /// An extension without numbered answers saves an attachment in its next batch. A character who enters again before
-  /// any save has therefore lost the attachment in a crash, and `mail` returns it.
+  /// For an attachment that is not kept. The extension saves it in its next batch, so a character who enters again
+  /// before any save has lost it in a crash, and `mail` returns it.
   mutating func noteUnsaved(_ mail: [UInt8], of player: PlayerKey, in reign: Reign) {
     let record = PaidRecord(player: player, command: Command.attachment, state: .given, frame: mail, reign: reign)
     append(record, among: \.isUnsavedAttachment)

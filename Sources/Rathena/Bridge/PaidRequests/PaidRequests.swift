@@ -69,10 +69,11 @@ struct PaidRequests {
   }
 
   /// Whether this recovered frame does no harm if an earlier bridge has already passed it on.
-  static func mayRecover(_ frame: Frame, mayCheckMail: Bool, _ scene: Scene, layout: MailLayout) -> Bool {
+  func mayRecover(_ frame: Frame, _ scene: Scene, layout: MailLayout) -> Bool {
     guard frame.command == Command.sendMail else { return Recovery(frame.command, scene.settings) != .record }
+    // Another bridge's link could still deliver the mail.
     return scene.settings.isDatabaseReplicated
-      || mayCheckMail && scene.backend.upstream.storedMail.isChecked
+      || claims.isExclusive && scene.backend.upstream.storedMail.isChecked
         && ReturnedAttachment.receiver(of: frame, layout: layout) == nil
   }
 
@@ -98,9 +99,7 @@ struct PaidRequests {
     // The announcement was lost with the host or its link, or the request has waited there until its player had left.
     // An earlier bridge may have refunded a recovered mail that this one has not witnessed.
     let hasLeft: Bool = scene.presence.row(account: player.account) != PresenceRow(player: player, reign: reign)
-    let lacksAnnouncement: Bool =
-      stream.map { hasLeft && scene.backend.servers[$0]?.hasRelay == true }
-      ?? scene.backend.shards.isWitnessed(step.sequence, of: reign)
+    let lacksAnnouncement: Bool = stream != nil ? hasLeft : scene.backend.shards.isWitnessed(step.sequence, of: reign)
     guard lacksAnnouncement else { return .send }
     scene.backend.upstream.paid.announce(Command.mirrored(frame.command), for: player)
     guard kind == .auction, !scene.isLinked else { return .send }
@@ -114,7 +113,6 @@ struct PaidRequests {
     request frame: Frame, for player: PlayerKey?, stream: StreamID?, reign: Reign, _ scene: inout Scene,
     _ step: inout Step
   ) -> Outcome {
-    if let stream, scene.backend.servers[stream]?.hasRelay != true { return .send }
     let announced = player.flatMap {
       scene.backend.upstream.paid.takeAnnouncement(of: Command.mirrored(frame.command), for: PlayerIDs($0))
     }

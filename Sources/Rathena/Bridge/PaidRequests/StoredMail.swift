@@ -22,19 +22,12 @@ struct StoredMail {
   private var answered: NewestEntries<MailIdentity, Bool> = NewestEntries(atLeast: StoredMail.limit)
   /// For a script's stamp, the shards whose mail this bridge has sent, and `.bridge` for each earlier row.
   private var origins: NewestEntries<MailStamp, [ShardID]> = NewestEntries(atLeast: StoredMail.limit)
-  /// Scripts' mails since the last count. An older host can give several mails one identity.
+  /// Scripts' mails since the last count. A log of an earlier release can give several mails one identity.
   private var leftOut: NewestEntries<MailIdentity, Bool> = NewestEntries(atLeast: StoredMail.limit)
   /// Counts finished mails across bridges, so that a new one replaces the oldest in the bridge's state. By `isUnique`.
   private var lastSerials: [Bool: UInt64] = [:]
 
   init(isReplicated: Bool) { (self.isReplicated, isChecked) = (isReplicated, isReplicated) }
-
-  /// Another bridge's link could still deliver the mail, and an older host leaves a refunded mail in the log.
-  /// Only a link shows a host's release, so an absent author counts as older while any linked host is.
-  static func mayCheck(mailOf author: HostID, from sender: MeshHost, _ mesh: any MeshView) -> Bool {
-    let authors = author == mesh.ownHost || mesh.isLinked(to: author) ? [author] : mesh.linkedHosts
-    return mesh.otherBridges.isEmpty && ([sender] + authors.map(mesh.host)).allSatisfy { $0.revision >= .version030 }
-  }
 
   mutating func noteRead(_ newestFirst: [MailStamp]?, at wall: UInt64) {
     (isChecked, stamps, readAt) = (true, newestFirst.map { Deque($0.reversed()) }, wall)

@@ -159,7 +159,7 @@ struct Judgement {
   // MARK: Doors
 
   private func gmCommand(_ command: TypedCommand, target: [UInt8]?) -> Outcome {
-    guard policy.trust(in: sender.host).trustClass <= 1 else { return .denied(.noGMCommand) }
+    guard policy.trustClass(of: sender.host) <= 1 else { return .denied(.noGMCommand) }
     let candidates =
       subject == PlayerIDs()
       ? scene.sessions.presence.rows { $0.shard == shard }.map(\.player) : visitor(subject).map { [$0] } ?? []
@@ -176,12 +176,12 @@ struct Judgement {
 
   private func clientRequest(_ request: ClientRequest) -> Outcome {
     guard let player = visitor(subject) else { return .denied(.notVisitor) }
-    guard let known = scene.sessions.logins[player.account], let door = scene.sessions.door(of: player.account) else {
+    guard let known = scene.sessions.logins[player.account], scene.sessions.door(of: player.account) != nil else {
       return .undecided(.notRequested, nil)
     }
     let login = DoorEvidence.Login(known.player)
     // The player's request must work through a door that cannot report it.
-    guard policy.reportsIntents(door, of: login) else { return .granted([]) }
+    guard policy.reportsIntents(of: login) else { return .granted([]) }
     let intent = policy.evidence.request(of: login, at: time) {
       switch (request, $0) {
       case (.characterSelect, .characterSelect), (.changeEmail, .command(.changeEmail, _)): true

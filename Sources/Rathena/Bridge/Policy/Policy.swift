@@ -23,7 +23,7 @@ struct Policy {
   private(set) var rules: WorldRules = WorldRules()
   /// Owners from before the world lowered `ownersTrustClass`. They serve until their shards have moved.
   private var formerOwners: [ShardID: HostID] = [:]
-  private var hosts: [HostID: HostTrust] = [:]
+  private var hosts: [HostID: UInt8] = [:]
   /// Without volunteers the bridge needs no rosters.
   private var hasVolunteers: Bool = false
   private(set) var accounts: Accounts = Accounts()
@@ -39,9 +39,9 @@ struct Policy {
 
   init(settings: PolicySettings) { self.settings = settings }
 
-  mutating func describe(_ host: HostID, as trust: HostTrust) {
-    hosts[host] = trust
-    if trust.trustClass > 0 { hasVolunteers = true }
+  mutating func describe(_ host: HostID, trustClass: UInt8) {
+    hosts[host] = trustClass
+    if trustClass > 0 { hasVolunteers = true }
   }
 
   /// Another bridge serves, so this one no longer hears of changes.
@@ -50,12 +50,12 @@ struct Policy {
     (joins, guildMemberships) = (Joins(), GuildMemberships())
   }
 
-  func trust(in host: HostID) -> HostTrust { hosts[host] ?? HostTrust(trustClass: 2) }
+  func trustClass(of host: HostID) -> UInt8 { hosts[host] ?? 2 }
 
-  func isVolunteer(_ host: HostID) -> Bool { trust(in: host).trustClass > 0 }
+  func isVolunteer(_ host: HostID) -> Bool { trustClass(of: host) > 0 }
 
   func mayServe(_ shard: ShardID, host: HostID) -> Bool {
-    trust(in: host).trustClass <= rules.ownersTrustClass || formerOwners[shard] == host
+    trustClass(of: host) <= rules.ownersTrustClass || formerOwners[shard] == host
   }
 
   mutating func adopt(_ rules: WorldRules, shards: ShardTable) {
@@ -77,7 +77,7 @@ struct Policy {
     guard mayServe(sender.reign.shard, host: sender.host) else { return .refuse(.unauthorised(.trustClass)) }
     // An operator's host that recovers a volunteer's saves does not vouch for them.
     let isRecovered = sender.stream == nil
-    let isVolunteer = isVolunteer(sender.host) || isRecovered && hosts[sender.reign.host]?.trustClass ?? 0 > 0
+    let isVolunteer = isVolunteer(sender.host) || isRecovered && hosts[sender.reign.host] ?? 0 > 0
     guard let rule = rule(for: frame) else { return isVolunteer ? .refuse(.unauthorised(.customFrame)) : .pass }
     guard rule.size.admits(frame) else { return .refuse(.malformed) }
     guard !scene.backend.cache.isOfOtherBuild(frame) else { return .refuse(.otherBuild) }
@@ -195,9 +195,7 @@ struct Policy {
     return true
   }
 
-  func reportsIntents(_ door: DoorID, of login: DoorEvidence.Login) -> Bool {
-    trust(in: door.host).reportsIntents && !evidence.isUnreadable(login)
-  }
+  func reportsIntents(of login: DoorEvidence.Login) -> Bool { !evidence.isUnreadable(login) }
 
   /// The record has the exposure of the current login from before this bridge.
   private func exposure(of player: DoorPlayer, current: KnownLogin?) -> AccountRecord.Exposure {
@@ -313,7 +311,7 @@ struct Policy {
     // A door that reports nothing would not report a shop either. After a re-entry, the extension reopens a shop unasked.
     record.hasShop =
       record.hasShop
-      || !(sessions.doors.holder(of: player).map { reportsIntents($0, of: DoorEvidence.Login(player)) } ?? true)
+      || sessions.doors.holder(of: player) != nil && !reportsIntents(of: DoorEvidence.Login(player))
     record.isGM = !settings.playerGroups.contains(accepted.group)
     let exposure = exposure(of: player, current: sessions.logins[accepted.player.account])
     record.exposure = record.isGM ? max(exposure, isVolunteer(stream.reign.host) ? .known : .secret) : .secret

@@ -67,7 +67,7 @@ struct Relay {
 
   /// Tells the host who has written the state that it is about to restore.
   mutating func admit(_ stream: Downstream, trustClass: UInt8, _ step: inout Step) {
-    guard let last = classes.updateValue(trustClass, forKey: stream.reign.shard), stream.hasRelay, gate.hasPermits
+    guard let last = classes.updateValue(trustClass, forKey: stream.reign.shard), gate.hasPermits
     else { return }
     var author = RelayMessage(.stateAuthor)
     author.trustClass = last
@@ -78,7 +78,7 @@ struct Relay {
   mutating func follow(_ servers: MapServers, _ trust: Policy, quarantined: [HostID: UInt64], _ step: inout Step)
     -> [StreamID]
   {
-    let serving = servers.serving.filter { servers[$0]?.hasRelay == true }
+    let serving = servers.serving
     let (before, after) = (Set(members), Set(serving))
     let (gone, new) = (members.filter { !after.contains($0) }, serving.filter { !before.contains($0) })
     members.removeAll { !after.contains($0) }
@@ -86,7 +86,7 @@ struct Relay {
     for withdrawal in gone.flatMap({ kept.remove(stream: $0) }) { step.relay(withdrawal, to: members) }
     func rank(_ id: StreamID) -> (UInt8, Int, StreamID) {
       let host = servers[id]?.reign.host
-      let trustClass = host.map { quarantined[$0] == nil ? trust.trust(in: $0).trustClass : .max } ?? .max
+      let trustClass = host.map { quarantined[$0] == nil ? trust.trustClass(of: $0) : .max } ?? .max
       return (trustClass, id == leader ? 0 : 1, id)
     }
     let (former, next) = (leader, serving.map(rank).min(by: <)?.2)

@@ -47,7 +47,7 @@ struct RelayPolicy {
     guard (message.route == .variable) == SharedVariables.topics.contains(message.topic) else {
       return .refuse(.malformed)
     }
-    let trustClass = policy.trust(in: sender.reign.host).trustClass
+    let trustClass = policy.trustClass(of: sender.reign.host)
     let present = sessions.presence.row(character: message.actor).flatMap {
       $0.reign.shard == sender.reign.shard ? $0.player : nil
     }

@@ -337,9 +337,8 @@ struct DoorRequests {
   /// The door is draining or stopping.
   func vacate(_ door: DoorID, atOnce: Bool, _ sessions: inout Sessions, _ backend: Backend, _ step: inout Step) {
     let row = sessions.doors[door].flatMap { sessions.presence.row(account: $0.player.key.account) }
-    let server = row.flatMap { backend.shards.servingStream(of: $0.reign) }.flatMap { backend.servers[$0] }
-    sessions.evictions.evict(
-      door, atOnce: atOnce, from: server?.hasRelay == true ? server?.id : nil, &sessions.doors, &step)
+    let server = row.flatMap { backend.shards.servingStream(of: $0.reign) }
+    sessions.evictions.evict(door, atOnce: atOnce, from: server, &sessions.doors, &step)
   }
 
   /// Answers a `DoorQuestion`.

@@ -3,7 +3,7 @@ import Wire
 
 /// Starts a re-entry for the players of a door that is draining or stopping, so that they can change doors.
 ///
-/// A map-server with the extension is asked to let the player cross to itself, which keeps the session. Otherwise the door
+/// The map-server is asked to let the player cross to itself, which keeps the session. If it does not, the door
 /// closes the player's stream, which the map-server takes for a logout.
 struct Evictions {
   /// Kept with each session at a door, until its next re-entry.
@@ -33,7 +33,7 @@ struct Evictions {
 
   /// To be repeated every second.
   ///
-  /// - Parameter server: the player's map-server, if it reads relay messages.
+  /// - Parameter server: the player's map-server, if it has one.
   func evict(_ door: DoorID, atOnce: Bool, from server: StreamID?, _ doors: inout DoorTable, _ step: inout Step) {
     guard let session = doors[door], session.request == nil else { return }
     if let server {

@@ -66,11 +66,6 @@ package struct Presence: Sendable {
     rows.values.filter { isMeant($0.reign) }.sorted { $0.player.account < $1.player.account }
   }
 
-  /// Whether a map-server of this reign has a player, or his last save is still on its way.
-  package func isAnybody(at reign: Reign) -> Bool {
-    rows.values.contains { $0.reign == reign && $0.state != .crossing }
-  }
-
   /// Nil when the table is full: the player is not taken in.
   mutating func apply(_ transition: PresenceTransition, to player: PlayerKey, at reign: Reign) -> PresenceRow? {
     let account = player.account

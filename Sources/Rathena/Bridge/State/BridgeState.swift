@@ -20,8 +20,6 @@ package enum BridgeState {
       effects.writes += mesh.entries(of: shard, prefix: Prefix.login.key { $0.u32(account) }).map {
         (shard, $0.key, nil)
       }
-    // A bridge of 0.3.0 would not erase it, and a later one could then undo a new marriage.
-    case .ending(_, _, isOpen: true) where mesh.otherBridges.contains { mesh.host($0).revision <= .version030 }: break
     default: effects.writes.append(entry.write(settings))
     }
   }

@@ -356,7 +356,7 @@ struct Upstream {
   private func isStillMeant(_ frame: Frame, from server: Downstream?, presence: Presence) -> Bool {
     if frame.command == Command.authRequest { return server != nil }
     // The player has paid for these, and their answers follow the player.
-    if server?.hasRelay == true, Upstream.summons.contains(frame.command) { return true }
+    if server != nil, Upstream.summons.contains(frame.command) { return true }
     guard let rule = frame.rule, rule.subject.place == .here, !rule.isSave, frame.command != Command.characterOffline
     else { return true }
     guard let server, let ids = try? frame.subject() else { return false }

@@ -67,9 +67,8 @@ struct PlayerOutput {
     outlets[outlet(of: stream.door)].feed.noteInput(on: stream.number)
   }
 
-  mutating func end(_ stream: PlayerStream, isForced: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    let isUnderstood = mesh.host(stream.door).revision >= .forcedLogouts
-    outlets[outlet(of: stream.door)].feed.end(stream.number, isForced: isForced && isUnderstood, &effects)
+  mutating func end(_ stream: PlayerStream, isForced: Bool, _ effects: inout RathenaEffects) {
+    outlets[outlet(of: stream.door)].feed.end(stream.number, isForced: isForced, &effects)
   }
 
   mutating func remove(_ stream: PlayerStream) { outlets[outlet(of: stream.door)].feed.remove(stream.number) }
@@ -109,7 +108,6 @@ struct PlayerOutput {
     _ feed: inout DoorFeed, table: FrameTable?, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     guard feed.door != mesh.ownHost else { return feed.send(room: .max, table: nil, &effects) }
-    let table = mesh.host(feed.door).revision >= .version030 ? table : nil
     let window = table == nil ? plainWindow : bundleWindow
     feed.send(room: window - mesh.playUnderWay(to: feed.door), table: table, &effects)
   }

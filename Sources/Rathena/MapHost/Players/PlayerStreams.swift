@@ -35,7 +35,7 @@ struct PlayerStreams {
     for stream in output.takeOverrun() {
       events.append(.outputOverrun(stream.door))
       close(stream, &effects)
-      end(stream, isForced: false, mesh, &effects)
+      end(stream, isForced: false, &effects)
     }
     output.send(mesh, &effects)
     if !admitting.isEmpty {
@@ -61,7 +61,7 @@ struct PlayerStreams {
 
   /// Call when a char-link has news. Other changes show within a ping period.
   mutating func endClosedSockets(_ links: MapServerLinks, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    for (stream, isForced) in closedSockets.takeDecided(links) { end(stream, isForced: isForced, mesh, &effects) }
+    for (stream, isForced) in closedSockets.takeDecided(links) { end(stream, isForced: isForced, &effects) }
   }
 
   mutating func lookAtEntrance(of shard: ShardID) { admitting.insert(shard) }
@@ -94,7 +94,7 @@ struct PlayerStreams {
     let now = mesh.now.monotonic
     guard let recent = meters.note(bytes.count, of: stream, hasEntered: players.hasEntered(stream), now: now) else {
       close(stream, &effects)
-      end(stream, isForced: false, mesh, &effects)
+      end(stream, isForced: false, &effects)
       return false
     }
     let sender = HeldInput.Sender(door: stream.door, recentBytes: recent)
@@ -127,7 +127,7 @@ struct PlayerStreams {
     handover.output.withUnsafeBytes { output.append($0, to: new, at: mesh.now.monotonic) }
     guard !players.rename(old, to: new) else { return }
     kept.remove(new)
-    if !closedSockets.rename(old, to: new) { end(new, isForced: handover.isForcedOut, mesh, &effects) }
+    if !closedSockets.rename(old, to: new) { end(new, isForced: handover.isForcedOut, &effects) }
   }
 
   mutating func close(_ stream: PlayerStream, _ effects: inout RathenaEffects) {
@@ -187,7 +187,7 @@ struct PlayerStreams {
     case .received(let bytes):
       // Only a running map-server reports a close.
       for closed in playLinks.read(bytes, from: id, &effects, output: receive) {
-        if let lost = lose(closed, now, &effects) { end(lost.stream, isForced: true, mesh, &effects) }
+        if let lost = lose(closed, now, &effects) { end(lost.stream, isForced: true, &effects) }
       }
     case .closed:
       for closed in stream != nil ? [id] : playLinks.remove(id) {
@@ -197,7 +197,7 @@ struct PlayerStreams {
           effects.schedule(
             MapHost.TimerKind.closed.rawValue, for: .mapHost, at: now.monotonic &+ ClosedSockets.pingDelay)
         } else {
-          end(lost.stream, isForced: false, mesh, &effects)
+          end(lost.stream, isForced: false, &effects)
         }
       }
     }
@@ -216,11 +216,9 @@ struct PlayerStreams {
     return (stream, shard)
   }
 
-  private mutating func end(
-    _ stream: PlayerStream, isForced: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects
-  ) {
+  private mutating func end(_ stream: PlayerStream, isForced: Bool, _ effects: inout RathenaEffects) {
     if isForced { kept.noteForcedLogout(on: stream) }
-    output.end(stream, isForced: isForced, mesh, &effects)
+    output.end(stream, isForced: isForced, &effects)
   }
 
   private mutating func release(_ connection: PlainConnectionID, _ effects: inout RathenaEffects) {

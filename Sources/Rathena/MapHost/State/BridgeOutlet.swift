@@ -13,8 +13,6 @@ struct BridgeOutlet {
     var hold: (cut: UInt64, passing: Int)?
   }
 
-  /// What the bridge understands. A link starts at the first revision.
-  var revision: LinkRevision = .first
   private var isRemote: Bool = false
   private var gates: [ShardID: Line] = [:]
   private var history: SaveHistory = SaveHistory()
@@ -84,12 +82,12 @@ struct BridgeOutlet {
   }
 
   private mutating func pass(_ message: CharLinkMessage.FromHost, _ effects: inout RathenaEffects) {
-    if isRemote, revision >= .version010, case .frame(let stream, let epoch, let sequence, let frame) = message,
+    if isRemote, case .frame(let stream, let epoch, let sequence, let frame) = message,
       history.encode(frame, send: { effects.sendToBridge(.update(stream: stream, epoch, sequence: sequence, $0)) })
     {
       return
     }
-    if isRemote, revision >= .version020, case .left(let reign, let epoch, let sequence, let frame) = message {
+    if isRemote, case .left(let reign, let epoch, let sequence, let frame) = message {
       let packed = frame.withoutZerosAtEnd(keeping: Frame.variableHeader)
       return effects.sendToBridge(.left(reign, by: epoch, sequence: sequence, packed))
     }

@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Reads a map-server's char-link: finds the extension's announcement, and collects its messages into batches.
+/// Reads a map-server's char-link: checks the extension's announcement, and collects its messages into batches.
 struct ExtensionLink {
   static let batchLimit: Int = 64 << 20
 
@@ -23,7 +23,7 @@ struct ExtensionLink {
   }
 
   enum Output {
-    /// The login frame has shown whether the map-server has the extension.
+    /// What the login frame says. Unless the extension is active, the link must be closed.
     case announced(ExtensionState)
     case batch(Batch)
     case restored(applied: UInt32, dropped: UInt32, microseconds: UInt32)
@@ -33,28 +33,23 @@ struct ExtensionLink {
     case fault(WireError)
   }
 
-  /// Nil until the login frame is complete.
-  private(set) var state: ExtensionState?
+  private(set) var isAnnounced: Bool = false
   private var login: [UInt8] = []
   private var cutter: ExtensionCutter = ExtensionCutter()
   private var batch: Batch = Batch()
   private var hasFailed: Bool = false
 
-  /// The bytes are stock frames, which need not pass through `receive`.
-  var isStock: Bool { state != nil && state != .active }
-
   mutating func receive(_ bytes: UnsafeRawBufferPointer) -> [Output] {
-    assert(!isStock, "a stock link needs no unwrapping")
-    guard state == nil else { return unwrap(bytes) }
+    guard !isAnnounced, !hasFailed else { return unwrap(bytes) }
     login += bytes
     let isLogin = login.withUnsafeBytes { $0.count < 2 || Command.of($0) == Command.login }
     guard !isLogin || login.count >= ExtensionState.loginSize else { return [] }
     var received = login
     login = []
     let found = isLogin ? ExtensionState(login: received) : .absent
-    state = found
-    if found != .absent { for index in ExtensionState.place { received[index] = 0 } }
-    guard found == .active else { return [.announced(found), .batch(Batch(link: received))] }
+    (isAnnounced, hasFailed) = (found == .active, found != .active)
+    guard isAnnounced else { return [.announced(found)] }
+    for index in ExtensionState.place { received[index] = 0 }
     return [.announced(found), .batch(Batch(link: Array(received.prefix(ExtensionState.loginSize))))]
       + received[ExtensionState.loginSize...].withUnsafeBytes { unwrap($0) }
   }

@@ -62,15 +62,13 @@ package struct LoggedSaves {
   }
 
   /// The writes for one write of the outbox.
-  ///
-  /// - Parameter asDifference: false while a replica might be unable to read differences.
-  package mutating func translate(_ write: Write, asDifference: Bool) -> [Write] {
+  package mutating func translate(_ write: Write) -> [Write] {
     let id = Array(write.key.dropFirst(SaveKey.prefix.count))
     guard let save = write.value else {
       guard let base = baseOfSave.removeValue(forKey: id) else { return [write] }
       return [(LoggedSaves.differencePrefix + id, nil)] + release(base)
     }
-    guard asDifference, let series = save.withUnsafeBytes(SaveSeries.init) else { return [write] }
+    guard let series = save.withUnsafeBytes(SaveSeries.init) else { return [write] }
     uses += 1
     var writes: [Write] = []
     var difference = save.withUnsafeBytes { bytes in current[series].map { SaveDifference.between($0.packed, bytes) } }

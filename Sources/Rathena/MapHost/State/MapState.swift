@@ -71,7 +71,7 @@ struct MapState {
     for save in (stored(SaveKey.prefix) + expanded.saves).sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
       let key = save.key.withUnsafeBytes { try? SaveKey($0, shard: reign.shard) }
       if let key, let torn = recovery.torn, key.reign.epoch == torn.epoch, key.sequence > torn.savesAfter {
-        write(saves.translate((save.key, nil), asDifference: false), &effects)
+        write(saves.translate((save.key, nil)), &effects)
       } else {
         kept.append(save)
       }
@@ -129,7 +129,7 @@ struct MapState {
   /// Whether the last restore has brought all records of an earlier map-server.
   var isRestoredWhole: Bool { journal.hasState && reduction == nil }
 
-  /// The next slice of the messages that precede the admission of a map-server with the extension.
+  /// The next slice of the messages that precede the admission of a map-server.
   mutating func advance(_ restore: inout Restore, now: Now, _ effects: inout RathenaEffects) -> [ExtensionMessage] {
     if let screen = restore.screen {
       restore.corrections += screen.corrections(of: restore.cursor.next())
@@ -164,14 +164,6 @@ struct MapState {
     if limit == nil { events.append(.report(text)) }
   }
 
-  /// A map-server without the extension serves the shard.
-  mutating func discard(_ effects: inout RathenaEffects) {
-    guard journal.hasState else { return }
-    events.append(.discarded(records: journal.count))
-    write(journal.clear().map { ($0, nil) }, &effects)
-    (restoredInto, lastRestore, reports, needsRewrite, isLogged) = (nil, nil, [], false, true)
-  }
-
   mutating func mapServerEnded(hasCrashed: Bool, now: Now, _ effects: inout RathenaEffects) {
     write(saves.retireAll(), &effects)
     guard let restored = restoredInto.take(), hasCrashed, now.monotonic &- restored.time < MapState.probation else {
@@ -197,8 +189,8 @@ struct MapState {
   // MARK: Writing
 
   /// Logs writes of the outbox that belong to no batch.
-  mutating func log(_ outbox: [StateWrite], asDifferences: Bool, _ effects: inout RathenaEffects) {
-    for entry in outbox { write(saves.translate((entry.key, entry.value), asDifference: asDifferences), &effects) }
+  mutating func log(_ outbox: [StateWrite], _ effects: inout RathenaEffects) {
+    for entry in outbox { write(saves.translate((entry.key, entry.value)), &effects) }
   }
 
   /// Logs a batch, so that a successor finds all of it or nothing.
@@ -207,20 +199,19 @@ struct MapState {
   ///   - batch: its records.
   ///   - outbox: the outbox's writes for its saves.
   ///   - savesAfter: the link's last sequence before the batch.
-  ///   - asDifferences: see `LoggedSaves.translate`.
   ///   - now: the time.
   ///   - effects: gets the writes and the barrier.
   mutating func log(
-    _ batch: ExtensionLink.Batch, outbox: [StateWrite], savesAfter: UInt64, asDifferences: Bool, now: Now,
+    _ batch: ExtensionLink.Batch, outbox: [StateWrite], savesAfter: UInt64, now: Now,
     _ effects: inout RathenaEffects
   ) {
     let (changes, dropped) = journal.apply(batch.changes, replacesAll: batch.replacesAll)
     if dropped > 0 { events.append(.full(dropped: dropped)) }
     let hasSaves = outbox.contains { $0.value != nil }
     guard !needsRewrite, !changes.isEmpty || batch.replacesAll || hasSaves else {
-      return log(outbox, asDifferences: asDifferences, &effects)
+      return log(outbox, &effects)
     }
-    let writes = outbox.flatMap { saves.translate(($0.key, $0.value), asDifference: asDifferences) }
+    let writes = outbox.flatMap { saves.translate(($0.key, $0.value)) }
     commit(
       batch.replacesAll ? nil : changes, with: writes, savesAfter: hasSaves ? savesAfter : nil,
       isDurable: hasSaves, now: now, &effects)

@@ -29,15 +29,14 @@ package enum MapStateEvent: Hashable, Sendable {
   case report([UInt8])
   /// In place of a `report`.
   case limit(LimitReport)
-  case versionMismatch(UInt8)
+  /// A map-server has logged in without a usable extension, so its link is closed.
+  case refused(ExtensionState)
   /// The extension has sent a malformed or oversized message, so its link is closed.
   case fault(WireError)
   /// Records beyond the limits of `MapJournal` are not kept.
   case full(dropped: Int)
   /// Whether the shard's log takes the state. While it does not, a failover restores only bosses and variables.
   case logged(Bool)
-  /// A map-server without the extension serves the shard, so the records are outdated.
-  case discarded(records: Int)
 }
 
 /// The map state of a shard that this host owns, for status reports.

@@ -1,4 +1,4 @@
-/// A frame of link channel 3 with map-server output for several players of one door. Needs `LinkRevision.version030`.
+/// A frame of link channel 3 with map-server output for several players of one door.
 ///
 /// Layout: {kind 1, sections}. A section is {stream 8, items, 0 as 2 bytes}. The first two bytes of an item are:
 ///

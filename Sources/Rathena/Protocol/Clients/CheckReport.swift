@@ -25,7 +25,7 @@ package struct ClientTraffic: Hashable, Sendable {
   }
 }
 
-/// What a door has seen of its clients since its last report. Needs `LinkRevision.version010`.
+/// What a door has seen of its clients since its last report.
 package struct CheckReport: Hashable, Sendable {
   package struct Source: Hashable, Sendable {
     package var address: ClientAddress

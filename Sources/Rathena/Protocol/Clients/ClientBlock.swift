@@ -81,7 +81,7 @@ package struct ClientBlock: Hashable, Sendable {
   }
 }
 
-/// All blocks that apply at one door, from the serving bridge. Needs `LinkRevision.version010`.
+/// All blocks that apply at one door, from the serving bridge.
 package struct BlockList: Hashable, Sendable {
   /// Those for all doors, and those for this door alone.
   package static let limit: Int = 2 * ClientBlock.listLimit

@@ -7,7 +7,7 @@ package import Wire
 package struct AddressAlias: Hashable, Sendable {
   /// The low 24 bits of the address. 127.0.0.x is left to other programs, and the last address is the broadcast address.
   private static let range: Range<UInt32> = 0x100..<0xff_ffff
-  /// The alias travels above this bit of a player's stream number, which hosts of the first release treat as opaque.
+  /// The alias travels above this bit of a player's stream number.
   private static let streamShift: UInt64 = 40
 
   private let suffix: UInt32

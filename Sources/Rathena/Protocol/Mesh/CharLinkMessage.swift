@@ -26,27 +26,25 @@ package enum CharLinkMessage {
     case prepare(ShardID)
     /// What the map door of one of its players has to say.
     case door(number: UInt64, DoorReport)
-    /// To every bridge, serving or not. Needs `LinkRevision.version010`.
+    /// To every bridge, serving or not.
     case offer(DoorOffer)
-    /// Needs `LinkRevision.version010`.
     case clients(CheckReport)
     /// The char door of a bridge, which may be another one than the bridge that serves, has sent a player to a map door: he
-    /// will ask for this map. `isExposed`: that door is not of class 0. Setting it needs `LinkRevision.trust`.
+    /// will ask for this map. `isExposed`: that door is not of class 0.
     case chosen(PlayerKey, LinkMapName, isExposed: Bool)
-    /// The sender's revision. Sent to any host that has sent `probe` or `hello` on this link.
-    case hello(LinkRevision)
-    /// For the bridge's shell. Needs `LinkRevision.trust`.
+    /// The first message on each link. A node of 0.4.0 sends most other messages only after it.
+    case hello
+    /// For the bridge's shell.
     case request(topic: UInt8, UnsafeRawBufferPointer)
-    /// A `frame` that is a save, as a difference. Needs `LinkRevision.version010`.
+    /// A `frame` that is a save, as a difference.
     case update(stream: UInt32, Epoch, sequence: UInt64, SaveUpdate)
-    /// The map-server has the extension. `isLogged` is false while the shard's log does not take its state. Needs
-    /// `LinkRevision.version010`.
+    /// Follows the map-server's login, and precedes its admission. It is repeated when `isLogged` changes, which is false
+    /// while the shard's log does not take the map state.
     case extended(stream: UInt32, isLogged: Bool)
-    /// Needs `LinkRevision.version010`.
     case relay(stream: UInt32, RelayMessage)
     /// Answers `mark`, behind everything that the map-server has said before. `hasRecords`: its records are set aside.
     case marker(stream: UInt32, cut: UInt64, hasRecords: Bool)
-    /// To the shell of another home host instead of the bridge. Needs `LinkRevision.version020`.
+    /// To the shell of another home host instead of the bridge.
     case home(UnsafeRawBufferPointer)
   }
 
@@ -56,17 +54,15 @@ package enum CharLinkMessage {
     case comeAlong(stream: UInt32, UnsafeRawBufferPointer)
     /// Everything of the reign up to this sequence has reached the char-server, or needed not to. Of an earlier reign than
     /// today's it is told to the host that has handed it in.
-    /// The saves of the targets in `except` are not written, and stay in the outbox. That needs `LinkRevision.version030`.
+    /// The saves of the targets in `except` are not written, and stay in the outbox.
     case taken(Reign, sequence: UInt64, except: [SaveTarget] = [])
     /// The map-server is to begin its char-link anew; or, `isOutdated`, to be stopped: a younger one has its place.
     case close(stream: UInt32, isOutdated: Bool)
     case verdict(door: UInt64, DoorVerdict)
-    /// Needs `LinkRevision.version010`.
     case order(DoorOrder)
-    /// Needs `LinkRevision.version010`.
     case blocks(BlockList)
-    /// Players of this reign are to leave their map-server as soon as each can, or at once.
-    case leave(Reign, atOnce: Bool)
+    /// Ignored. A bridge of 0.4.0 can send it before it has admitted the map-server, and follows up with `stop`.
+    case leave(Reign)
     /// No player of the reign is on its map-server any more, and all that it saved has come.
     case empty(ShardID, Epoch)
     /// The map-server of the reign has ended, and this host has one that stands by.
@@ -75,25 +71,22 @@ package enum CharLinkMessage {
     case reign(Reign)
     /// The map-server of this reign is to be killed, to see that its players go on.
     case kill(ShardID, Epoch)
-    /// The map-server of this reign is to be stopped: its shard moves, and who is still there has no client (an `@autotrade` shop).
-    /// A stock map-server keeps such shops in its tables when it stops, and the next one opens them again.
+    /// The map-server of this reign is to be stopped: its shard moves.
     case stop(ShardID, Epoch)
     /// The sender has begun to serve, or has room again: what it was told before and has not taken is lost.
     case serving
     /// Answers a `request`.
     case reply(topic: UInt8, UnsafeRawBufferPointer)
-    /// The shard's map state may be forged or outdated. Precedes the admission of a map-server that is `extended`.
+    /// The shard's map state may be forged or outdated. Precedes the map-server's admission.
     case distrust(stream: UInt32)
-    /// Needs `LinkRevision.version010`.
     case relay(stream: UInt32, RelayMessage)
-    /// Asks for a `marker`. What the map-server says after that waits for `endCut`. Needs `LinkRevision.version020`.
+    /// Asks for a `marker`. What the map-server says after that waits for `endCut`.
     case mark(stream: UInt32, cut: UInt64)
     case endCut(UInt64)
-
-    /// Asks for a `hello`. Hosts of the first release ignore it, because they have no such stream.
-    package static var probe: FromBridge { .close(stream: .max, isOutdated: false) }
   }
 
+  /// What `hello` states: all messages of 0.4.0.
+  fileprivate static let revision: UInt16 = 16
   /// The largest body of a request or reply.
   package static let requestLimit: Int = 256 << 10
 
@@ -168,44 +161,6 @@ package enum CharLinkMessage {
   }
 }
 
-/// Which messages a host understands. A host treats an unknown message as a violation, so a link starts at `first`.
-package struct LinkRevision: Hashable, Comparable, Sendable {
-  /// Commit 7882977.
-  package static let first: LinkRevision = LinkRevision(rawValue: 0)
-  /// A later release that has sent its probe, but no `hello` yet. It understands `hello`, `request`, `reply`, exposed
-  /// choices and the intents of clients.
-  package static let trust: LinkRevision = LinkRevision(rawValue: 1)
-  /// Commit 96750f4d. Adds the extension's messages, the relay, saves as differences, players' addresses, play reports,
-  /// and the offers, orders, client checks and tickets of doors.
-  package static let version010: LinkRevision = LinkRevision(rawValue: 8)
-  /// Adds merged saves, `left` without trailing zeros, the SQL proxy, health reports, cuts and messages between homes.
-  package static let version020: LinkRevision = LinkRevision(rawValue: 13)
-  /// Adds exceptions to acknowledgements, output bundles and the upload of doors.
-  package static let version030: LinkRevision = LinkRevision(rawValue: 15)
-  /// Adds the end of a player's stream that allows no re-entry.
-  package static let forcedLogouts: LinkRevision = LinkRevision(rawValue: 16)
-  package static let current: LinkRevision = forcedLogouts
-
-  package let rawValue: UInt16
-
-  package init(rawValue: UInt16) { self.rawValue = rawValue }
-
-  /// The revision that a `probe` or `hello` proves. Nil for other messages.
-  package init?(statedBy message: UnsafeRawBufferPointer) {
-    switch message.first.flatMap(CharLinkMessage.Kind.init) {
-    case .hello:
-      guard case .hello(let revision)? = try? CharLinkMessage.FromHost(message) else { return nil }
-      self = revision
-    case .closeDown:
-      guard case .close(.max, _)? = try? CharLinkMessage.FromBridge(message) else { return nil }
-      self = .trust
-    default: return nil
-    }
-  }
-
-  package static func < (left: LinkRevision, right: LinkRevision) -> Bool { left.rawValue < right.rawValue }
-}
-
 extension CharLinkMessage.FromHost {
   package init(_ bytes: UnsafeRawBufferPointer) throws(WireError) {
     var reader = Reader(bytes)
@@ -227,7 +182,9 @@ extension CharLinkMessage.FromHost {
     case .chosen, .chosenExposed:
       let player = try PlayerKey(account: reader.u32(), character: reader.u32())
       self = try .chosen(player, reader.linkMapName(), isExposed: kind == .chosenExposed)
-    case .hello: self = try .hello(LinkRevision(rawValue: reader.u16()))
+    case .hello:
+      _ = try reader.u16()
+      self = .hello
     case .request: self = try .request(topic: reader.u8(), reader.requestBody())
     case .update:
       self = try .update(
@@ -297,9 +254,9 @@ extension CharLinkMessage.FromHost {
       writer.start(isExposed ? .chosenExposed : .chosen, player.account)
       writer.u32(player.character)
       writer.linkMapName(map)
-    case .hello(let revision):
+    case .hello:
       writer.start(.hello)
-      writer.u16(revision.rawValue)
+      writer.u16(CharLinkMessage.revision)
     case .request(let topic, let body):
       writer.start(.request)
       writer.u8(topic)
@@ -340,8 +297,7 @@ extension CharLinkMessage.FromBridge {
     case .order: self = try .order(DoorOrder(from: &reader))
     case .blocks: self = try .blocks(BlockList(from: &reader))
     case .reign: self = try .reign(reader.reign())
-    case .leave: self = try .leave(reader.reign(), atOnce: false)
-    case .leaveAtOnce: self = try .leave(reader.reign(), atOnce: true)
+    case .leave, .leaveAtOnce: self = try .leave(reader.reign())
     case .empty: self = try .empty(reader.shardID(), reader.epoch())
     case .serving: self = .serving
     case .kill: self = try .kill(reader.shardID(), reader.epoch())
@@ -394,7 +350,7 @@ extension CharLinkMessage.FromBridge {
       writer.start(.blocks)
       list.write(into: &writer)
     case .reign(let reign): writer.start(.reign, reign)
-    case .leave(let reign, let atOnce): writer.start(atOnce ? .leaveAtOnce : .leave, reign)
+    case .leave(let reign): writer.start(.leave, reign)
     case .empty(let shard, let epoch): writer.start(.empty, shard, epoch)
     case .kill(let shard, let epoch): writer.start(.kill, shard, epoch)
     case .stop(let shard, let epoch): writer.start(.stop, shard, epoch)

@@ -1,9 +1,9 @@
 package import Wire
 
-/// What a door tells every bridge about itself. Needs `LinkRevision.version010`.
+/// What a door tells every bridge about itself.
 ///
 /// Layout: {state 1, public port 2 (0: none), addresses {6}, checks {address 6, open 1}, round trips {host 8, ms 2}}. Each
-/// list starts with its count as a varint. With `LinkRevision.version030`, {Mbit/s 2, busy 1} may follow.
+/// list starts with its count as a varint. {Mbit/s 2, busy 1} may follow.
 package struct DoorOffer: Hashable, Sendable {
   package enum State: UInt8, Sendable {
     case open
@@ -109,7 +109,7 @@ package struct DoorClearance: Hashable, Sendable {
   }
 }
 
-/// What the serving bridge tells a door about the door as a whole. Needs `LinkRevision.version010`.
+/// What the serving bridge tells a door about the door as a whole.
 package enum DoorOrder: Hashable, Sendable {
   /// Probe these doors behind the bridge's router from now on, and report in the offer.
   case check([LinkAddress])

@@ -4,6 +4,8 @@ package import Wire
 package protocol MeshView {
   var now: Now { get }
   var ownHost: HostID { get }
+  /// A feature that needs new messages starts once this reaches its release.
+  var protocolLevel: ProtocolLevel { get }
 
   /// A host without a valid certificate has no roles and class 2.
   func host(_ id: HostID) -> MeshHost
@@ -43,19 +45,21 @@ package protocol MeshView {
   func verify(_ signature: Signature, of message: [UInt8], key: [UInt8]) -> Bool
 }
 
-/// A host as its certificate and its link describe it.
+extension MeshView {
+  /// Whether a message to this host would leave now.
+  package func reaches(_ host: HostID) -> Bool { host == ownHost || isLinked(to: host) }
+}
+
+/// A host as its certificate describes it.
 package struct MeshHost: Hashable, Sendable {
   package let id: HostID
   package let roles: Roles
   package let trustClass: UInt8
-  /// The messages that the host understands on its current link.
-  package let revision: LinkRevision
 
-  package init(id: HostID, roles: Roles, trustClass: UInt8, revision: LinkRevision) {
+  package init(id: HostID, roles: Roles, trustClass: UInt8) {
     self.id = id
     self.roles = roles
     self.trustClass = trustClass
-    self.revision = revision
   }
 }
 

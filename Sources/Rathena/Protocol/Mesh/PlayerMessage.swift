@@ -21,7 +21,7 @@ package enum PlayerMessage: MeshMessage {
   case open(UInt64, ShardID, Epoch)
   case toServer(UInt64, UnsafeRawBufferPointer)
   case leave(UInt64)
-  /// The player's IPv4 address, ahead of the first packet. Needs `LinkRevision.version010`.
+  /// The player's IPv4 address, ahead of the first packet.
   case address(UInt64, UInt32)
   /// Ahead of the first packet: a door that knows the token may take the stream over. This and the next two need
   /// `LinkRevision.version010`.
@@ -38,7 +38,7 @@ package enum PlayerMessage: MeshMessage {
   case toClient(UInt64, UnsafeRawBufferPointer)
   /// The map-server or the way to it is gone, or there is none.
   case ended(UInt64)
-  /// A map-server that goes on running has closed the connection. Needs `LinkRevision.forcedLogouts`.
+  /// A map-server that goes on running has closed the connection.
   case forcedOut(UInt64)
 
   package init(_ bytes: UnsafeRawBufferPointer) throws(WireError) {

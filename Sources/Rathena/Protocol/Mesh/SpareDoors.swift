@@ -1,6 +1,6 @@
 package import Wire
 
-/// What the serving bridge tells every door so that clients can resume their sessions. Needs `LinkRevision.version010`.
+/// What the serving bridge tells every door so that clients can resume their sessions.
 package struct SpareDoors: Hashable, Sendable {
   package struct Entry: Hashable, Sendable {
     package let host: HostID

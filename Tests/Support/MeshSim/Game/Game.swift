@@ -200,7 +200,6 @@ enum GameInput {
   /// In a turn of its own: the keeper may ask for it when the timers of a turn have been set already.
   case empty(ShardID)
   /// The node ends: whether its players have gone is looked at again.
-  case finalSaves
   case doorClosing
   case databaseAnswers(withMail: Bool)
   /// The shell's tick.

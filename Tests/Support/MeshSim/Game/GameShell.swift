@@ -18,7 +18,6 @@ struct HostedMapServers {
   /// By their char-links.
   var links: [PlainConnectionID: MapServer] = [:]
   var doorClosing: DoorClosing = DoorClosing()
-  var finalSaves = FinalSaves()
   var loggedSaves = FinalSaves()
 
   init(after last: ProcessNumber) {
@@ -221,7 +220,6 @@ extension Simulation {
       }
     case .loggedSaves: releaseShards(on: machine, process)
     case .doorClosing: closeDoor(on: machine, process, game)
-    case .finalSaves: stopMapServers(on: machine, process, game)
     }
   }
 
@@ -254,16 +252,7 @@ extension Simulation {
       return lookAgain(.doorClosing, machine, process)
     }
     handle(.rathena(.ending), on: machine, process)
-    stopMapServers(on: machine, process, game)
-  }
-
-  /// Players are saved while their shards are still owned here.
-  func stopMapServers(on machine: Int, _ process: Process<Channel>, _ game: Game) {
-    let players = process.node.rathena.playersToEvacuate
-    if process.whole.mapServers?.finalSaves.haveCome(missing: players, now: clock(of: machine)) ?? true {
-      return keep(.stopAll, machine, process, game)
-    }
-    lookAgain(.finalSaves, machine, process)
+    keep(.stopAll, machine, process, game)
   }
 
   private func releaseShards(on machine: Int, _ process: Process<Channel>) {

@@ -41,7 +41,8 @@ private func secureNode(_ birth: Birth, _ secure: SecureDirectory) -> Node<Secur
   let roster = Roster(network: secure.network, identity: identity)
   guard
     let facts = HostFacts(
-      configuration: [UInt8](repeating: 1, count: 16), build: [UInt8](repeating: 2, count: 16)),
+      configuration: ReleaseStamp(version: ProtocolLevel.oldest.release).stamping([UInt8](repeating: 1, count: 16)),
+      build: [UInt8](repeating: 2, count: 16)),
     let arena = secure.arenaOfNode(),
     let channel = SecureChannel.Channel(
       roster: roster, certificate: certificate, arena: arena, entropy: SeededEntropy(seed: mix64(birth.seed)),

@@ -1,4 +1,4 @@
-import MeshNode
+import NodeCore
 import Testing
 
 @Suite struct ReleaseStampTests {
@@ -19,6 +19,5 @@ import Testing
 
   @Test func aHashWithoutAStampIsFromTheFirstVersion() {
     #expect(ReleaseStamp(in: hash) == ReleaseStamp(version: "0.1.0", commit: nil))
-    #expect(ReleaseStamp.hash(in: hash) == hash)
   }
 }
