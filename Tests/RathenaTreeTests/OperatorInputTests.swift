@@ -53,6 +53,21 @@ struct OperatorInputTests {
     #expect(BootstrapList.read(bytes, name: "peers").messages.errors.first?.place?.line == 2)
   }
 
+  /// Half a code unit, and half a surrogate pair.
+  @Test(arguments: [[0xff, 0xfe, 0x61, 0, 0x0a], [0xfe, 0xff, 0xd8, 0x3d, 0, 0x61]] as [[UInt8]])
+  func damagedTextIsRefusedByName(bytes: [UInt8]) throws {
+    let faults: [Fault?] = [
+      #expect(throws: Fault.self) { try bytes.withUnsafeBytes { try LinkPassword.text($0, of: "char-link") } },
+      #expect(throws: Fault.self) { try CarriedFields(bytes) },
+      #expect(throws: Fault.self) { try LengthOverrides(bytes) },
+      #expect(throws: Fault.self) { try TypedManifest(bytes, of: "tree") },
+    ]
+    #expect(
+      faults.map { $0?.place } == ["char-link", CarriedFields.path, LengthOverrides.path, "tree/" + FileManifest.path])
+    #expect(faults.allSatisfy { $0?.sentence.contains("damaged UTF-16") == true })
+    #expect(IgnoredMapLines.warnings(for: bytes, file: "maps") == ["maps: it is damaged UTF-16; save it as UTF-8"])
+  }
+
   @Test mutating func addressesThatPlayersCannotUse() throws {
     let cases: [(String, String, Finding.Status)] = [
       ("198.51.100.4", "198.51.100.4", .ok), ("198.51.100.4", "0.0.0.0", .warn), ("192.168.1.4", "192.168.1.4", .warn),

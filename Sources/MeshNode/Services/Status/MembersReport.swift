@@ -102,7 +102,7 @@ final class MembersService: Service {
 
 enum MembersReport {
   static func digits(_ bytes: [UInt8]) -> String {
-    bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+    bytes.hex
   }
 }
 

@@ -2,6 +2,8 @@ import Hashing
 import Wire
 
 /// A value that `AnalysisCache` can keep. Only the program that has written it reads it, so the encoding may change.
+///
+/// `Codable` would be slower than no cache: reading the scripts' entries as JSON takes longer than parsing the scripts.
 protocol Cacheable {
   static func restored(from reader: inout CacheReader) throws -> Self
   func save(to writer: inout CacheWriter)
