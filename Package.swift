@@ -287,7 +287,7 @@ let package = Package(
       ],
       path: "Tests/RealGame", exclude: ["Bench/stepped_clock.c", "results.tsv"]),
 
-    .target(name: "TestTier", swiftSettings: strict),
+    .target(name: "TestTier", swiftSettings: strict + plantedBugs),
     tests("ArchitectureTests", []),
     tests("WireTests", ["Wire"]),
     // Counts heap allocations of a thread, for the hot paths that may have none.

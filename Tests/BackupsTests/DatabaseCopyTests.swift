@@ -3,9 +3,10 @@ import Control
 import Foundation
 import MeshLab
 import RathenaTree
+import TestTier
 import Testing
 
-@Suite("Dumps and loads on a real MariaDB", .serialized)
+@Suite("Dumps and loads on a real MariaDB", .serialized, .hasDeadlines)
 struct DatabaseCopyTests {
   private static let password = #"a "b\c'#d"#
   /// Text that is invalid in its column's character set, or has no Unicode form, must keep its bytes.

@@ -46,7 +46,7 @@ private final class Writer: Sendable {
   }
 }
 
-@Suite("Moving a lived-in database on a real MariaDB", .serialized)
+@Suite("Moving a lived-in database on a real MariaDB", .serialized, .hasDeadlines)
 struct DatabaseMoveTests {
   private static let traces: String = """
     SELECT table_name FROM information_schema.tables WHERE table_name RLIKE '^mesh_|before_failover'

@@ -8,7 +8,7 @@ import RathenaTree
 import TestTier
 import Testing
 
-@Suite("rAthena's database accounts on a real MariaDB", .serialized)
+@Suite("rAthena's database accounts on a real MariaDB", .serialized, .hasDeadlines)
 struct GameAccountTests {
   private static func use(_ user: String, for prefix: String, in lab: LivedInDatabase) throws {
     let settings: [String] = ["ip: 127.0.0.1", "port: \(lab.own.port)", "db: game", "id: \(user)", "pw: \(user)"]

@@ -4,6 +4,7 @@ import Database
 import Foundation
 import MeshLab
 import RathenaTree
+import TestTier
 import Testing
 
 /// A server with a game, a website and what an operator has added over the years.
@@ -75,7 +76,7 @@ private final class LivedInServer {
   }
 }
 
-@Suite("Accounts, definers and settings on a real MariaDB", .serialized)
+@Suite("Accounts, definers and settings on a real MariaDB", .serialized, .hasDeadlines)
 struct LivedInRestoreTests {
   @Test(arguments: [false, true])
   func aRestoreShowsNothingEarlyAndOverwritesNothingLater(isOfEarlierRelease: Bool) async throws {

@@ -2,6 +2,7 @@ import Control
 import Database
 import HomeHost
 import MeshLab
+import TestTier
 import Testing
 
 /// An escrow with two mails. Each has 50 zeny and two items.
@@ -44,7 +45,7 @@ private struct PostOffice {
   func createdTriggers() throws -> [String] { try home.values("SHOW SESSION STATUS LIKE 'Com_create_trigger'") }
 }
 
-@Suite("The mail escrow after an ALTER TABLE on a real MariaDB", .serialized)
+@Suite("The mail escrow after an ALTER TABLE on a real MariaDB", .serialized, .hasDeadlines)
 struct MailEscrowTests {
   @Test func anOutdatedTriggerLosesAndDoublesNothing() async throws {
     try await onOwnThread {

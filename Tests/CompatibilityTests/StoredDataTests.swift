@@ -1,9 +1,10 @@
 import Control
 import Foundation
 import MeshLab
+import TestTier
 import Testing
 
-@Suite("Data written by the releases")
+@Suite("Data written by the releases", .hasDeadlines)
 struct StoredDataTests {
   @Test(
     "keys, world, log, snapshots, audit log, summaries, map state and histories open whole and stay usable",

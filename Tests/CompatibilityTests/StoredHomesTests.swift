@@ -4,7 +4,7 @@ import Testing
 
 @Suite(
   "Backups and databases written by the releases", .serialized,
-  .enabled(if: tier(quick: false, full: true), "takes minutes, and runs with MESH_FULL=1"),
+  .hasDeadlines,
   .enabled("needs root on x86-64") { try FixtureScript.canRun() })
 struct StoredHomesTests {
   @Test(

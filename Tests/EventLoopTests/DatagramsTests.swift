@@ -252,7 +252,10 @@ extension EventLoopTests {
         let client = Counting(loop, socket: try loop.datagrams(on: DatagramsTests.v4))
         loop.run(client)
         #expect(client.count == Counting.total)
-        #expect(client.allocations == 0)
+        // Unoptimised code allocates boxes.
+        #if !DEBUG
+          #expect(client.allocations == 0)
+        #endif
         client.socket.close()
         try loop.close()
       }

@@ -4,7 +4,9 @@ import MeshLab
 import Testing
 import Wire
 
-@Suite("Log forwarding with MariaDB", .serialized, .enabled(if: LabDatabase.isInstalled), LogServer())
+@Suite(
+  "Log forwarding with MariaDB", .serialized, .enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"),
+  LogServer())
 struct ForwardingTests {
   private let bench: LogBench
 

@@ -3,7 +3,7 @@ import GameLogs
 import MeshLab
 import Testing
 
-@Suite(.enabled(if: LabDatabase.isInstalled)) struct WriteCheckTests {
+@Suite(.enabled(if: LabDatabase.isInstalled, "MariaDB is not installed")) struct WriteCheckTests {
   private func makeCheck(as user: String, port: UInt16) -> WriteCheck {
     let target = WriteCheck.Target(address: "game", characterTable: "char", mailTable: "mail") {
       () throws(DatabaseFailure) -> any DatabaseConnection in try LogBench.connect("game", as: user, port: port)

@@ -6,7 +6,8 @@ import ProcessLaunch
 import Testing
 import Wire
 
-@Suite("mesh-sql between MariaDB and its client library", .enabled(if: LabDatabase.isInstalled))
+@Suite(
+  "mesh-sql between MariaDB and its client library", .enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
 final class ProgramTests {
   private let folder: String
   private let database: LabDatabase

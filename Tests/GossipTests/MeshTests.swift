@@ -1,9 +1,10 @@
 import Gossip
+import TestTier
 import Testing
 import Wire
 
 /// Small meshes in virtual time: what must happen, and within what time.
-@Suite struct MeshTests {
+@Suite(.soak) struct MeshTests {
   // MARK: Join
 
   @Test(arguments: [2, 3, 8, 32]) func joinsThroughOneSeed(count: Int) {

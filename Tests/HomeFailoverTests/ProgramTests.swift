@@ -8,6 +8,7 @@ import KeyStore
 import MeshLab
 import ProcessLaunch
 import Synchronization
+import TestTier
 import Testing
 import Wire
 
@@ -40,7 +41,7 @@ private final class Relay: Sendable {
   }
 }
 
-@Suite("Three mesh-home processes with real MariaDB servers", .serialized, .enabled(if: LabDatabase.isInstalled))
+@Suite("Three mesh-home processes with real MariaDB servers", .serialized, .hasDeadlines)
 final class HomeProgramTests {
   private let folder: String
   private let hosts = (1...3).map { HostID(rawValue: $0) }

@@ -3,7 +3,8 @@ import HomeHost
 import MeshLab
 import Testing
 
-@Suite("mesh-sql-errors.so in a client of a real MariaDB", .enabled(if: LabDatabase.isInstalled))
+@Suite(
+  "mesh-sql-errors.so in a client of a real MariaDB", .enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
 final class SQLErrorLibraryTests {
   private let begin: String = "SELECT `key`, `index`, `value` FROM `variables` WHERE `account_id`='2147483646'"
   private let end: String = "SELECT `key`, `index`, `value` FROM `variables` WHERE `account_id`='2147483645'"

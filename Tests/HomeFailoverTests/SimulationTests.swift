@@ -20,11 +20,14 @@ struct FailoverSimulationTests {
     #expect(writes > 30 * seeds && terms > 3 * seeds, "\(writes) writes in \(terms) terms")
   }
 
-  @Test(arguments: [
-    (FailoverBugs.gateIgnoresReplicas, FailoverSimulation.Violation.lostWrite), (.gateIgnoresOwnDisk, .lostWrite),
-    (.confirmsAfterPromise, .lostWrite), (.electsAlone, .lostWrite), (.ignoresLongerLog, .lostWrite),
-    (.emptyHostVotes, .lostWrite), (.followsWhenDiverged, .differentDatabases), (.trustsCrashedPrimary, .repeatedWrite),
-  ])
+  @Test(
+    .plantsBugs,
+    arguments: [
+      (FailoverBugs.gateIgnoresReplicas, FailoverSimulation.Violation.lostWrite), (.gateIgnoresOwnDisk, .lostWrite),
+      (.confirmsAfterPromise, .lostWrite), (.electsAlone, .lostWrite), (.ignoresLongerLog, .lostWrite),
+      (.emptyHostVotes, .lostWrite), (.followsWhenDiverged, .differentDatabases),
+      (.trustsCrashedPrimary, .repeatedWrite),
+    ])
   func catchesPlantedBug(bug: FailoverBugs, violation: FailoverSimulation.Violation) {
     // The rarest of these bugs needs one of the last seeds.
     #expect((0..<1_000).reversed().contains { simulate($0, bugs: bug).violation == violation })

@@ -103,7 +103,7 @@ struct CrashWorld {
   }
 }
 
-@Suite("Recovery after crashes")
+@Suite("Recovery after crashes", .soak)
 struct RecoveryCrashTests {
   static let seeds = tier(quick: 60, full: 1_000)
 

@@ -4,7 +4,7 @@ import TestTier
 import Testing
 import Wire
 
-@Suite("Recovery from damage")
+@Suite("Recovery from damage", .soak)
 struct RecoveryDamageTests {
   /// Two shards, a voter's state, two segments, a snapshot with shared blocks and entries behind it.
   private static func smallStore() -> LogHost {

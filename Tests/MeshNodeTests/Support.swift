@@ -1,8 +1,9 @@
 import Glibc
+import TestTier
 import Testing
 
 /// Everything here that runs a loop or a process runs one after the other, on threads of its own.
-@Suite("The shell of a node", .serialized)
+@Suite("The shell of a node", .serialized, .hasDeadlines)
 enum ShellTests {}
 
 /// A folder of its own, removed at the end of its life.

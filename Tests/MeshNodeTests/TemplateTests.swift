@@ -101,7 +101,7 @@ import WorldData
     #expect(templates.isEmpty && kill(forks[1], 0) != 0)
   }
 
-  @Test(.enabled(if: SandboxBench.kernelVersion > 0), arguments: [2, 1_000])
+  @Test(.enabled(if: SandboxBench.kernelVersion > 0, "the kernel has no Landlock"), arguments: [2, 1_000])
   func aForkReachesNeitherOtherFoldersNorTheNode(landlock: Int) throws {
     let bench = try bench(landlock: landlock)
     folder.write("map-servers/other", "")
@@ -156,7 +156,8 @@ import WorldData
     try bench.close()
   }
 
-  @Test(.enabled(if: SandboxBench.kernelVersion > 0)) func aForkOnTrialOpensNoSocketAndEndsWithItsLauncher() throws {
+  @Test(.enabled(if: SandboxBench.kernelVersion > 0, "the kernel has no Landlock"))
+  func aForkOnTrialOpensNoSocketAndEndsWithItsLauncher() throws {
     let bench = try bench()
     try wish([1], on: bench)
     _ = line(of: 1, on: bench)

@@ -4,7 +4,7 @@ import TestTier
 import Testing
 
 /// Short forms of all experiments, with the figures that membership promises. `mesh-sim experiment` runs the long ones.
-@Suite struct ExperimentTests {
+@Suite(.soak) struct ExperimentTests {
   private func run(
     _ experiment: Experiment, nodes: Int, runs: Int, profile: Profile = .lan, shortened: Bool = false
   ) -> ExperimentResult {

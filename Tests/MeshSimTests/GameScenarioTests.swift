@@ -6,7 +6,7 @@ import Testing
 import Wire
 
 /// Scripted faults on class 1 map hosts. No player may be stuck, doubled, lost or refused as unauthorised.
-@Suite struct GameScenarioTests {
+@Suite(.soak) struct GameScenarioTests {
   private static let outage: UInt64 = Nanoseconds.seconds(8)
   private static let seeds: [UInt64] = tier(quick: [1], full: [1, 2, 3, 4])
 
@@ -127,7 +127,7 @@ import Wire
     Bug(testDescription: "a crossing is not hidden", planted: .crossingNotHidden),
   ]
 
-  @Test(.enabled(if: Sabotage.reachesTheCore), arguments: bugs) func plantedBugIsCaught(bug: Bug) {
+  @Test(.plantsBugs, arguments: bugs) func plantedBugIsCaught(bug: Bug) {
     for seed: UInt64 in 1...2 {
       var scenario = GameScenario(seed: seed, rounds: [bug.faults])
       scenario.endsInLimbo = bug.endsInLimbo

@@ -11,7 +11,7 @@ import Wire
 
 /// Whole nodes that serve a game, with all faults together. What is played is in `docs/internals/testing.md`; `mesh-sim soak --world
 /// game` plays as many worlds as one likes.
-@Suite struct GameTests {
+@Suite(.soak) struct GameTests {
   @Test func everybodyPlaysOn() {
     for seed in seeds {
       let result = GameSoak.run(seed: seed)
@@ -84,7 +84,7 @@ import Wire
 
   /// Rules of the bridge, each broken on purpose, and a world in which it is seen. `GameScenarioTests` breaks more.
   @Test(
-    .enabled(if: Sabotage.reachesTheCore),
+    .plantsBugs,
     arguments: [
       (DoorBugs.rejectionIgnored, [GameFault.rejectSaves(player: 0, for: Nanoseconds.seconds(20))]),
       (DoorBugs.takenToldToMaker, nil), (.leftoversArrive, [GameFault.cutOff(0, for: Nanoseconds.seconds(10))]),
@@ -96,7 +96,7 @@ import Wire
   }
 
   /// The hosts send their saves before their disks have them. Hosts that wait for their disks rarely show this bug.
-  @Test(.enabled(if: Sabotage.reachesTheCore)) func anEntryThatIsNotStoredFirstLosesSaves() {
+  @Test(.plantsBugs) func anEntryThatIsNotStoredFirstLosesSaves() {
     func fails(_ seed: UInt64, _ bugs: DoorBugs) -> Bool {
       let sabotage = Sabotage(joints: .savesAheadOfDisks)
       return GameSoak.run(seed: seed, kind: .economy, planted: bugs, sabotage: sabotage).violation != nil
@@ -104,7 +104,7 @@ import Wire
     #expect((UInt64(85)...300).contains { fails($0, .entryNotCommitted) && !fails($0, []) })
   }
 
-  @Test(.enabled(if: Sabotage.reachesTheCore)) func savesAheadOfTheDisksDoubleValue() throws {
+  @Test(.plantsBugs) func savesAheadOfTheDisksDoubleValue() throws {
     func play(_ seed: UInt64, _ bugs: JointBugs) -> Violation? {
       let faults: [GameFault] = [.blackout(after: Nanoseconds.seconds(2))]
       return GameSoak.run(seed: seed, kind: .economy, sabotage: Sabotage(joints: bugs), faults: faults).violation

@@ -3,7 +3,7 @@ import TestTier
 import Testing
 import Wire
 
-@Suite struct HomeOutageTests {
+@Suite(.soak) struct HomeOutageTests {
   private static let seeds: [UInt64] = tier(quick: [1], full: [1, 2, 3, 4])
   /// The kind, its seconds, and whether doors are fixed.
   typealias Outage = (HomeOutage.Kind, UInt64, Bool)

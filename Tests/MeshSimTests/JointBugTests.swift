@@ -1,9 +1,10 @@
 import MeshSim
 import NodeCore
+import TestTier
 import Testing
 
 /// Mistakes where the parts of a node meet, made on purpose: worlds of whole nodes must find each, and be clean without.
-@Suite struct JointBugTests {
+@Suite(.soak) struct JointBugTests {
   struct Bug: Sendable, CustomTestStringConvertible {
     let name: String
     let sabotage: Sabotage

@@ -3,7 +3,7 @@ import TestTier
 import Testing
 
 /// Random worlds of whole nodes. What they do is in `docs/internals/testing.md`; `mesh-sim soak` runs as many as one likes.
-@Suite struct MeshSoakTests {
+@Suite(.soak) struct MeshSoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [3, 4] as [UInt64] {
       let first = MeshSoak.run(seed: seed)

@@ -1,11 +1,12 @@
 import Gossip
 import MeshSim
 import ShardSim
+import TestTier
 import Testing
 import Wire
 
 /// Rules broken on purpose: each must be found by the checks, and the same worlds must be clean without the bug.
-@Suite struct PlantedBugTests {
+@Suite(.soak) struct PlantedBugTests {
   struct Bug: Sendable, CustomTestStringConvertible {
     let name: String
     let sabotage: Sabotage

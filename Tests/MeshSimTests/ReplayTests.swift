@@ -3,7 +3,7 @@ import TestTier
 import Testing
 
 /// A seed must give the same run in another process, where hash seeds, addresses and the system's random numbers differ.
-@Suite struct ReplayTests {
+@Suite(.soak) struct ReplayTests {
   private static let quickWorlds: [String] = ["mesh", "gossip", "shards", "economy", "breaks", "moves"]
   /// These run the same cores as the others.
   private static let moreWorlds: [String] = ["disks", "lies", "copies", "game", "crowd"]

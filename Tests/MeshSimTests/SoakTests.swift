@@ -3,7 +3,7 @@ import TestTier
 import Testing
 
 /// Random worlds. What they do is in `docs/internals/testing.md`; `mesh-sim soak` runs as many as one likes.
-@Suite struct SoakTests {
+@Suite(.soak) struct SoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [3] as [UInt64] {
       let first = Soak.run(seed: seed)

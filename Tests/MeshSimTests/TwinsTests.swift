@@ -1,10 +1,11 @@
 import MeshSim
+import TestTier
 import Testing
 import Wire
 
 /// Copied keys in a mesh so small that the twins share one witness: each of the two processes takes the witness's session
 /// from the other, over and over, and hears of the other only through it.
-@Suite struct TwinsTests {
+@Suite(.soak) struct TwinsTests {
   /// Machine 1 lives on a spare machine as well, `later` nanoseconds after its start. Which of the two ended within
   /// `patience`.
   private func ended(

@@ -5,7 +5,7 @@ import SeededDraws
 import Testing
 
 extension NodeTests {
-  @Suite("Game logs", .serialized, .enabled(if: LabDatabase.isInstalled))
+  @Suite("Game logs", .serialized, .enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
   struct GameLogTests {
     /// Only the columns that this test needs; the others count as those of an older rAthena.
     private static func schema(_ database: String) -> String {

@@ -2,12 +2,13 @@ import Control
 import Glibc
 import MeshLab
 import SeededDraws
+import TestTier
 import Testing
 
 /// Tests with real processes: three suites beside each other, in each one test after the other, because they share two
 /// cores, and each has deadlines of the protocol to keep. Their bodies run on a thread of their own, so that waiting
 /// blocks nobody else.
-@Suite("Real processes")
+@Suite("Real processes", .hasDeadlines)
 enum NodeTests {}
 
 /// The folder of the binaries under test: the tests are built beside them.

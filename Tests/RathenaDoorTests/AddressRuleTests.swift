@@ -1,6 +1,7 @@
 import RathenaBridge
 import RathenaDoor
 import RathenaProtocol
+import TestTier
 import Testing
 import Wire
 
@@ -18,7 +19,7 @@ struct AddressRuleTests {
     #expect(rig.clients.count { !$0.isOpen } == 1)
   }
 
-  @Test func floodsThroughAProxyBlockAccountsOnly() {
+  @Test(.soak) func floodsThroughAProxyBlockAccountsOnly() {
     var rig = GuardRig { $0.addressRules.allowed = [Self.proxy] }
     rig.send(GuardRig.walk, times: 100_000, from: rig.logIn())
     for _ in 1...40 { rig.send(GuardRig.walk, times: 100_000, from: rig.connect()) }

@@ -176,7 +176,7 @@ struct FileDiscoveryTests {
     #expect(["prontera", "izlude", "geffen", "payon"].allSatisfy(index.has) && !index.has("gone"))
   }
 
-  @Test(.enabled(if: LabDatabase.isInstalled))
+  @Test(.enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
   func itemTablesSurviveTheDumpByteForByte() throws {
     try tree.write("database/.keep", "")
     let database = try LabDatabase(folder: tree.root + "/database", statements: "CREATE DATABASE ragnarok;\n")

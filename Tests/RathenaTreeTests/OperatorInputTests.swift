@@ -98,7 +98,7 @@ struct OperatorInputTests {
     #expect(try tree.text("mine.txt").contains("allow: 127.0.0.0/8"))
   }
 
-  @Test(.enabled(if: LabDatabase.isInstalled))
+  @Test(.enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
   func staticTablesAndWebServer() throws {
     try tree.write("database/.keep", "")
     let database = try LabDatabase(

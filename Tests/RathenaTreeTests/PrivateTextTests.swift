@@ -2,7 +2,7 @@ import MeshLab
 import RathenaTree
 import Testing
 
-@Suite(.enabled(if: LabDatabase.isInstalled))
+@Suite(.enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
 struct PrivateTextTests {
   @Test func anOlderPrivateDatabaseKeepsItsRows() throws {
     let tree = try SampleTree()

@@ -2,7 +2,7 @@ import MeshLab
 import RathenaTree
 import Testing
 
-@Suite(.enabled(if: LabDatabase.isInstalled))
+@Suite(.enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
 struct ShopTransferTests {
   private static let schema: String = """
     CREATE DATABASE ragnarok; USE ragnarok;

@@ -120,7 +120,9 @@ struct TreeCheckTests {
     #expect(try finding(.shops, bridge: "192.168.1.9").status == .skip)
   }
 
-  @Test("map-servers may make tables for their shops", .enabled(if: LabDatabase.isInstalled))
+  @Test(
+    "map-servers may make tables for their shops",
+    .enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
   func shopTables() throws {
     try tree.write("database/.keep", "")
     let stock = "SELECT, INSERT, UPDATE, DELETE"
@@ -148,7 +150,9 @@ struct TreeCheckTests {
     #expect(try Set(database.rows("SHOW TABLES", in: "ragnarok").map(String.init)) == Set(tables))
   }
 
-  @Test("the printed grants make a user that cannot read passwords", .enabled(if: LabDatabase.isInstalled))
+  @Test(
+    "the printed grants make a user that cannot read passwords",
+    .enabled(if: LabDatabase.isInstalled, "MariaDB is not installed"))
   func narrowAccount() throws {
     try tree.write("database/.keep", "")
     let database = try LabDatabase(folder: tree.root + "/database", statements: "CREATE DATABASE ragnarok;\n")

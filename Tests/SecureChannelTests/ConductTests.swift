@@ -237,7 +237,7 @@ private struct Liar {
 }
 
 /// Everything at once, from a seed.
-@Suite struct SoakTests {
+@Suite(.soak) struct SoakTests {
   #if MESH_SANITIZED
     static let seeds: Range<UInt64> = 0..<4
   #else

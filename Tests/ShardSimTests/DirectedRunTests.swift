@@ -3,7 +3,7 @@ import TestTier
 import Testing
 
 /// Faults at their moments: right after a compare-and-set, within a promise, before an answer arrives.
-@Suite struct DirectedRunTests {
+@Suite(.soak) struct DirectedRunTests {
   @Test(arguments: DirectedRun.all.map(\.name))
   func holdsTogether(name: String) throws {
     let run = try #require(DirectedRun.named(name))

@@ -1,8 +1,9 @@
 import ShardSim
+import TestTier
 import Testing
 
 /// The partition table of the ownership specification, a test for each row.
-@Suite struct PartitionTests {
+@Suite(.soak) struct PartitionTests {
   @Test(arguments: PartitionRow.allCases)
   func rowOfTheTable(row: PartitionRow) {
     for seed in 1...4 as ClosedRange<UInt64> {

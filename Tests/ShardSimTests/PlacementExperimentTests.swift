@@ -1,9 +1,10 @@
 import ShardSim
+import TestTier
 import Testing
 
 /// Short runs of the experiments on placement, with the budgets of DESIGN 12. Each run also checks every placement anew,
 /// the budget and the residence of moves, and the balance in the end.
-@Suite struct PlacementExperimentTests {
+@Suite(.soak) struct PlacementExperimentTests {
   private func result(
     _ experiment: PlacementExperiment, hosts: Int, shards: Int = 1_200, runs: Int = 1
   ) -> ExperimentResult {

@@ -1,9 +1,10 @@
 import MapShard
 import ShardSim
+import TestTier
 import Testing
 
 /// Rules broken on purpose, one at a time: each must be found by the checks.
-@Suite struct ShardBugTests {
+@Suite(.soak) struct ShardBugTests {
   struct Planted: Sendable, CustomTestStringConvertible {
     let name: String
     let bug: ShardBugs

@@ -1,7 +1,8 @@
 import ShardSim
+import TestTier
 import Testing
 
-@Suite struct ShardExperimentTests {
+@Suite(.soak) struct ShardExperimentTests {
   /// The budget of a takeover (DESIGN 12), without the figures of real machines: that of the protocol alone (E10).
   @Test func takeoverIsWithinItsBudget() throws {
     let result = ShardExperiment.takeover.run(runs: 40)

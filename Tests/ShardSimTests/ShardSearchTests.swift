@@ -1,9 +1,10 @@
 import MapShard
 import ShardSim
+import TestTier
 import Testing
 
 /// Every order of messages, deadlines, syncs and faults in a small world.
-@Suite struct ShardSearchTests {
+@Suite(.soak) struct ShardSearchTests {
   /// More than any setting needs: who comes here has not seen everything.
   private static let limit = 400_000
 

@@ -3,7 +3,7 @@ import TestTier
 import Testing
 
 /// Random worlds. What they do is in `docs/internals/testing.md`; `mesh-sim soak --world shards` runs as many as one likes.
-@Suite struct ShardSoakTests {
+@Suite(.soak) struct ShardSoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [2, 7, 19] as [UInt64] {
       let first = ShardSoak.run(seed: seed)

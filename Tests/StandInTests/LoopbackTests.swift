@@ -4,11 +4,12 @@ import RathenaProtocol
 import StandIn
 import StandInLoop
 import Synchronization
+import TestTier
 import Testing
 import Wire
 
 /// The same over real sockets, on one loop.
-@Suite("Stand-ins over loopback", .serialized)
+@Suite("Stand-ins over loopback", .serialized, .hasDeadlines)
 struct LoopbackTests {
   /// No test takes longer; what does hangs.
   private static let hangLimit = Nanoseconds.seconds(30)

@@ -1,9 +1,10 @@
 import Hashing
+import TestTier
 import Testing
 import Wire
 import WorldData
 
-@Suite struct LargeMapTests {
+@Suite(.soak) struct LargeMapTests {
   private let maps: [(name: MapName, object: MapObject)]
 
   init() throws {

@@ -52,7 +52,7 @@ package struct GameSoakResult: Sendable {
 /// Whole nodes that serve a game: players on stock clients, doors, map-servers, bridge and char-server. They settle, faults
 /// come, all is well for a while, and everybody leaves.
 package enum GameSoak {
-  package enum Kind: Sendable {
+  package enum Kind: CaseIterable, Sendable {
     /// Ten players, and all faults.
     case game
     /// Nothing dies, so nothing may be lost; but links break in the middle of stops and moves.
