@@ -1,4 +1,8 @@
-"""Summarises the logs of bootstrap/test and decides its exit status. Usage: report.py LOGS SECONDS"""
+"""Summarises the logs of bootstrap/test and decides its exit status.
+
+report.py LOGS SECONDS    prints the summary of all steps
+report.py LOGS --of NAME  prints nothing, and fails unless the steps NAME and NAME-* have run and passed
+"""
 
 import json
 import os
@@ -17,7 +21,7 @@ MACHINE_LIMITS: str = (
     "|no Landlock|for another processor"
 )
 # The steps that build the present Swift sources.
-BUILDS: tuple[str, ...] = ("build-harness", "build")
+BUILDS: tuple[str, ...] = ("build-harness", "build-games", "build")
 
 
 @dataclass
@@ -85,7 +89,7 @@ def read_step(logs: Path, step: str, status: int) -> Results:
             results.failed.append(f"{step}: no test ran")
         results.failed += [f"unjustified skip: {skip}" for skip in results.skipped if not may_skip(skip, step)]
         results.skipped = [skip for skip in results.skipped if may_skip(skip, step)]
-    elif step in ("extension", "extension-rathena", "client", "client-fuzz", "dashboard", "package", "real-game"):
+    elif step in ("extension", "extension-rathena", "client", "fuzz-client", "dashboard", "package", "real-game"):
         lines = (logs / f"{step}.log").read_text(errors="replace").splitlines()
         results.passed = sum(line.startswith("passed: ") for line in lines)
         results.failed = [line.removeprefix("failed: ") for line in lines if line.startswith("failed: ")]
@@ -113,16 +117,27 @@ def print_suite_times(log: Path) -> None:
         print(f"  {suite:<25} {seconds:>5} s" + (f"  OVER ITS LIMIT of {limits[suite]} s" if is_over else ""))
 
 
+def read_steps(logs: Path) -> list[list[str]]:
+    """Name, exit status, elapsed seconds and CPU seconds of each step."""
+    return [line.split() for line in (logs / "steps").read_text().splitlines()]
+
+
+def has_passed(logs: Path, suite: str) -> bool:
+    steps = [(step, int(status)) for step, status, _, _ in read_steps(logs) if step.partition("-")[0] == suite]
+    return bool(steps) and not any(read_step(logs, step, status).failed for step, status in steps)
+
+
 def main(logs: Path, seconds: str) -> int:
     total = Results()
     for build in BUILDS:
         if (logs / f"{build}.log").exists():
             print_compile_times(logs / f"{build}.log")
+    if (times := logs / "module-times.log").exists():
+        print(f"CPU time by module (all are in {times}):", *times.read_text().splitlines()[:12], sep="\n")
     # bootstrap/test runs this with exec, so its children are those of this process.
     usage = resource.getrusage(resource.RUSAGE_CHILDREN)
     print(f"== summary after {seconds} s, with {usage.ru_utime + usage.ru_stime:.0f} s of CPU time (user + system)")
-    for line in (logs / "steps").read_text().splitlines():
-        step, status, elapsed, cpu = line.split()
+    for step, status, elapsed, cpu in read_steps(logs):
         results = read_step(logs, step, int(status))
         print(f"{step:<20} {'FAILED' if results.failed else 'ok':<6} {elapsed:>5} s  ({cpu} s user CPU)")
         if step == "real-game":
@@ -137,4 +152,6 @@ def main(logs: Path, seconds: str) -> int:
 
 
 if __name__ == "__main__":
+    if sys.argv[2] == "--of":
+        sys.exit(0 if has_passed(Path(sys.argv[1]), sys.argv[3]) else 1)
     sys.exit(main(Path(sys.argv[1]), sys.argv[2]))

@@ -1,9 +1,9 @@
-"""The table of the latest result of each real-game suite. bootstrap/test runs this in the source folder.
+"""The table of the latest result of each suite. bootstrap/test runs this in the source folder.
 
 results.py check                  fails if the table is malformed
 results.py state                  prints the commit, with "+" after it if the checkout has other changes than the table's
-results.py due VARIANT [MINUTES]  reads the output of `mesh-real-game list`, and prints the suites to run
-results.py record VARIANT STATE   copies the output of `mesh-real-game run`, and writes each result into the table
+results.py due VARIANT [MINUTES]  reads lists as from `mesh-real-game list`, and prints the suites to run
+results.py record VARIANT STATE   copies output as from `mesh-real-game run`, and writes each result into the table
 """
 
 import functools
@@ -28,7 +28,7 @@ COLUMNS: dict[str, tuple[str, str]] = {
     "notes": ("-|uncommitted|over-limit|uncommitted,over-limit", "-, uncommitted, over-limit or both with a comma"),
 }
 
-# Suite, variant and kind of tree.
+# Suite, variant and kind of tree, which is "none" for a suite without rAthena.
 Key = tuple[str, str, str]
 
 
@@ -90,16 +90,27 @@ def is_present(commit: str) -> bool:
     return commit_time(commit) > 0 and not has_changes() and not git("diff", "--name-only", commit, *EXCEPT_TABLE)
 
 
+def read_limits(listing: str) -> dict[tuple[str, str], int]:
+    """The time limit of each suite and kind of tree. A line that names a tree applies to the suites below it."""
+    limits: dict[tuple[str, str], int] = {}
+    _, *parts = re.split(r"^tree: (\S+)$", listing, flags=re.MULTILINE)
+    for tree, text in zip(parts[::2], parts[1::2]):
+        found = re.findall(r"^suite: (\S+) (\d+) s$", text, re.MULTILINE)
+        if not found:
+            raise Problem(f"mesh-real-game has not listed the suites for the tree {tree}")
+        limits |= {(suite, tree): int(limit) for suite, limit in found}
+    if not limits:
+        raise Problem("mesh-real-game has not listed the kind of tree and the suites")
+    return limits
+
+
 def due(listing: str, variant: str, minutes: float) -> list[str]:
     """Failed suites first, then those without a result, and then the stalest."""
-    limits = {suite: int(limit) for suite, limit in re.findall(r"^suite: (\S+) (\d+) s$", listing, re.MULTILINE)}
-    tree = re.search(r"^tree: (\S+)$", listing, re.MULTILINE)
-    if not tree or not limits:
-        raise Problem("mesh-real-game has not listed the kind of tree and the suites")
+    limits = read_limits(listing)
     table = read()
     waiting: list[tuple[tuple[int, int], str, int]] = []
-    for suite, limit in limits.items():
-        run = table.get((suite, variant, tree[1]))
+    for (suite, tree), limit in limits.items():
+        run = table.get((suite, variant, tree))
         if run is None:
             waiting.append(((1, 0), suite, limit))
         elif run.result == "failed":

@@ -80,6 +80,16 @@ class Report(unittest.TestCase):
         self.assertEqual(self.report([{"kind": "testEnded"}], log=reason, files=data), failure)
         self.assertEqual(self.report([{"kind": "testSkipped", "messages": []}]), failure)
 
+    def test_a_suite_passes_only_if_all_its_steps_do(self) -> None:
+        logs = {
+            "steps": "fuzz 0 1 1\nfuzz-client 0 1 1\nupgrade-build 0 1 1\nupgrade 0 1 1\nsanitizers-build 0 1 1\n",
+            "fuzz-client.log": "failed: a target\n",
+            "upgrade.events": "",
+            "upgrade.log": "",
+        }
+        for suite, status in [("fuzz", 1), ("upgrade", 1), ("client", 1), ("sanitizers", 0)]:
+            self.assertEqual(run("report.py", [".", "--of", suite], logs), (status, ""), suite)
+
 
 class ModuleTimes(unittest.TestCase):
     def test_adds_a_descendant_to_the_earlier_times(self) -> None:

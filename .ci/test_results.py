@@ -1,4 +1,4 @@
-"""Tests the table of real-game results and the choice of the suites that are due, in a scratch repository."""
+"""Tests the table of results and the choice of the suites that are due, in a scratch repository."""
 
 import os
 import subprocess
@@ -106,6 +106,13 @@ class Results(unittest.TestCase):
         self.assertEqual(self.due("a", tree="pre-renewal"), "a")
         self.change()
         self.assertEqual(self.due("a"), "a")
+
+    def test_suites_without_a_tree_share_the_order_and_the_minutes(self) -> None:
+        local = "tree: none\nresult: soaks failed in 100 s of 600 s\nresult: client passed in 9 s of 600 s\n"
+        self.call("record", "quick", self.state(), text=local)
+        listing = "tree: none\nsuite: fuzz 600 s\nsuite: client 600 s\nsuite: soaks 600 s\ntree: renewal\nsuite: a 60 s\n"
+        self.assertEqual(self.call("due", "quick", text=listing).stdout.split(), ["soaks", "fuzz", "a"])
+        self.assertEqual(self.call("due", "quick", "3", text=listing).stdout.split(), ["soaks", "a"])
 
     def test_uncommitted_changes(self) -> None:
         self.record("before")
