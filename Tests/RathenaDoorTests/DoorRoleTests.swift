@@ -97,7 +97,10 @@ private struct DoorRig {
       }
     }
     #expect(forwarded == [2, 2, 2])
-    #expect(allocations.dropFirst() == [0, 0])
+    // Unoptimised code allocates boxes.
+    #if !DEBUG
+      #expect(allocations.dropFirst() == [0, 0])
+    #endif
   }
 
   @Test func intentsAreRateLimited() {
