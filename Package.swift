@@ -47,15 +47,14 @@ let folders: [String: [String]] = [
   "Sources/Rathena": ["ScriptAnalysis"],
   "Sources/Operator": [
     "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring",
-    "Dashboard",
-    "HostReports",
+    "Dashboard", "HookDelivery", "HostReports",
     "Summary", "GameSQL", "Backups", "HomeHost",
   ],
   "Sources/System": ["EventLoop", "Database"] + systemLibraries.map(\.module),
   "Sources/Demo": ["StandIn", "StandInLoop", "MeshLab"],
   "Sources/Programs": [
     "mesh-node", "mesh-ctl", "mesh-logs", "mesh-sandbox", "mesh-sim", "mesh-sql", "mesh-standin", "mesh-summary",
-    "mesh-home",
+    "mesh-home", "mesh-dashboard",
   ],
   "Tests/Support": [
     "MeshSim", "ShardSim", "Fuzz", "AllocationCounter", "RathenaTestSupport", "TestTier", "GeneratedFrames",
@@ -125,6 +124,7 @@ let package = Package(
     .executable(name: "mesh-sql", targets: ["mesh-sql"]),
     .executable(name: "mesh-home", targets: ["mesh-home"]),
     .executable(name: "mesh-ctl", targets: ["mesh-ctl"]),
+    .executable(name: "mesh-dashboard", targets: ["mesh-dashboard"]),
     .executable(name: "mesh-sim", targets: ["mesh-sim"]),
     .executable(name: "mesh-summary", targets: ["mesh-summary"]),
     // Linked with libFuzzer by bootstrap/fuzz.
@@ -213,10 +213,11 @@ let package = Package(
       ]),
     bulk("Summary", ["Control", "Configuration", "KeyStore", "Database", "CSQLite", system]),
     bulk("Monitoring", ["Configuration", "Control", "Wire", "Hashing"]),
+    shell("HookDelivery", ["Monitoring", "Control", "KeyStore", "ProcessLaunch", system]),
     .target(
       name: "Dashboard",
       dependencies: [
-        "Monitoring", "Configuration", "Control", "KeyStore", "Wire", "ProcessLaunch",
+        "Monitoring", "Configuration", "Control", "KeyStore", "Wire", "HookDelivery",
         .product(name: "NIOCore", package: "swift-nio"),
         .product(name: "NIOPosix", package: "swift-nio"), .product(name: "NIOHTTP1", package: "swift-nio"), system,
       ], exclude: ["Page/types.d.ts"],
@@ -249,7 +250,7 @@ let package = Package(
       "mesh-ctl",
       [
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
-        "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Monitoring", "Dashboard",
+        "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Monitoring", "HookDelivery",
         "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime", system,
       ]),
     program(
@@ -262,6 +263,7 @@ let package = Package(
     program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire", system], isBulk: true),
     program(
       "mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire", system, deque], isBulk: true),
+    program("mesh-dashboard", ["Dashboard", "HookDelivery", "Monitoring", "Control", "KeyStore", "Wire", system]),
     program("mesh-summary", ["Summary", "Database", "Control"]),
     program("mesh-sim", ["MeshSim", "ShardSim", "RathenaBridge", "Wire"]),
     shell(
@@ -392,8 +394,13 @@ if let chosen = isSanitized ? ["WireTests", "EventLoopTests", "SecureChannelTest
   }
   package.targets.removeAll { !wanted.contains($0.name) }
   package.products = []
-  let needsPackages = package.targets.contains { target in
-    target.dependencies.contains { if case .productItem = $0 { true } else { false } }
+  // Unused packages are not fetched. The test build keeps them, because its selections share one folder.
+  var used: Set<String> = []
+  for target in package.targets {
+    for case .productItem(_, let name?, _, _) in target.dependencies { used.insert("https://github.com/apple/" + name) }
   }
-  if !needsPackages { package.dependencies = [] }
+  package.dependencies.removeAll { dependency in
+    guard case .sourceControl(_, let location, _) = dependency.kind else { return false }
+    return !isTestBuild && !used.contains(location)
+  }
 }

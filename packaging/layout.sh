@@ -2,7 +2,7 @@
 # The files of a release. Sourced, in the source folder, by bootstrap/package and bootstrap/install.
 
 # multicall.c lists them too.
-swift_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-home mesh-standin)
+swift_programs=(mesh-node mesh-ctl mesh-summary mesh-logs mesh-sql mesh-home mesh-standin mesh-dashboard)
 release_programs=("${swift_programs[@]}" mesh-sandbox)
 
 # Makes Package.swift link the C libraries' archives. A missing one fails now, and not after the compilation.

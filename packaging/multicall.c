@@ -12,7 +12,7 @@ typedef int entry_point(int count, char **arguments);
 
 // SwiftPM names an entry point after its module.
 entry_point mesh_node_main, mesh_ctl_main, mesh_summary_main, mesh_logs_main, mesh_sql_main, mesh_home_main,
-    mesh_standin_main;
+    mesh_standin_main, mesh_dashboard_main;
 
 static const struct {
   const char *name;
@@ -20,7 +20,7 @@ static const struct {
 } programs[] = {
     {"mesh-node", mesh_node_main},       {"mesh-ctl", mesh_ctl_main}, {"mesh-summary", mesh_summary_main},
     {"mesh-logs", mesh_logs_main},       {"mesh-sql", mesh_sql_main}, {"mesh-home", mesh_home_main},
-    {"mesh-standin", mesh_standin_main},
+    {"mesh-standin", mesh_standin_main}, {"mesh-dashboard", mesh_dashboard_main},
 };
 
 // Swift's runtime refers to this function, whose current symbol is the only one that would need glibc 2.35.

@@ -84,7 +84,11 @@ private let allowedImports: [String: Set<String>] = [
   "Monitoring": ["Configuration", "Control", "Wire", "Hashing"],
   "Dashboard": [
     "Monitoring", "Configuration", "Control", "KeyStore", "Wire", "NIOCore", "NIOPosix", "NIOHTTP1", "Dispatch",
-    "ProcessLaunch", "Glibc", "Synchronization", "SystemPackage",
+    "HookDelivery", "Glibc", "Synchronization", "SystemPackage",
+  ],
+  "HookDelivery": ["Monitoring", "Control", "KeyStore", "ProcessLaunch", "Glibc", "SystemPackage"],
+  "mesh-dashboard": [
+    "ArgumentParser", "Dashboard", "HookDelivery", "Monitoring", "Control", "KeyStore", "Wire", "Glibc", "SystemPackage",
   ],
   "mesh-summary": ["ArgumentParser", "Summary", "Database", "Control", "Glibc"],
   "MeshSim": [
@@ -99,7 +103,7 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-ctl": [
     "ArgumentParser", "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control",
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
-    "Monitoring", "Dashboard", "Synchronization",
+    "Monitoring", "HookDelivery", "Synchronization",
     "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime",
     "SystemPackage",
   ],

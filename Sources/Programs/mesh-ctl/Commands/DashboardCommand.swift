@@ -1,9 +1,10 @@
 import ArgumentParser
 import Control
-import Dashboard
 import Glibc
+import HookDelivery
 import KeyStore
 import Monitoring
+import SystemPackage
 import Wire
 
 struct HookOptions: ParsableArguments {
@@ -42,30 +43,18 @@ struct DashboardCommand: ParsableCommand {
 
   @OptionGroup var hookOptions: HookOptions
 
+  /// Becomes the program `mesh-dashboard`, so that `mesh-ctl` need not contain a web server.
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let options = try options(console)
-      // Blocked before any thread starts, so that only `sigwait` receives them.
-      var signals = sigset_t()
-      sigemptyset(&signals)
-      for number in [SIGINT, SIGTERM, SIGHUP] { sigaddset(&signals, number) }
-      pthread_sigmask(SIG_BLOCK, &signals, nil)
-
-      let dashboard = try Dashboard(options) { Console.write($0 + "\n", to: STDERR_FILENO) }
-      // The token is kept out of logs.
-      let secret = console.terminal.isTerminal ? dashboard.token.map { "#token=" + $0.value } : nil
-      console.print(
-        "dashboard: \(dashboard.url)\(secret ?? "")\n" + (dashboard.token.map { "token file: \($0.file)\n" } ?? "")
-          + (dashboard.publicURL.map { "public page: \($0)\n" } ?? ""))
-      WaitClock.showOnlyNamedSteps()
-      var received: Int32 = 0
-      sigwait(&signals, &received)
-      dashboard.stop()
-      return .ok
+      let program: String = ProgramFolder.path + "/mesh-dashboard"
+      let words: [String] = try [program] + arguments(console)
+      WaitClock.pause()
+      execv(program, words.map { strdup($0) } + [nil])
+      throw Fault(.programFailed, ["program": program, "reason": "cannot be started: \(Errno.last)"])
     }
   }
 
-  private func options(_ console: Console) throws(Fault) -> Dashboard.Options {
+  private func arguments(_ console: Console) throws(Fault) -> [String] {
     let address = try Self.endpoint(listen, of: "--listen")
     let socket = try console.socketPath()
     let isSocketGiven = global.socket != nil || console.nonEmpty("MESH_SOCKET") != nil
@@ -78,11 +67,14 @@ struct DashboardCommand: ParsableCommand {
       }
       folder = nodeData + "/dashboard"
     }
-    var options = Dashboard.Options(controlSocket: socket, folder: folder, listen: address)
-    options.publicListen = try publicListen.map { text throws(Fault) in try Self.endpoint(text, of: "--public") }
-    options.requiresToken = token
-    options.hooks = try hookOptions.hooks.map { file throws(Fault) in try Hook.read(file: file) } ?? []
-    return options
+    var words: [String] = ["--dir=\(console.nodeDirectory)", "--socket=\(socket)", "--data=\(folder)"]
+    words.append("--listen=\(address)")
+    if let publicListen { words.append("--public=\(try Self.endpoint(publicListen, of: "--public"))") }
+    if let file = hookOptions.hooks { words.append("--hooks=\(file)") }
+    if token { words.append("--token") }
+    if global.json { words.append("--json") }
+    if console.errorTerminal.colour { words.append("--color") }
+    return words
   }
 
   private static func endpoint(_ text: String, of option: String) throws(Fault) -> Endpoint {

@@ -1,5 +1,6 @@
 import Control
 import Dispatch
+import HookDelivery
 import Monitoring
 import Synchronization
 

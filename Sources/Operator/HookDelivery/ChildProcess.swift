@@ -44,7 +44,7 @@ enum ChildProcess {
       let sent = unsent.withUnsafeBytes { send(ends[0], $0.baseAddress, $0.count, Int32(MSG_DONTWAIT | MSG_NOSIGNAL)) }
       unsent = unsent.dropFirst(max(0, sent))
       if unsent.isEmpty { shutdown(ends[0], Int32(SHUT_WR)) }
-      pause(seconds: 0.01)
+      usleep(10_000)
     }
     guard status & 0x7f == 0 else { return .failed("was ended by signal \(status & 0x7f)") }
     let output = String(unsafeUninitializedCapacity: 64) {
