@@ -10,8 +10,7 @@ extension ErrorCode {
     "M310", "SQL restricts placement", "SQL keeps {shards} {restriction}", help: "mesh-ctl sql", severity: .notice,
     """
     A shard that uses SQL runs on a volunteer's host only after you have approved all its call sites with \
-    `mesh-ctl sql approve`. It leaves home only if the nodes of both the other host and the bridge can forward \
-    queries, so upgrade older hosts. A pin does not override either rule.
+    `mesh-ctl sql approve`. A pin does not override this rule.
     """)
 
   package static let shardLacksDatabase: ErrorCode = ErrorCode(
@@ -21,7 +20,7 @@ extension ErrorCode {
     """
     The host keeps the shard's state, but starts no map-server for it. A map-server that already had players stays \
     until the shard has moved. The shard moves as soon as a suitable host has a current replica. Start a class 0 \
-    host, upgrade the named host and the bridge, or approve the shard's call sites.
+    host, or approve the shard's call sites.
     """)
 
   package static let callSiteUnknown: ErrorCode = ErrorCode(
