@@ -1,5 +1,6 @@
 import Hashing
 import SecureChannel
+import TestTier
 import Testing
 import Wire
 
@@ -204,7 +205,7 @@ import Wire
     return [1, UInt8(truncatingIfNeeded: size), UInt8(truncatingIfNeeded: size >> 8)] + output[..<count]
   }
 
-  @Test func transfersOfTheOtherImplementation() async throws {
+  @Test(.soak) func transfersOfTheOtherImplementation() async throws {
     let noise = (0..<3000).map { UInt8(truncatingIfNeeded: $0 &* 31 ^ $0 >> 3) }
     let zeros = [UInt8](repeating: 0, count: 16_383)
     let cases = [
@@ -258,7 +259,7 @@ import Wire
     }
   }
 
-  @Test func linksOfTheOtherImplementation() async throws {
+  @Test(.soak) func linksOfTheOtherImplementation() async throws {
     func frame(_ channel: UInt8, _ flags: UInt8, _ body: [UInt8], claiming size: UInt32? = nil) -> [UInt8] {
       let size = size ?? UInt32(body.count)
       return [channel, channel, flags] + withUnsafeBytes(of: size.littleEndian) { [UInt8]($0) } + body
