@@ -89,7 +89,7 @@ private func noise(_ count: Int, seed: Int) -> [UInt8] { Array(noisePool[seed..<
     return game
   }
 
-  @Test func aSmallGameKeepsTheEntriesOfOlderReleases() {
+  @Test func aSmallGameKeepsSingleEntries() {
     var game = Game()
     for index in 0..<30_000 { game.write("$list[\(index)]", [10, 2, 8, 1]) }
     #expect(game.state.count == 30_000 && game.state.keys.allSatisfy { $0.starts(with: "@var/$list".utf8) })
@@ -124,13 +124,6 @@ private func noise(_ count: Int, seed: Int) -> [UInt8] { Array(noisePool[seed..<
     game.write("$list[2]", [1])
     #expect(game.changesForTheTable(&sweep) == ["$list[2]"])
     #expect(game.changesForTheTable(&sweep).isEmpty)
-  }
-
-  @Test func anOlderExtensionIsToldThePagedValueOfWhatItOffers() throws {
-    var expected: [String: [UInt8]] = [:]
-    var game = pagedGame(&expected)
-    let key = try #require(expected.keys.sorted().first { game.state[Array("@var/\($0)".utf8)] == nil })
-    #expect(game.write(key, [9], topic: 65).mapValues { $0.map(\.body) } == [1: [expected[key] ?? []]])
   }
 
   @Test func aWriteBeyondTheLimitIsUndoneAndNamed() {

@@ -384,7 +384,7 @@ package struct MapDoor {
       effects.closesServer = true
       beginLimbo(.crossing, place: place, now: now, into: &effects)
       return false
-    case ClientPacket.dismissal where canReturn(now) && !settings.breaks(.dismissalNotHeld):
+    case ClientPacket.dismissal where canReturn(now):
       effects.closesServer = true
       beginLimbo(.dismissed, dismissal: [UInt8](packet.bytes), now: now, into: &effects)
       return false

@@ -6,7 +6,6 @@ struct LinkUsers {
 
   var count: Int { characters.count }
 
-  var accounts: Set<UInt32> { Set(characters.keys) }
 
   func contains(_ account: UInt32) -> Bool { characters[account] != nil }
 

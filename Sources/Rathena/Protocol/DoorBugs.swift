@@ -8,14 +8,10 @@ package struct DoorBugs: OptionSet, Hashable, Sendable {
 
   /// The char-server is not told of a client that has gone while he had no map-server.
   package static let goneClientNotTold = DoorBugs(rawValue: 1 << 0)
-  /// A map-server that stops is taken for one that sends single players away.
-  package static let stopNotSeen = DoorBugs(rawValue: 1 << 1)
   /// The client hears how the next map-server lets him in.
   package static let entryNotHidden = DoorBugs(rawValue: 1 << 2)
   /// The client is sent to another map-server itself.
   package static let crossingNotHidden = DoorBugs(rawValue: 1 << 3)
-  /// The client hears at once that his map-server sends him away.
-  package static let dismissalNotHeld = DoorBugs(rawValue: 1 << 4)
   /// What a map-server says counts, whoever owns its shard today.
   package static let nobodyFenced = DoorBugs(rawValue: 1 << 5)
   /// A map-server that has lost its shard hears nothing of its final saves.

@@ -268,11 +268,7 @@ struct Relay {
       receivers = []
     case .variable:
       let stored = variables[message.target]
-      guard SharedVariables.isWanted(message, over: stored) else {
-        // An older extension reads no pages, and offers its own value of each variable that it has not heard of.
-        if let stored, stored.writer == nil, message.request == 0 { step.relay(stored.message, to: [sender.id]) }
-        return nil
-      }
+      guard SharedVariables.isWanted(message, over: stored) else { return nil }
       if message.trustClass > 0 {
         let rights = VariableRights(
           gate: gate, shard: sender.reign.shard, isLeader: sender.id == leader, time: step.time)

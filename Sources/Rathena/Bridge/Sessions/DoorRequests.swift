@@ -196,7 +196,7 @@ struct DoorRequests {
     let entry = shards[reign.shard]
     let isNew = enteredAt <= entry.servingSince && time < entry.servingSince &+ settings.dismissalWait
     let isEnding = !shards.isCurrent(shards.reignToday(reign)) || entry.serving == nil || entry.isStopping || isNew
-    return isEnding && !settings.breaks(.stopNotSeen)
+    return isEnding
   }
 
   /// No further save of the player's stay can come: the map-server has sent the final one, or it is gone and its saves

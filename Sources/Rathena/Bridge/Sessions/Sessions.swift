@@ -303,7 +303,7 @@ struct Sessions {
     }
   }
 
-  /// Whether a listed player has entered after the row was stored. Bridges of 0.2.0 and before do not store an entry first.
+  /// Whether a listed player has entered after the row was stored. The bridge's state can be outdated.
   private func isUnrecordedEntry(_ row: PresenceRow, at reign: Reign, _ shard: ShardTable.Entry, isTrusted: Bool)
     -> Bool
   {

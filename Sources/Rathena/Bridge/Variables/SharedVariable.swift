@@ -50,7 +50,6 @@ package struct SharedVariable: Hashable, Sendable {
 
   var isScriptVariable: Bool { key.first == UInt8(ascii: "$") || key.first == UInt8(ascii: ".") }
 
-  /// Only scripts' variables go into pages, which older extensions do not read. A volunteer's `.` variable is checked
-  /// for each receiver.
+  /// Only scripts' variables go into pages. A volunteer's `.` variable is checked for each receiver.
   var fitsPages: Bool { isScriptVariable && (trustClass == 0 || key.first == UInt8(ascii: "$")) }
 }

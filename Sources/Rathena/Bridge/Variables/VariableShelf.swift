@@ -3,7 +3,7 @@ import Wire
 
 /// Keeps the shared variables in a form that fits into `@bridge`, which has room for 100,000 keys.
 ///
-/// A write becomes an entry of its own. Once there are more such *single* entries than older releases can hold, they
+/// A write becomes an entry of its own. Once there are too many such *single* entries, they
 /// move into pages, one page after the other. A single entry hides the page's item with the same key.
 struct VariableShelf {
   private struct Slot {

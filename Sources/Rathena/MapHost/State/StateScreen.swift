@@ -51,7 +51,7 @@ package struct StateScreen {
       guard fields.numbers[2] ?? 0 != 0, !fields.text(1).isEmpty else { return [] }
       return refuse(unless: try allows(aspect, of: name, fields.message(1)))
     case (.waitingScript, _) where key.map.elementsEqual("@dialogue".utf8):
-      // The extension checks the script's commands itself, and older ones drop the record.
+      // The extension checks the script's commands itself.
       let events = try ScriptStack.events(in: fields, besides: try fields.message(2).text(2))
       guard events.allSatisfy(isEvent) else { return refuse(unless: false) }
       fields.lists[17] = fields.lists[17]?.filter { permits.allows(.timer, event: $0, on: nil) }

@@ -1,7 +1,4 @@
 /// A node's request that its map-server reloads files (`docs/internals/distribution.md`).
-///
-/// It travels as a relay message, because an earlier extension ignores an unknown topic but ends the link at an unknown
-/// kind of message.
 package struct ReloadRequest: Hashable, Sendable {
   package let number: UInt64
   /// Relative to the tree.
@@ -13,8 +10,6 @@ package struct ReloadRequest: Hashable, Sendable {
   }
 
   /// The number and the databases, then one path per line. `nil` if that is too much for a message.
-  ///
-  /// An extension that cannot reload databases would skip an unknown path, but it rejects such a first line.
   package var relayed: RelayMessage? {
     let firstLine: String = (["\(number)"] + databases).joined(separator: " ")
     let body: [UInt8] = ([firstLine] + scripts).flatMap { $0.utf8 + [UInt8(ascii: "\n")] }

@@ -23,8 +23,7 @@ package enum PlayerMessage: MeshMessage {
   case leave(UInt64)
   /// The player's IPv4 address, ahead of the first packet.
   case address(UInt64, UInt32)
-  /// Ahead of the first packet: a door that knows the token may take the stream over. This and the next two need
-  /// `LinkRevision.version010`.
+  /// Ahead of the first packet: a door that knows the token may take the stream over.
   case keep(UInt64, token: UInt64)
   /// The next `toServer` ends at this offset of the client's bytes.
   case mark(UInt64, offset: UInt64)
