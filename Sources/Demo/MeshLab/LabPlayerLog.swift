@@ -1,5 +1,4 @@
 import Control
-import Glibc
 import SystemPackage
 
 /// Follows the JSON lines of `mesh-standin player`. Each line is read once, or watching a crowd would take a core from it.

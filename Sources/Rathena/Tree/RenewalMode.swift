@@ -1,5 +1,4 @@
 import Control
-import Glibc
 import SystemPackage
 
 /// Tells a renewal tree from a pre-renewal tree without running a compiler.
