@@ -69,10 +69,10 @@ final class MembersService: Service {
       report.seenSecondsAgo = view.silence.map { Double($0) / 1e9 }
     }
     if let facts = identity.roster.facts(of: view.host) {
-      report.build = MembersReport.digits(facts.build)
-      report.settings = MembersReport.digits(ReleaseStamp.hash(in: facts.configuration))
+      report.build = facts.build.hex
+      report.settings = ReleaseStamp.hash(in: facts.configuration).hex
       let release = ReleaseStamp(in: facts.configuration)
-      (report.version, report.commit) = (release.version, release.commit.isEmpty ? nil : MembersReport.digits(release.commit))
+      (report.version, report.commit) = (release.version, release.commit.isEmpty ? nil : release.commit.hex)
     }
     report.why = why(view, certificate, isSelf: isSelf, now: now)
     return report
@@ -98,15 +98,4 @@ final class MembersService: Service {
     if isSelf { return machines.shortfalls.first?.words }
     return nil
   }
-}
-
-enum MembersReport {
-  static func digits(_ bytes: [UInt8]) -> String {
-    bytes.hex
-  }
-}
-
-extension Roles {
-  /// As people write them, in the order of their bits.
-  var words: [String] { Roles.names.filter { contains($0.role) }.map(\.name) }
 }
