@@ -33,9 +33,9 @@ package enum DatabaseAddress: Equatable, Sendable {
       // Read each time: it may have been changed.
       let attempt: Result<MariaDBConnection, DatabaseFailure>?
       do throws(Fault) {
-        attempt = try PrivateFile.read(passwordFile, limit: DatabaseAddress.passwordLimit) { bytes in
-          Result { () throws(DatabaseFailure) in
-            try SecretLine.with(bytes) { line throws(DatabaseFailure) in try MariaDBConnection(server, password: line) }
+        attempt = try PrivateFile.read(passwordFile, limit: DatabaseAddress.passwordLimit) { bytes throws(Fault) in
+          try SecretLine.with(bytes, of: passwordFile) { line in
+            Result { () throws(DatabaseFailure) in try MariaDBConnection(server, password: line) }
           }
         }
       } catch {
