@@ -4,7 +4,7 @@ import SystemPackage
 /// Follows the JSON lines of `mesh-standin player`. Each line is read once, or watching a crowd would take a core from it.
 final class LabPlayerLog {
   private let path: String
-  private var offset: off_t = 0
+  private var offset: Int = 0
   private var counts: [String: Int] = [:]
   private var loaded: Set<Int> = []
 

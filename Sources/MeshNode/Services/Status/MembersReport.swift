@@ -99,3 +99,8 @@ final class MembersService: Service {
     return nil
   }
 }
+
+extension Roles {
+  /// As people write them, in the order of their bits.
+  var words: [String] { Roles.names.filter { contains($0.role) }.map(\.name) }
+}
