@@ -29,6 +29,13 @@ struct HookTests {
     #expect(fault.place == place && fault.sentence.contains(cause) && !json(fault).contains("SECRET"))
   }
 
+  @Test func utf16IsReadUnlessItIsDamaged() throws {
+    let bytes: [UInt8] = [0xff, 0xfe] + "program: /bin/page\r\n".utf8.flatMap { [$0, 0] }
+    #expect(try Hook.parse(bytes, file: "hooks").map(\.target) == ["/bin/page"])
+    let fault = try #require(throws: Fault.self) { try Hook.parse(bytes + [0x0a], file: "hooks") }
+    #expect(fault.place == "hooks" && fault.sentence.contains("damaged UTF-16"))
+  }
+
   private struct Discord: Decodable {
     let content: String
     let allowedMentions: [String: [String]]

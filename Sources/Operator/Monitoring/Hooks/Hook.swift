@@ -17,7 +17,10 @@ package struct Hook: Hashable, Sendable, CustomStringConvertible {
 
   /// Reads a hooks file: one `kind: target` on each line.
   package static func parse(_ bytes: [UInt8], file: String) throws(Fault) -> [Hook] {
-    let lines = TypedLine.all(in: bytes)
+    guard let text = SavedText.normalized(bytes) else {
+      throw Fault(.hooksInvalid, ["reason": SavedText.damage], at: file)
+    }
+    let lines = TypedLine.all(in: text)
     guard lines.allSatisfy({ !$0.bytes.contains(0) && ($0.isBlank || !$0.text.contains("\u{fffd}")) }) else {
       throw Fault(.hooksInvalid, ["reason": "it is not UTF-8 text; save it as UTF-8"], at: file)
     }
