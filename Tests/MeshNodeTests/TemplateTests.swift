@@ -180,7 +180,7 @@ import WorldData
     let marker = "athena-mesh-extension/1\0"
     for (content, obstacle) in [
       (marker + "template\0", nil), (marker + "template\0pthread_create\0", nil), (marker, "before 0.4.0"),
-      ("pthread_create\0" + marker + "template\0", "threads"), ("\u{7f}ELF", "lacks"), ("#!/bin/sh", "wrapper"),
+      ("pthread_create\0" + marker + "template\0", "threads"), ("\u{7f}ELF", "without"), ("#!/bin/sh", "wrapper"),
     ] as [(String, String?)] {
       let found = try BuiltProgram(folder.write("program", content)).templateObstacle
       #expect(obstacle.map { found?.contains($0) == true } ?? (found == nil), "\(content)")
