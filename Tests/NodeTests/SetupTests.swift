@@ -81,6 +81,12 @@ extension NodeTests {
     @Test func aTreeThatCannotTakeTheExtensionIsRefusedUnchanged() async throws {
       try await onOwnThread {
         guard let scene = try SetupScene(name: "plain") else { return }
+        // The plain map-server must have read its script before that is replaced.
+        let hasStarted = LabClock.wait(upTo: 30) {
+          let processes: Set<Substring> = (try? scene.mapServerProcesses(0)) ?? []
+          return processes.contains { scene.text("/proc/\($0)/cmdline").hasPrefix(scene.folder + "/map-server") }
+        }
+        try #require(hasStarted)
         try scene.write("\u{7f}ELF", to: scene.tree(0) + "/map-server", mode: 0o755)
         try scene.write("CXXFLAGS=\"$CXXFLAGS -std=c++14\"\n", to: scene.tree(0) + "/configure.ac")
         for name in ["atcommand", "atcommand_def", "script", "script_def"] {
@@ -89,7 +95,8 @@ extension NodeTests {
         let before = try scene.homeConfiguration()
         let outcome = try scene.run(scene.command(0, ["setup", scene.tree(0), "--yes"]))
         #expect(outcome.code == ExitCode.refused.rawValue && outcome.errors.contains("needs C++17"), outcome.comment)
-        #expect(try scene.homeConfiguration() == before && scene.isOriginalGameRunning)
+        #expect(try scene.homeConfiguration() == before)
+        #expect(scene.isOriginalGameRunning)
         #expect(
           scene.text(scene.node(0) + "/keys/network") + scene.text(scene.tree(0) + "/src/custom/script.inc") == "")
       }
