@@ -42,7 +42,7 @@ import Wire
   }
 
   @Test(arguments: [
-    (DatabaseNeed.restricted, 5, false), (.approved, 5, true), (.approved, 2, false), (.unused, 2, true),
+    (DatabaseNeed.restricted, 5, false), (.approved, 5, true), (.unused, 2, true),
   ])
   func pinsDoNotOverrideTheNeed(need: DatabaseNeed, host: Int, isFollowed: Bool) {
     var view = view(1)

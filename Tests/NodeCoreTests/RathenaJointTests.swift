@@ -131,13 +131,14 @@ import WorldData
     #expect(said() == [])
     own.script.linkRoom = 1 << 20
     own.channelSays(.linkUp(bridge.host))
-    let question: UInt8 = 7
-    #expect(said() == [question], "his door asks again")
+    // The door's question, and that the player can change doors.
+    let reports: [UInt8] = [7, 7]
+    #expect(said() == reports, "his door asks again")
     own.channelSays(.linkDown(bridge.host))
     own.handle(.rathena(.closed(player)))
     #expect(said() == [])
     own.channelSays(.linkUp(bridge.host))
     playerComes()
-    #expect(said() == [question])
+    #expect(said() == reports)
   }
 }

@@ -184,7 +184,7 @@ extension Rig {
     #expect(rig.row(bot) == nil)
   }
 
-  @Test(arguments: [true, false]) func aMoveWaitsOnlyForClients(hasClient: Bool) {
+  @Test(arguments: [true, false]) func aMoveStopsTheMapServerOnceTheNextOneIsLoaded(hasClient: Bool) {
     var rig = BridgeRig { $0.admit(3, .host, class: 0) }
     let (shard, epoch, next) = (BridgeRig.reign.shard, BridgeRig.reign.epoch, HostID(rawValue: 3))
     rig.startMapServer()
@@ -193,10 +193,12 @@ extension Rig {
     if hasClient { rig.enter(Made.player(2), group: 0) }
     rig.receive(.open(stream: 1, shard, .none, ProcessNumber(1)), from: next)
     rig.receive(.moving(shard, epoch, to: next))
+    let stop = CharLinkMessage.FromBridge.stop(shard, epoch).encoded()
+    #expect(!rig.effects.takeToHosts().contains(stop))
     for frame in [Made.login(.virtual), Made.mapList(["map2"])] {
       frame.withUnsafeBytes { rig.receive(.frame(stream: 1, .none, sequence: 0, $0), from: next) }
     }
-    #expect(rig.effects.takeToHosts().contains(CharLinkMessage.FromBridge.stop(shard, epoch).encoded()) != hasClient)
+    #expect(rig.effects.takeToHosts().contains(stop))
   }
 
   @Test(arguments: [true, false]) func aHostListsABotOnlyIfItsMapServerTakesIt(takes: Bool) {

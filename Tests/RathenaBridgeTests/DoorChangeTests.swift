@@ -65,10 +65,8 @@ private struct DoorsRig {
     return (requests, verdicts)
   }
 
-  /// The player plays on a map-server with the extension.
-  static func extended() -> DoorsRig {
+  static func playing() -> DoorsRig {
     var doors = DoorsRig()
-    doors.rig.receive(.extended(stream: 1, isLogged: true))
     doors.play()
     return doors
   }
@@ -132,9 +130,8 @@ private struct DoorsRig {
     var doors = DoorsRig()
     doors.play()
     doors.offer(4, milliseconds: 1)
-    doors.offer(3, .stopping)
-    #expect(doors.report(nil) == [.leave(atOnce: true)])
-    #expect(doors.reenter(.moved) == [redirect(to: 4)])
+    #expect(doors.second(.stopping) == ([true], []))
+    #expect(doors.reenter(.crossing) == [redirect(to: 4)])
     doors.report(.closed)
     return doors
   }
@@ -253,9 +250,8 @@ private struct DoorsRig {
     var doors = DoorsRig()
     doors.play()
     doors.offer(4, milliseconds: 1)
-    doors.offer(3, .draining)
-    doors.report(nil)
-    #expect(doors.reenter(.moved) == [DoorsRig.redirect(to: 4)])
+    _ = doors.second(.draining)
+    #expect(doors.reenter(.crossing) == [DoorsRig.redirect(to: 4)])
     #expect(doors.report(.holds(DoorsRig.player)).isEmpty && doors.rig.bridge.playersChangingDoors == 0)
     let question = DoorReport.reenter(
       DoorsRig.player, from: BridgeRig.reign, place: DoorsRig.place, isDead: false, cause: .lost)
@@ -320,21 +316,21 @@ private struct DoorsRig {
   }
 
   @Test func anExtensionGetsThirtySecondsForAQuietMomentBeforeTheDoorActs() {
-    var doors = DoorsRig.extended()
+    var doors = DoorsRig.playing()
     for _ in 0..<30 { #expect(doors.second(.draining) == ([false], [])) }
     for _ in 0..<2 { #expect(doors.second(.draining) == ([true], [])) }
     #expect(doors.second(.draining) == ([], [.leave(atOnce: false)]))
   }
 
   @Test func aStopWaitsOnlyBrieflyForAnExtensionThatDoesNotAct() {
-    var doors = DoorsRig.extended()
+    var doors = DoorsRig.playing()
     #expect(doors.second(.draining) == ([false], []))
     for _ in 0..<2 { #expect(doors.second(.stopping) == ([true], [])) }
     #expect(doors.second(.stopping) == ([], [.leave(atOnce: true)]))
   }
 
   @Test func aCancelledDrainDoesNotHurryTheNextOne() {
-    var doors = DoorsRig.extended()
+    var doors = DoorsRig.playing()
     #expect(doors.second(.draining) == ([false], []))
     for _ in 0..<60 { #expect(doors.second(.open) == ([], [])) }
     #expect(doors.second(.draining) == ([false], []))
@@ -345,6 +341,6 @@ private struct DoorsRig {
     doors.play()
     site.drained = [HostID(rawValue: 3)]
     doors.rig.handle(.site(site))
-    #expect(doors.report(nil) == [.leave(atOnce: false)] && !doors.loginDoors().contains(3))
+    #expect(doors.second(.open) == ([false], []) && !doors.loginDoors().contains(3))
   }
 }

@@ -36,6 +36,16 @@ import Wire
     rig.up(stream, second, Made.mapList(Rig.shardMaps(1)))
   }
 
+  /// A host of 0.4.0 can still have a map-server without the extension.
+  @Test func aMapServerIsAdmittedOnlyAfterItsHostHasDescribedItsLog() {
+    var rig = Rig.stage(serving: 0)
+    rig.describesLogs = false
+    rig.start(1)
+    #expect(rig.multiplexer.server(of: first.shard) == nil)
+    rig.handle(.streamExtended(StreamID(1), isLogged: true))
+    #expect(rig.multiplexer.server(of: first.shard) == StreamID(1))
+  }
+
   @Test func aPlayerInAnInstanceReturnsToTheSameShard() throws {
     var rig = stage()
     let place = DoorPlace(map: Made.map("1@tower"), x: 50, y: 355)

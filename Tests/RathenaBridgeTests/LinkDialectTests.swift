@@ -34,24 +34,19 @@ struct LinkDialectTests {
   }
 
   @Test(arguments: ["1@tower", "cellar"], [(8_856, 264), (8_552, 264), (9_088, 264), (8_104, 258)])
-  func failoverInAnInstanceLeadsToTheSavePoint(template: String, build: (size: Int, savePoint: Int)) {
+  func anInstanceWhoseShardHasLeftTheWorldLeadsToTheSavePoint(template: String, build: (size: Int, savePoint: Int)) {
     var rig = Rig.stage(serving: 2)
     if build.savePoint != 264 {
       rig.handle(.dialect(LinkDialect(layout: ["mmo_charstatus.save_point": build.savePoint])))
     }
-    rig.handle(
-      .world([
-        ServedShard(shard: ShardID(rawValue: 1), maps: [Made.map("map1")]),
-        ServedShard(
-          shard: ShardID(rawValue: 2), maps: ["map2", "1@tower", "cellar"].map(Made.map),
-          templates: [Made.map("cellar")]),
-      ]))
     rig.handle(.door(Made.doorID(1), .holds(Made.doorPlayer(1))))
     rig.up(StreamID(1), Rig.reign(1), Made.authRequest(Made.player(1)))
     var entry = Made.entry(changing: false, saveOffset: build.savePoint, size: build.size)
     entry[25 + 229] = 1
     rig.down(entry)
     rig.handle(.gone(Rig.reign(1)))
+    let maps = ["map2", "1@tower", "cellar"].map(Made.map)
+    rig.handle(.world([ServedShard(shard: ShardID(rawValue: 2), maps: maps, templates: [Made.map("cellar")])]))
     rig.forget()
     rig.handle(.door(Made.doorID(1), ReEntryTests.reenter(map: template)))
     #expect(rig.upstream == [ReEntryTests.announcement("map2", 7, 8)])

@@ -26,6 +26,8 @@ import Wire
     }
 
     var command: UInt16 { make(.visitor).command }
+    /// A request for a guild's storage is a relay message, so the frame is not needed.
+    var fate: Rig.Fate { command == Command.askGuildStorage ? .withheld : .passed }
     var testDescription: String { String(command, radix: 16) }
   }
 
@@ -139,10 +141,10 @@ import Wire
 
   @Test(arguments: samples) func classZeroNeedsNoAuthority(sample: Sample) {
     var rig = stage(class: 0, for: sample)
-    #expect(rig.send(sample.make(.visitor)) == .passed)
+    #expect(rig.send(sample.make(.visitor)) == sample.fate)
     rig = stage(class: 0, for: sample)
     let isFenced = FrameCatalogue.request(sample.command)?.subject.place == .here
-    #expect(rig.send(sample.make(.victim)) == (isFenced ? .refused(.notHere) : .passed))
+    #expect(rig.send(sample.make(.victim)) == (isFenced ? .refused(.notHere) : sample.fate))
   }
 
   @Test(arguments: samples, [1, 2] as [UInt8]) func volunteersActOnlyForTheirVisitors(sample: Sample, trustClass: UInt8)
@@ -152,7 +154,7 @@ import Wire
       switch sample.right {
       case .operatorOnly: .denied(.operatorOnly)
       case .gm where trustClass == 2: .denied(.noGMCommand)
-      default: .passed
+      default: sample.fate
       }
     #expect(rig.settle(sample.make(.visitor)) == expected)
     guard sample.right != .anyHost, sample.make(.victim) != sample.make(.visitor) else { return }

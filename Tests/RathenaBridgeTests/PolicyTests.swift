@@ -405,7 +405,7 @@ extension [UInt8] {
     let storage = Made.frame(0x3018, [2: visitor.account, 6: guild])
     for frame in [expel, storage, Made.frame(0x3036, [2: guild])] { #expect(rig.send(frame) == .denied(.notMember)) }
     rig.down(Made.frame(0x383b, size: 48, [4: guild, 8: 19, 36: 0x110]))
-    for frame in [expel, storage] { #expect(rig.send(frame) == .passed) }
+    #expect(rig.send(expel) == .passed && rig.send(storage) == .withheld)
     #expect(rig.send(Made.frame(0x3034, [2: guild, 6: victim.account, 10: victim.character])) == .denied(.notMember))
     rig.down(Made.frame(0x3843, [2: guild, 6: visitor.account, 10: visitor.character]))
     #expect(rig.send(Made.frame(0x3036, [2: guild])) == .passed)

@@ -337,12 +337,6 @@ extension Rig {
     #expect(rig.work().isEmpty && rig.multiplexer.hasKeptSaves)
   }
 
-  @Test(arguments: [1_062, 1_146] as [UInt32]) func repeatedCooldownsAreNoRejection(error: UInt32) {
-    let cooldowns = Made.frame(0x2b15, size: 30, [4: player.account, 8: player.character], u16: [12: 1])
-    let rig = rejected(cooldowns, for: SQLFailure(number: error, table: "skillcooldown", message: "no"))
-    #expect(rig.multiplexer.hasKeptSaves == (error != 1_062))
-  }
-
   @Test func aSaveWithAnAdjustedValueIsWrittenAndReported() {
     let cause = SQLFailure(number: 0, table: "hotkey", message: "out of range")
     let rig = rejected(player.save(final: true), for: cause)

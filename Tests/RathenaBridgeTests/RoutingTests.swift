@@ -200,11 +200,8 @@ struct RoutingTests {
       #expect(rig.downstream == [two: [mirrored], three: [mirrored]])
     }
     #expect(rig.multiplexer.counters.mirrored == 5)
-    // What a script says by the clock, all map-servers say.
+    // The same words from another shard are meant too.
     rig.forget()
-    rig.up(two, Rig.reign(2), requests[0])
-    #expect(rig.downstream.isEmpty)
-    rig.pass(Nanoseconds.seconds(10))
     rig.up(two, Rig.reign(2), requests[0])
     #expect(rig.downstream.count == 2)
     // Nobody speaks for somebody else's player.

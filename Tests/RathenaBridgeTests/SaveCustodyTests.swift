@@ -369,18 +369,24 @@ import Wire
     #expect(kept == [SaveTarget(Command.saveGuildStorage, of: 5)])
   }
 
+  /// Shard 2 asks for the storage.
+  private func isLent(_ rig: inout Rig) -> Bool {
+    rig.handle(.relay(StorageMessage(.open, guild: 5).relayed, StreamID(2)))
+    return rig.commandsUp.contains(Command.askGuildStorage)
+  }
+
   @Test func aKeptGuildStorageIsNotLentUntilItIsWritten() {
     var next = lostLoan()
     next.handle(.keptSaves(.write(owner: 5)))
     #expect(next.multiplexer.keptSaves.map(\.refusal) == [.notHere])
     next.send(GuildStorageFrames.closed(5))
     next.enter(player, at: 2)
-    #expect(next.send(GuildStorageFrames.ask(5, for: player.account)) == .withheld)
+    #expect(!isLent(&next))
     next.handle(.keptSaves(.write(owner: 5)))
     #expect(next.upstream.contains(storage) && next.calledAnew == [Rig.reign(1).host])
     next.prove()
     next.send(GuildStorageFrames.closed(5), from: 1)
-    #expect(next.send(GuildStorageFrames.ask(5, for: player.account)) == .passed)
+    #expect(isLent(&next))
   }
 
   @Test func onlyANewSaveOfTheHolderSupersedesAKeptGuildStorage() {
@@ -397,7 +403,7 @@ import Wire
     rig.enter(player, at: 2)
     for frame in [storage, GuildStorageFrames.closed(5)] { rig.send(frame, from: 1) }
     rig.prove()
-    rig.send(GuildStorageFrames.ask(5, for: player.account))
+    #expect(isLent(&rig))
     var next = nextBridge(after: rig)
     storage.withUnsafeBytes { next.handle(.frame($0, one, Rig.reign(1).epoch, sequence: 3)) }
     #expect(next.journal.count == 1 && !next.multiplexer.hasKeptSaves)

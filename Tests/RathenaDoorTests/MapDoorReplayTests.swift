@@ -67,7 +67,8 @@ struct MapDoorReplayTests {
   func threeServers(bytewise: Bool) throws {
     var rig = MapDoorRig()
     try Self.play(3, 0, into: &rig, bytewise: bytewise)
-    #expect(rig.reports == [.enter(Rig.player), Rig.question(.crossing, "geffen", 119, 59, from: Self.a)])
+    let questions = rig.reports.filter { if case .intent(.typed) = $0 { false } else { true } }
+    #expect(questions == [.enter(Rig.player), Rig.question(.crossing, "geffen", 119, 59, from: Self.a)])
     rig.handle(.verdict(.route(Self.b, map: Made.map("geffen"))))
     rig.handle(.serverOpened)
     try Self.play(4, 0, into: &rig, bytewise: bytewise, isFirst: false)

@@ -131,7 +131,7 @@ struct GuildStorageTests {
     rig.up(one, Rig.reign(1), Made.saveGuildStorage(Made.player(1).account, items: 1))
     rig.up(one, Rig.reign(1), closed)
     #expect(!opens(&rig, 2), "the char-server may not have the save")
-    rig.prove()
+    rig.down([0x24, 0x2b])
     #expect(opens(&rig, 2) && !opens(&rig, 1))
     rig.up(one, Rig.reign(1), Made.saveGuildStorage(Made.player(1).account, items: 1))
     #expect(rig.upstream.isEmpty && rig.journal.count == 1)

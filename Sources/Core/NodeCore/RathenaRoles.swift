@@ -200,7 +200,7 @@ package struct RathenaRoles {
   }
 
   /// Only the serving bridge knows the saves, so only its char door may let a player in or change a character.
-  private func isStandby(_ mesh: any MeshView) -> Bool { !isActive && bridge.map(mesh.otherBridges.contains) == true }
+  private func isStandby(_ mesh: any MeshView) -> Bool { !isActive && !mesh.otherBridges.isEmpty }
 
   private mutating func changeClosure(_ effects: inout RathenaEffects, _ change: (inout GameClosure) -> Void) {
     let wasClosed = closure.isClosed
