@@ -1,4 +1,4 @@
-/// Something that the previous release had, and that was removed on purpose. The changelog names each for users.
+/// Something that the previous release had, and that was removed on purpose.
 struct Removal {
   /// Each line of `surface.txt` that is gone starts like one of these.
   let starts: [String]
@@ -7,6 +7,9 @@ struct Removal {
   static let all: [Removal] = [
     Removal(
       starts: ["command mesh-ctl world build: option --world-format", "json mesh.world/1 $.outdated_hosts"],
-      reason: "it served only nodes older than 0.4.0")
+      reason: "it served only nodes older than 0.4.0"),
+    Removal(
+      starts: ["command mesh-logs: flag --operators"],
+      reason: "only a node passed it, for the `$` variables of map-servers without the extension"),
   ]
 }

@@ -13,7 +13,9 @@ struct SurfaceTests {
       if let programs = try release.recordingPrograms() { try release.record(surface(of: programs), as: name) }
       let gone: [String] = try release.lines(of: name, missingFrom: surface(of: Release.currentPrograms))
       let starts: [String] = Removal.all.flatMap(\.starts)
-      #expect(gone.filter { !starts.contains(where: $0.hasPrefix) } == [], "lines of \(name) that no longer hold")
+      // Swift 6.3 confuses a closure inside `#expect` with a later one of the same type, so none is written there.
+      let unlisted: [String] = gone.filter { line in !starts.contains(where: line.hasPrefix) }
+      #expect(unlisted == [], "lines of \(name) that no longer hold")
       for removal in Removal.all {
         let unused: [String] = removal.starts.filter { start in !gone.contains { $0.hasPrefix(start) } }
         #expect(unused == [], "listed as removed because \(removal.reason), but nothing like this is gone")

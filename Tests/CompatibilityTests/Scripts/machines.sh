@@ -10,8 +10,10 @@ sources=$(realpath "$(dirname "$0")/../../..")
 commit=$1 step=$2 binaries=$3 root=/run/fixture logins=0
 fixture=$sources/Tests/CompatibilityTests/Released/$commit/${0##*/}.tar.xz
 signed=(--passphrase-file "$root/passphrase")
-# The sandbox cannot know which program the fake map-server starts, and a fake cannot be a template.
-host_options=(--yes --set supervisor.sandbox=off --set supervisor.template=no)
+# A fake cannot be a template, and the older fixtures lack this setting.
+no_template=(--set supervisor.template=no)
+# The sandbox cannot know which program the fake map-server starts.
+host_options=(--yes --set supervisor.sandbox=off "${no_template[@]}")
 
 on() { ip netns exec "host$1" "${@:2}"; }
 ctl() { on "$1" "$root/release$1/bin/mesh-ctl" "${@:2}" --dir "$root/host$1"; }
@@ -39,7 +41,7 @@ await() {
 
 is_off() { [ -z "$(ip netns pids "host$1")" ]; }
 power_off() { ip netns pids "host$1" | xargs -r kill -KILL; is_off "$1"; }
-start_node() { on "$1" "$root/release$1/bin/mesh-node" --dir "$root/host$1" >>"host$1/node.log" 2>&1 & }
+start_node() { on "$1" "$root/release$1/bin/mesh-node" --dir "$root/host$1" "${no_template[@]}" >>"host$1/node.log" 2>&1 & }
 stop_node() { ctl "$1" leave --timeout 120s; await is_off "$1"; }
 
 make_machines() {
@@ -196,7 +198,8 @@ prepare_restore() {
 }
 
 restore_backup() {
-  ctl 2 restore "$root/$1"/*Z $root/restored --yes --address 10.77.0.2 --client-options $root/sql/admin.cnf "${signed[@]}"
+  ctl 2 restore "$root/$1"/*Z $root/restored --yes --address 10.77.0.2 --client-options $root/sql/admin.cnf \
+    "${no_template[@]}" "${signed[@]}"
 }
 
 # restore_without_sources BACKUPS: a fake tree cannot be built, so `restore` stops once, and goes on with the new program.
