@@ -42,6 +42,7 @@ athena-mesh: the map-server of $3 lacks the extension of 0.4.0, which this relea
 With 0.4.0, run this at home:  sudo mesh-ctl setup --extension$option
 Keep this host's node running until its status shows the extension as active, and upgrade then.
 For a host's own build, or behind a wrapper script, use \`mesh-ctl rathena write DIR --extension\` and rebuild.
+Do the same with failover of home, and then deploy.
 END
   return 1
 }

@@ -64,7 +64,10 @@ struct MapServerStart: Sendable {
     if let flaw = try tree.builtExtension.program(in: rathena.root).flaw {
       throw Fault(
         .mapServerRefused, ["reason": "its program " + flaw], at: rathena.programPath,
-        notes: ["At home, run `mesh-ctl setup --extension`. On a host with its own build, repeat `mesh-ctl join`."])
+        notes: [
+          "At home, run `mesh-ctl setup --extension`. On a host with its own build, repeat `mesh-ctl join`.",
+          "With failover of home, run `mesh-ctl rathena write DIR --extension` there, rebuild, and deploy.",
+        ])
     }
     return (rathena, try checkTree(rathena.root))
   }
