@@ -29,7 +29,7 @@ struct ScriptedRelay {
     case .character where message.topic == RelayTopic.queueNews.rawValue: return message
     // Only the firewall reads it.
     case .server where message.topic == RelayTopic.restoredPickup.rawValue: return nil
-    // Like an older bridge, the scripted node passes answers on as frames.
+    // The scripted node keeps no answers. It passes them on as frames.
     case .server where message.topic == RelayTopic.answer.rawValue: return nil
     default: throw LabError("the scripted node cannot relay topic \(message.topic) by route \(message.route)")
     }

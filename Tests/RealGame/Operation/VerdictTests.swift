@@ -16,7 +16,7 @@ struct VerdictTests {
       [home.directory + "/bin/mesh-ctl", "dashboard", "--listen", VerdictTests.dashboard], in: home.directory,
       log: home.machine.folder + "/verdict-dashboard.log")
     defer {
-      for process in home.machine.processes(named: "mesh-ctl", with: VerdictTests.dashboard) { kill(process, SIGTERM) }
+      for process in home.machine.processes(named: "mesh-dashboard") { kill(process, SIGTERM) }
     }
 
     test("players", players: game.options.isFull ? 100 : 9) { try awaitHealthz("ok\n200") }
