@@ -46,9 +46,11 @@ import Wire
 
   @Test(arguments: seeds) func theDoorKeepsEveryConnection(seed: UInt64) {
     let outcome = expectClean(churn(seed: seed))
-    for cause in [LimboCause.lost, .moved, .crossing, .dismissed] {
+    for cause in [LimboCause.lost, .crossing] {
       #expect(outcome.reentries[cause, default: 0] > 0, "no re-entry after \(cause), seed \(seed)")
     }
+    // A stop or a move logs nobody out.
+    #expect(outcome.reentries[.moved] == nil && outcome.reentries[.dismissed] == nil, "seed \(seed)")
     #expect(outcome.bridge.vouched > 0, "seed \(seed)")
   }
 

@@ -34,7 +34,7 @@ struct SoakCommand: ParsableCommand {
       lies: the same worlds, in which bits flip on disks and hosts claim a weight that they do not have.
       game: 3 to 5 whole nodes with map-servers, doors and bridges, a char-server and ten players, about 3 minutes.
       breaks: the same with stops and moves only, in the middle of which links break. crowd: stops and moves of 300 players.
-      economy: drops, trades and boss kills with the extension, under all faults. moves: the same with stops and moves only.
+      economy: drops, trades and boss kills, under all faults. moves: the same with stops and moves only.
       mail: the same with mail, guild-bound items, late answers, stalled hosts and small queues. \
       From \(seedsForAllBranches) seeds on, it also fails if no seed reaches one of the bridge's rare branches.
       stalls: 1,000 players with mail, slow disks and stalled hosts. Nothing may be restarted or resent.

@@ -159,7 +159,7 @@ enum GameEnd: Hashable {
 }
 
 /// A TCP connection in the clear, with what is under way to each end.
-struct GameWire {
+final class GameWire {
   enum Words {
     case opened
     /// To a node that listens.
@@ -177,6 +177,8 @@ struct GameWire {
   var lastArrival: [UInt64] = [0, 0]
   /// A node does not read.
   var isPaused = [false, false]
+
+  init(ends: [GameEnd?], machines: [Int?]) { (self.ends, self.machines) = (ends, machines) }
 }
 
 /// What the world's queue holds for the game.

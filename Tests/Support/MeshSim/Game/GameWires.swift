@@ -46,7 +46,7 @@ extension Simulation {
   /// What the end has said and nobody has got yet.
   func loseWords(from end: GameEnd, _ game: Game) {
     guard let number = game.wireOf[end], let wire = game.wires[number] else { return }
-    game.wires[number]?.lines[wire.ends[0] == end ? 1 : 0] = []
+    wire.lines[wire.ends[0] == end ? 1 : 0] = []
   }
 
   private func put(_ words: GameWire.Words, on number: Int32, to side: Int, _ game: Game, after pause: UInt64 = 0) {
@@ -54,8 +54,8 @@ extension Simulation {
     let isLocal = wire.machines[0] != nil && wire.machines[0] == wire.machines[1]
     let delay = isLocal ? 50_000 : 1_000_000 + chance.below(Nanoseconds.milliseconds(10))
     let at = max(time + pause + delay, wire.lastArrival[side])
-    game.wires[number]?.lines[side].append(words)
-    game.wires[number]?.lastArrival[side] = at
+    wire.lines[side].append(words)
+    wire.lastArrival[side] = at
     queue.insert(.whole(.game(.arrives(wire: number, side: side))), at: at)
   }
 
@@ -69,7 +69,7 @@ extension Simulation {
       queue.insert(.whole(.game(.arrives(wire: number, side: side))), at: time + retry)
       return
     }
-    game.wires[number]?.lines[side].removeFirst()
+    wire.lines[side].removeFirst()
     let end = wire.ends[side].flatMap { game.wireOf[$0] == number ? $0 : nil }
     if case .closed = words {
       if let end { game.wireOf[end] = nil }
