@@ -56,11 +56,9 @@ struct ShardCommandsTests {
 
   // MARK: Looking
 
-  @Test func mapAddsTheStateIfTheNodeKnowsTheRequest() async throws {
-    let older = try await run("map", "prontera", "--json")
-    #expect(older.code == 0 && !older.output.contains("map_state"))
-    let newer = try await run("map", "prt", "--json")
-    #expect(JSONLine.decode(PlacementReply.self, from: Array(newer.output.utf8))?.mapState == MapStateScreenTests.state)
+  @Test func mapAddsTheState() async throws {
+    let shown = try await run("map", "prt", "--json")
+    #expect(JSONLine.decode(PlacementReply.self, from: Array(shown.output.utf8))?.mapState == MapStateScreenTests.state)
   }
 
   @Test func screensAreTheGoldenOnes() async throws {

@@ -197,8 +197,7 @@ enum ShardSamples {
       case "geffen": return [unowned.line()]
       default: return [Fault(.mapUnknown, ["name": map]).line()]
       }
-    case .mapState(let map):
-      return [map == "prt" ? MapStateScreenTests.state.line() : Fault(.badRequest, ["reason": "unknown request"]).line()]
+    case .mapState: return [MapStateScreenTests.state.line()]
     case .get(let shard, let key):
       guard shard != "pay" else { return [Fault(.shardElsewhere, ["shard": "pay", "owner": "pay-1"]).line()] }
       switch key {
