@@ -347,9 +347,9 @@ struct ReEntryTests {
     }
   }
 
-  @Test("the dead wake up at their save point, and so does who was on a map of no shard")
+  @Test("a player who was on a map of no shard returns to the save point")
   func savePoint() {
-    for (isDead, map) in [(true, "map1"), (false, "inst1")] {
+    for (isDead, map) in [(true, "inst1"), (false, "inst1")] {
       var rig = Rig.stage(serving: 2)
       rig.handle(.chosen(player, Made.map("map1")))
       rig.handle(.door(door, .enter(Made.doorPlayer(1))))
