@@ -139,8 +139,8 @@ enum GameRule: Int {
 extension Simulation {
   /// In the game, when nothing has been wrong for so long.
   private var patience: UInt64 { Nanoseconds.seconds(30) }
-  /// All players of a map-server are saved within 5 s. Whose turn passes while others come and go has to wait for the next one.
-  private var longestLoss: UInt64 { Nanoseconds.seconds(10) }
+  /// The extension commits a gain within 100 ms, but an owner that is cut off plays on until its lease ends.
+  private var longestLoss: UInt64 { Nanoseconds.seconds(2) }
   /// A client waits 40 s for a door that is gone.
   private var clientPatience: UInt64 { Nanoseconds.seconds(45) }
 
