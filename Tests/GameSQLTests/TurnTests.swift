@@ -301,7 +301,7 @@ struct TurnTests {
     #expect(calls.allSatisfy { $0.answer == "0" })
   }
 
-  @Test("without the extension, a turn lasts until the map-server sleeps")
+  @Test("the turn of a MySQL connection lasts until the map-server sleeps")
   func implicitTurn() {
     far.isProcessAsleep = false
     far.mysql(read)
@@ -314,7 +314,7 @@ struct TurnTests {
     #expect(other.answer == "1")
   }
 
-  @Test("a standby without the extension reads, but does not write")
+  @Test("the MySQL connections of a standby read, but do not write")
   func standby() {
     far.user.hasOwnedShard = false
     for text in ["UPDATE counter 1", "SET STATEMENT sql_mode = 0 FOR UPDATE counter 1", "SET GLOBAL a = 1", read] {
