@@ -118,6 +118,22 @@ import Wire
     #expect(counts == [0, 1, 1, 0])
   }
 
+  @Test func theTargetOfAMoveThatDoesNotHappenKeepsTheOnlyStandby() {
+    var (mesh, host, effects) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)), RathenaEffects())
+    let (owner, first) = (Made.reign(1, host: 2), HostID(rawValue: 3))
+    let order = [owner.host, first, mesh.ownHost]
+    mesh.placements = [ShardPlacement(shard: owner.shard, owner: owner, members: order, succession: order)]
+    for input in [MapHostInput.begin, .prepare(owner.shard, from: owner.host)] {
+      host.handle(input, in: mesh, into: &effects)
+    }
+    #expect(host.seats(standbys: 0, in: mesh).count == 1)
+    mesh.now.monotonic += Nanoseconds.seconds(91)
+    var (withoutRoom, besideAnother) = (host, host)
+    #expect(host.seats(standbys: 1, in: mesh).count == 1)
+    #expect(withoutRoom.seats(standbys: 0, in: mesh).isEmpty)
+    #expect(besideAnother.seats(standbys: 1, in: mesh) { $1 == first }.isEmpty)
+  }
+
   @Test func aSecondStandbyEndsOnceTheFirstHeirHasOne() {
     var (mesh, host) = (FakeMesh(), MapHost(host: HostID(rawValue: 1)))
     let (shard, owner, other) = (ShardID(rawValue: 1), Made.reign(1, host: 2), HostID(rawValue: 3))

@@ -80,7 +80,8 @@ struct Standbys {
     var seats = owned
     // The move has happened. If the shard leaves again, this host has no reason to load it once more.
     for shard in owned.keys { (prepared[shard], inherited[shard]) = (nil, nil) }
-    for (shard, end) in prepared where seats[shard] == nil && now < end { seats[shard] = standby }
+    let expected: [ShardID: UInt64] = prepared.filter { now < $0.value }
+    for shard in expected.keys { seats[shard] = standby }
     var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
     for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
       holders[entry.shard, default: StandbyHolder()].note(entry, hasStandby: { hasStandby(entry.shard, $0) }, mesh)
@@ -100,7 +101,8 @@ struct Standbys {
       candidates.append((loaded[entry.shard] == nil ? 1 : end > now ? 0 : 2, entry.shard, end))
     }
     let chosen = candidates.sorted { ($0.priority, $0.shard) < ($1.priority, $1.shard) }.prefix(count)
-    loaded = Dictionary(uniqueKeysWithValues: chosen.map { ($0.shard, $0.end) })
+    // Other hosts take a map-server for a planned move as the shard's standby. It becomes one if the move does not happen.
+    loaded = expected.merging(chosen.map { ($0.shard, $0.end) }) { $1 }
     for candidate in chosen { seats[candidate.shard] = standby }
     for shard in awaitedShards(hasStandby: hasStandby, mesh) {
       seats[shard] = MapServerSeat(isOwner: false, isHeld: false, isAwaited: true)
