@@ -120,10 +120,11 @@ import Wire
   /// 991005: a player re-enters from the cache with a save that the database then rejects, and the bridge stops.
   /// 176: a crossing is answered after a pause of the bridge, while its repetition waits in the backlog.
   /// 1062004: a move gets another target, and the first one has the shard's only standby.
+  /// 1062041: a bridge with delayed saves is frozen until another one has written newer ones.
   @Test(
     arguments: [
       (.economy, 85), (.moves, 6_026), (.moves, 60_078), (.breaks, 60_392), (.breaks, 61_043), (.breaks, 61_818),
-      (.moves, 991_005), (.mail, 176), (.breaks, 1_062_004),
+      (.moves, 991_005), (.mail, 176), (.breaks, 1_062_004), (.game, 1_062_041),
     ] as [(GameSoak.Kind, UInt64)])
   func rareRacesPassAllChecks(kind: GameSoak.Kind, seed: UInt64) {
     let result = GameSoak.run(seed: seed, kind: kind)

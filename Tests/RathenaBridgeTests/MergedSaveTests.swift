@@ -59,6 +59,16 @@ private let cid: PlayerKey = Made.player(3)
     #expect(saves == checkpoint(ann, 20) && acknowledged == written)
   }
 
+  @Test mutating func aRoundThatEndsDuringAStallWaitsForTheLease() {
+    up(checkpoint(ann, 1))
+    rig.now.monotonic += round
+    rig.handle(.fence)
+    #expect(saves.isEmpty)
+    rig.handle(.stall(round))
+    rig.pass(0)
+    #expect(saves == checkpoint(ann, 1))
+  }
+
   @Test mutating func bothSidesOfATradeAreWrittenAtOnce() {
     let before = sequence
     up(checkpoint(cid, 1) + checkpoint(ann, 1) + stockSave(ann, 2) + stockSave(bob, 2) + checkpoint(bob, 3))

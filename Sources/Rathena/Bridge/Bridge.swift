@@ -52,6 +52,7 @@ package struct Bridge {
   package mutating func commit(through barrier: UInt64, in mesh: any MeshView, into effects: inout RathenaEffects) {
     guard let ticket = outgoing.commitGate.release(through: barrier, &effects) else { return }
     let first = effects.toHosts.count
+    pauseWithoutLease(mesh, &effects)
     run(.committed(ticket: ticket, isRefused: barrier == .max), mesh, &effects)
     gateMessages(from: first, mesh, &effects)
   }

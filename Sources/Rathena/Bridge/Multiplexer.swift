@@ -61,10 +61,18 @@ package struct Multiplexer {
   }
 
   package mutating func handle(_ input: MultiplexerInput, now: Now, into effects: inout MultiplexerEffects) {
-    let (answeredDoors, firstEntry) = (effects.doors.count, effects.entries.count)
     var step = Step(now: now, dialect: dialect, counters: counters, effects: consume effects)
+    advance(input, &step)
+    counters = step.counters
+    effects = step.effects
+  }
+
+  private mutating func advance(_ input: MultiplexerInput, _ step: inout Step) {
+    let (answeredDoors, firstEntry) = (step.effects.doors.count, step.effects.entries.count)
     let mark = FirewallGate.Mark(step.effects)
     dispatch(input, &step)
+    // Saves that have become due during a stall may be older than those of the next bridge.
+    if case .fence = input { return }
     guards.advanceFirewall(&scene, &step)
     if step.wakesDoors || step.wakesMapServers || step.effects.entries.count > firstEntry {
       SaveDecisions.dropSuperseded(&scene, &step)
@@ -92,8 +100,6 @@ package struct Multiplexer {
     for shard in step.leftShards { scene.sessions.unjudged.advanceMark(of: shard, in: scene.backend.shards, &step) }
     guards.askForRosters(scene, &step)
     guards.observe(since: mark, after: input, scene, &step)
-    counters = step.counters
-    effects = step.effects
   }
 
   private mutating func dispatch(_ input: MultiplexerInput, _ step: inout Step) {
