@@ -63,7 +63,8 @@ struct ShardCommandsTests {
 
   @Test func screensAreTheGoldenOnes() async throws {
     for (command, golden) in [
-      (["ring"], "ring"), (["maps"], "maps"), (["map", "prontera"], "map"), (["explain", "prontera"], "explain-map"),
+      (["ring"], "ring"), (["maps"], "maps"), (["map", "prontera"], "map-command"),
+      (["explain", "prontera"], "explain-map"),
     ] {
       let piped = try await Program.run(["--socket", node.path, "--utc"] + command)
       Golden.expect(piped.output, is: golden + "-piped")
