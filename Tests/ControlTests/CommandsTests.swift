@@ -212,7 +212,7 @@ struct ExitCodesTests {
     let node = try FakeNode(.silent)
     let outcome = try await Program.run(["--socket", node.path, "--timeout", "700ms", "status"])
     #expect(outcome.code == 69)
-    #expect(outcome.errors.contains("waiting for the node on \(node.path)") && outcome.errors.contains("M003"))
+    #expect(outcome.waits.contains("waiting for the node on \(node.path) ...") && outcome.errors.contains("M003"))
   }
 
   @Test func faultsAreJSONToo() async throws {

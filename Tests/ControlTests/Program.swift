@@ -7,6 +7,8 @@ enum Program {
     var code: Int32
     var output: String
     var errors: String
+    /// Notices of a slow answer. A loaded machine causes them in any test, so `run` takes them out of `errors`.
+    var waits: [String] = []
 
     var lastLine: String { output.split(separator: "\n").last.map(String.init) ?? "" }
   }
@@ -48,9 +50,11 @@ enum Program {
       process.standardError = errors
       try process.run()
       let code = wait(for: process)
+      let lines = try String(contentsOf: errorsURL, encoding: .utf8).components(separatedBy: "\n")
+      let waits = lines.filter { $0.hasPrefix("waiting for the node on ") }
       return Outcome(
         code: code, output: try String(contentsOf: outputURL, encoding: .utf8),
-        errors: try String(contentsOf: errorsURL, encoding: .utf8))
+        errors: lines.filter { !waits.contains($0) }.joined(separator: "\n"), waits: waits)
     }
   }
 
