@@ -43,7 +43,9 @@ let isPackageBuild: Bool = Context.environment["MESH_PACKAGE_BUILD"] == "1"
 
 /// The modules of each folder. A module that is not listed is directly in Sources, or names its own path.
 let folders: [String: [String]] = [
-  "Sources/Core": ["Wire", "Hashing", "SecureChannel", "ScriptPermits", "WorldData", "NodeCore", "HomeFailover"],
+  "Sources/Core": [
+    "Wire", "Hashing", "SecureChannel", "ScriptPermits", "WorldData", "NodeCore", "HomeFailover", "SharedBook",
+  ],
   "Sources/Rathena": ["ScriptAnalysis"],
   "Sources/Operator": [
     "Configuration", "Control", "KeyStore", "Enrolment", "HostSetup", "GameFiles", "GameLogs", "Monitoring",
@@ -186,9 +188,10 @@ let package = Package(
       "Backups",
       [
         "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles",
-        "HomeHost", system,
+        "HomeHost", "Wire", system,
       ]),
     room("HomeFailover", ["Wire", deque]),
+    bulk("SharedBook", ["Wire"]),
     bulk(
       "HomeHost",
       ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", system]),
@@ -199,13 +202,13 @@ let package = Package(
       "NodeRuntime",
       [
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
-        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+        "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "SharedBook",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"), system,
       ]),
     bulk(
       "MeshNode",
       [
-        "NodeRuntime",
+        "NodeRuntime", "SharedBook", "Backups",
         "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -252,6 +255,7 @@ let package = Package(
         "Wire", "Hashing", "SecureChannel", "WorldData", "MapShard", "Configuration", "Control", "KeyStore",
         "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Monitoring", "HookDelivery",
         "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime", system,
+        "SharedBook",
       ]),
     program(
       "mesh-home",
@@ -273,7 +277,7 @@ let package = Package(
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "Configuration", "ScriptAnalysis", "ScriptPermits", "Control", "RathenaTree", "Monitoring", "Enrolment",
-        "Backups", "HomeFailover", "HomeHost",
+        "Backups", "HomeFailover", "HomeHost", "SharedBook",
       ]),
     bulk("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
     program(
@@ -298,6 +302,7 @@ let package = Package(
     tests(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
       exclude: ["second_implementation.py"]),
+    tests("SharedBookTests", ["SharedBook", "Wire"]),
     tests("GossipTests", ["Gossip", "Wire"]),
     tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Hashing", "Wire", "WorldData"]),
     tests("WorldDataTests", ["ScriptPermits", "WorldData", "Hashing", "Wire"]),
@@ -365,7 +370,7 @@ let package = Package(
       "MeshNodeTests",
       [
         "MeshNode", "MeshLab", "Control", "Configuration", "KeyStore", "EventLoop", "NodeCore", "SecureChannel",
-        "NodeRuntime", "Gossip",
+        "NodeRuntime", "Gossip", "SharedBook",
         "MapShard", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "WorldData",
         "Hashing", "Wire", "GameFiles", "HostSetup",

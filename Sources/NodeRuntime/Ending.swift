@@ -100,18 +100,19 @@ extension Shell {
     closeDoor()
   }
 
-  /// Players change doors while this host's bridge and map-servers still serve them.
+  /// Players change doors or log out while this host's bridge and map-servers still serve them.
   func closeDoor() {
     guard ending.phase == .leaving else { return }
-    guard ending.doorClosing.isOver(moving: playersToMove, now: loop.now) else {
-      return schedule(ShellTimer.doorClosing, in: DoorClosing.look)
-    }
-    if let left = clearance(ofDoor: identity.host), left.moving + left.staying > 0 {
+    let wasDismissing: Bool = ending.doorClosing.isDismissing
+    let step: DoorClosing.Step = ending.doorClosing.next(moving: playersToMove, leaving: playersToLogOut, now: loop.now)
+    if step != .wait, !wasDismissing, let left = clearance(ofDoor: identity.host), left.moving + left.staying > 0 {
       tell(
         Announcement(
           name: .playerLost, level: .warning, subject: identity.host,
           text: "disconnecting \(Plural.of(left.moving + left.staying, "player")) who could not be moved to another door"))
     }
+    if step == .dismiss { gather(.rathena(.dismissPlayers)) }
+    guard step == .stop else { return schedule(ShellTimer.doorClosing, in: DoorClosing.look) }
     joining.leaving()
     guard services?.runsMapServers == true else { return releaseShards() }
     gather(.rathena(.ending))

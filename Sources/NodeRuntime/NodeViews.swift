@@ -20,7 +20,9 @@ extension Shell {
   /// `prontera`, or the id of a shard that the active world does not have.
   package func name(of shard: ShardID) -> String {
     if shard == BridgeState.shard { return BridgeState.name }
-    return node.worlds.store.active?.world.shards.first { $0.id == shard }?.name.text ?? shard.description
+    let world: World? = node.worlds.store.active?.world
+    return world?.shards.first { $0.id == shard }?.name.text ?? world?.joins.first { $0.id == shard }?.name
+      ?? shard.description
   }
 
   package var memberViews: [MemberView] { node.membership.members() }
@@ -115,6 +117,7 @@ package struct ShardNames {
       let shard = world.shards[shardOfMap[map]]
       return (shard.id, shard.name.text)
     }
+    if let join = world.joins.first(where: { $0.name == name }) { return (join.id, name) }
     throw Fault(.mapUnknown, ["name": name.printable(limit: 32)])
   }
 

@@ -177,6 +177,7 @@ extension Shell {
   package var linkedHosts: [HostID] { node.linkedHosts(now: loop.now) }
   package var doorsToProbe: [LinkAddress] { node.doorsToProbe(now: loop.now) }
   var playersToMove: Int { node.playersToMove(now: loop.now) }
+  var playersToLogOut: Int { node.playersToLogOut(now: loop.now) }
 }
 
 /// What services read of the node. Given `node` itself, unoptimised code would copy all of it for each read.
@@ -186,6 +187,7 @@ extension Shell {
   package var shards: ShardHost { node.shards }
   package var store: NodeStore { node.store }
   package var worlds: WorldSync { node.worlds }
+  package var protocolLevel: ProtocolLevel { node.protocolLevel }
   package var refusedHosts: Set<HostID> { node.refusedHosts }
   package var stewardship: Stewardship { node.stewardship }
   package var directory: Directory { node.stewardship.directory }

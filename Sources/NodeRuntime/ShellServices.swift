@@ -33,6 +33,8 @@ package protocol ShellServices: AnyObject {
   var runsMapServers: Bool { get }
   /// The map-server that sent this first frame of a connection, or `nil` for a stranger.
   func mapServer(with login: UnsafeRawBufferPointer) -> MapServer?
+  /// Whether an earlier map-server of its shard still runs on this host.
+  func awaitsPredecessor(_ server: MapServer) -> Bool
   /// Called with `.heard` for each read from a char-link, so it must do little work.
   func note(_ news: MapServerNews, of server: MapServer)
   func killMapServer(of shard: ShardID)

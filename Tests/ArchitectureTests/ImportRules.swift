@@ -46,11 +46,12 @@ private let allowedImports: [String: Set<String>] = [
   "HostReports": ["Control", "Wire"],
   "Backups": [
     "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost",
-    "Glibc", "SystemPackage",
+    "Wire", "Glibc", "SystemPackage",
   ],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
   "GameSQL": ["Wire", "DequeModule"],
   "HomeFailover": ["Wire", "DequeModule"],
+  "SharedBook": ["Wire"],
   "HomeHost": [
     "Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", "Glibc",
     "SystemPackage",
@@ -66,11 +67,11 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc", "SystemPackage"],
   "NodeRuntime": [
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
-    "RathenaDoor", "RathenaMapHost", "RathenaBridge",
+    "RathenaDoor", "RathenaMapHost", "RathenaBridge", "SharedBook",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "Glibc", "Synchronization", "SystemPackage",
   ],
   "MeshNode": [
-    "NodeRuntime",
+    "NodeRuntime", "SharedBook", "Backups",
     "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -105,14 +106,14 @@ private let allowedImports: [String: Set<String>] = [
     "KeyStore", "RathenaTree", "MeshLab", "ScriptAnalysis", "ScriptPermits", "Glibc", "FoundationEssentials",
     "Monitoring", "HookDelivery", "Synchronization",
     "Enrolment", "HostSetup", "EventLoop", "GameFiles", "Backups", "HomeHost", "Database", "NodeRuntime",
-    "SystemPackage",
+    "SharedBook", "SystemPackage",
   ],
   "Fuzz": [
     "GameLogs", "GameSQL", "GameFiles", "HostReports",
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
     "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment", "Backups",
-    "HomeFailover", "HomeHost",
+    "HomeFailover", "HomeHost", "SharedBook",
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "RathenaTree", "Glibc", "Synchronization", "SystemPackage"],
   "SimulatedInternet": ["MeshLab", "Glibc", "Synchronization"],
@@ -130,7 +131,7 @@ private let allowedImports: [String: Set<String>] = [
 private let cores = [
   "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "ScriptAnalysis", "Monitoring",
   "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge", "GameSQL", "ScriptPermits",
-  "HomeFailover",
+  "HomeFailover", "SharedBook",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",

@@ -53,7 +53,7 @@ struct PlumbingRule: Sendable, CustomTestStringConvertible {
     PlumbingRule(
       pattern: #"\b(719_?468|146_?097)\b"#, example: "let era = days / 146_097", replacement: "`gmtime_r` or `timegm`"),
     PlumbingRule(
-      pattern: #"(separator|of): "::""#, example: #"text.split(separator: "::")"#, replacement: "`Endpoint`"),
+      pattern: #"(split\(separator|of): "::""#, example: #"text.split(separator: "::")"#, replacement: "`Endpoint`"),
     PlumbingRule(pattern: #"\bFifo\b"#, example: "struct Fifo<Element> {", replacement: "`Deque`"),
     PlumbingRule(
       pattern: #"(?i)0xef, 0xbb|0xff, 0xfe|u\{feff\}"#, example: "bytes.starts(with: [0xef, 0xbb, 0xbf])",

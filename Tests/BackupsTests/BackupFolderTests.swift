@@ -21,6 +21,7 @@ final class BackupBench {
 
   var tree: String { folder + "/tree" }
   var parent: String { folder + "/backups" }
+  var shelf: BackupShelf { BackupShelf(parent, network: "net", networkID: nil) }
 
   @discardableResult
   func shell(_ script: String) throws -> String {
@@ -35,7 +36,7 @@ final class BackupBench {
     count += 1
     let manifest = BackupManifest(
       network: "net", host: "home", at: Timestamp(seconds: 1_800_000_000 + count), settings: ["a.b_c": "\"d\""])
-    let draft = try BackupDraft(manifest, in: parent)
+    let draft = try BackupDraft(manifest, on: shelf)
     try draft.add(.tree(tree, without: [parent, tree + "/mesh"]), as: .tree)
     for part in [BackupPart.releases, .records, .world, .mapState] { try draft.add([1, 2, 3], as: part) }
     if hasOperatorKey { try draft.add([4, 5, 6], as: .operatorKey) }
@@ -70,6 +71,54 @@ final class BackupBench {
         try bench.shell("cd new; find . -type f -o -empty | sort; cat npc/n.txt; stat -c %a map-server")
           == "./--help\n./conf/a.txt\n./empty\n./log\n./map-server\n./npc/n.txt\n./src/map/core.cpp\n./src/map/obj\n"
           + "./\u{b0}\u{a1} x\nnpc\n750\n")
+    }
+  }
+
+  @Test func oddEntriesDoNotStopABackup() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      try bench.shell("cd tree; mkdir -m 0 lost+found; ln -s self self; ln -s .. conf/up; mkfifo pipe")
+      #expect(try bench.shell("tar -tf \(bench.makeBackup().path(of: .tree)) | grep -v /$") == "./conf/a.txt\n")
+    }
+  }
+
+  @Test func theOldestBackupsMakeRoomButNeverInVain() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let all = try (0..<4).map { _ in try bench.makeBackup() }
+      let size = all[0].reply.bytes
+      func makeRoom(for backups: UInt64) throws {
+        try bench.shelf.makeRoom(for: backups * size) { _ in
+          DiskSpace(free: 1_000 + size * UInt64(4 - Backup.all(in: bench.parent).count), total: 10_000)
+        }
+      }
+      #expect(reason { try makeRoom(for: 4) }.contains("free, and needs") && Backup.all(in: bench.parent).count == 4)
+      try makeRoom(for: 2)
+      #expect(Backup.all(in: bench.parent).map(\.folder) == [all[3].folder, all[2].folder])
+    }
+  }
+
+  @Test func aCopyFetchesOnlyWhatIsNewAndIsReadBack() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      try bench.shell("seq 100000 >tree/large")
+      let shelf = BackupShelf(bench.folder + "/copies", network: "net", networkID: nil)
+      func copy(_ backup: Backup) throws -> [String] {
+        var (copy, files) = (try BackupCopy(on: shelf, keeping: 2), [String]())
+        while copy.result == nil {
+          files.append(copy.file)
+          try copy.take(BackupCopy.piece(of: copy.file, at: copy.offset, in: backup.folder))
+        }
+        return files
+      }
+      #expect(try copy(bench.makeBackup()).count { $0 == "rathena.tar.gz" } == 2)
+      #expect(try copy(bench.makeBackup()) == ["manifest.json"])
+      try bench.shell("echo two >tree/conf/a.txt")
+      let damaged = try bench.makeBackup()
+      try bench.shell("printf x | dd of=\(damaged.path(of: .tree)) conv=notrunc")
+      #expect(reason { _ = try copy(damaged) }.hasSuffix("rathena.tar.gz has changed"))
+      _ = try copy(bench.makeBackup())
+      #expect(try bench.shell("ls copies") == "net-2027-01-15-080002Z\nnet-2027-01-15-080004Z\n")
     }
   }
 

@@ -11,5 +11,12 @@ struct Removal {
     Removal(
       starts: ["command mesh-logs: flag --operators"],
       reason: "only a node passed it, for the `$` variables of map-servers without the extension"),
+    Removal(
+      starts: [
+        "command mesh-ctl backup key-saved", "json mesh.backup-status/1 is printed by backup key-saved",
+        "json mesh.backup-status/1 $.is_operator_key_saved",
+      ], reason: "every class 0 host and every backup has the operator key"),
+    Removal(starts: ["command mesh-ctl world sign: option --days"], reason: "a world does not expire"),
+    Removal(starts: ["command mesh-ctl dashboard: flag --token"], reason: "the token is always required"),
   ]
 }

@@ -171,8 +171,8 @@ import Testing
     let covered = Set(BrokenFilesTests.cases.flatMap(\.expected).map { String($0.prefix(4)) })
     // The rest needs other files, the caller's figures or a bootstrap list, and has tests of its own.
     let elsewhere: Set<String> = [
-      "C011", "C042", "C043", "C044", "C045", "C046", "C047", "C048", "C052", "C061", "C062", "C063", "C070", "C071",
-      "C072", "C073", "C074", "C075",
+      "C011", "C042", "C043", "C044", "C045", "C046", "C047", "C048", "C052", "C061", "C062", "C063", "C064", "C070",
+      "C071", "C072", "C073", "C074", "C075",
     ]
     let missing = Set(MessageCode.allCases.map(\.rawValue)).subtracting(covered).subtracting(elsewhere)
     #expect(missing.isEmpty, "no broken file for \(missing.sorted())")

@@ -15,6 +15,22 @@ import Testing
 
   // MARK: Which value wins
 
+  @Test func sharedSettingsReplaceAHostsOwnUnlessTheyWouldKeepItFromStarting() {
+    func read(own: String, shared: String, options: [String] = []) -> LoadedSettings {
+      let main = "p2p_settings.node.data_dir: d\np2p_settings.map_settings.\(own)"
+      let files = MemoryFiles([("conf/main.conf", main), ("d/shared.conf", "p2p_settings.map_settings.\(shared)")])
+      return LayersTests.read(files, options: options)
+    }
+    let replaced = read(own: "replication_factor: 4", shared: "replication_factor: 5")
+    #expect(replaced.settings?.maps.replicationFactor == 5 && replaced.settings?.sharedPaths.count == 1)
+    #expect(replaced.messages.warnings.map(\.code) == [.sharedSetting] && replaced.messages.warnings[0].place?.line == 2)
+    #expect(read(own: "replication_factor: 3", shared: "replication_factor: 5").messages.warnings.isEmpty)
+    let option = read(own: "min_hosts: 1", shared: "replication_factor: 5", options: ["map_settings.replication_factor=6"])
+    #expect(option.settings?.maps.replicationFactor == 6)
+    let unfit = read(own: "min_replication: 3", shared: "replication_factor: 2")
+    #expect(unfit.settings?.maps.replicationFactor == 3 && unfit.messages.warnings.map(\.code) == [.sharedSetting])
+  }
+
   @Test func laterLayersWin() throws {
     let files = MemoryFiles([
       (

@@ -69,7 +69,7 @@ struct BridgeScreensTests {
     #expect(view.homeAdvice(nil) == ["Home is host3. Run the command there."])
     #expect(
       view.homeAdvice(HomeStatus(hosts: hosts, term: 1, sqlPort: 3_306, problems: [])) == [
-        "Home is host3. Run the command there.", "To make this host home, run `mesh-ctl home move host1` on host3.",
+        "Home is host3. Run the command there.", "To make this host home, run `mesh-ctl home move host1`.",
       ])
     let withoutHome = BridgeView(host: own, role: .standby, bridge: nil).homeAdvice(nil)
     #expect(withoutHome == ["No other host is home now. `mesh-ctl status` shows what is missing."])

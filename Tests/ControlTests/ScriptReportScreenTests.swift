@@ -25,10 +25,8 @@ import Testing
     let line = ScriptReport.Finding(kind: "call", file: "npc/a.txt", line: 7, subjects: ["cleanmap b"], shards: [])
     report.cut = [line, line, line, line]
     let setup: [String] = ["--verbose", "mesh-ctl setup --shards 'auto N'", "mesh-ctl setup --shards 'auto 1'"]
-    let failover: [String] = ["mesh-ctl home undo", "setup", "mesh-ctl home enable"]
     let expected: [ScriptReportScreen.Caller: [String]] = [
       .worldBuild: ["--script-report", "--json", "--shards 'auto N'", "--shards 'auto 1'"], .setup: setup,
-      .deploy(hasFailover: false): setup, .deploy(hasFailover: true): setup + failover,
     ]
     for (caller, commands) in expected {
       let text: String = ScriptReportScreen.text(report, isComplete: false, for: caller)

@@ -211,14 +211,16 @@ struct ShardCommandsTests {
     #expect(plan.hasReachedLimits)
   }
 
-  @Test func whoIsNotTheStewardSaysSoBeforeAsking() async throws {
+  @Test func aVolunteerThatIsNotTheStewardSaysSoBeforeAsking() async throws {
     var ring = ShardSamples.ringElsewhere
     ring.steward = ShardSamples.prt1
-    let answer = ring
+    var members = Samples.members
+    for index in members.members.indices { members.members[index].trustClass = 1 }
+    let (answer, volunteers) = (ring, members)
     let other = try FakeNode(
       .answer { request in
         switch request {
-        case .members: [Samples.members.line()]
+        case .members: [volunteers.line()]
         case .shards(.explain): [ShardSamples.placement.line()]
         case .shards(.ring): [answer.line()]
         case .shards(.drainPlan): [ShardSamples.drainBlind.line()]
@@ -227,7 +229,7 @@ struct ShardCommandsTests {
       })
     for command in [["drain", "pay-1"], ["pin", "prontera", "pay-1"]] {
       let outcome = try await Program.run(["--socket", other.path] + command)
-      #expect(outcome.code == 5 && outcome.errors.contains("on the steward, prt-1"), "\(command)")
+      #expect(outcome.code == 5 && outcome.errors.contains("needs a class 0 host"), "\(command)")
     }
     // A host may always be drained from itself.
     #expect(try await Program.run(["--socket", other.path, "drain", "home", "-y"]).code == 0)

@@ -146,13 +146,13 @@ struct SigningTests {
       (try? Data(contentsOf: URL(filePath: folder.path + "/mesh/keys/renewals/" + host)).count).map { $0 / 320 }
     }
     let prt = "\(certificate.hostID)"
-    #expect(ahead(prt) == nil, "it was admitted with --days 1")
+    #expect(ahead(prt) == 0, "it was admitted with --days 1")
     let home = try Self.certificate(in: folder.path + "/mesh")
-    #expect(ahead("\(home.hostID)") == 209)
+    #expect(ahead("\(home.hostID)") == 1 && home.isEndless)
     #expect(try await run("renew", "prt-2").code == 0)
     #expect(ahead(prt) == 209)
     #expect(try await run("renew", "prt-2", "--days", "2").code == 0)
-    #expect(ahead(prt) == nil)
+    #expect(ahead(prt) == 0)
   }
 
   @Test func unknownHostsAreNotRenewed() async throws {

@@ -72,7 +72,7 @@ struct WorldCommandsTests {
       world.tree?.rules?.files.map(\.path) == [
         "db/import/map_cache.dat", "db/map_cache.dat", "db/re/map_cache.dat", "npc/a.txt",
       ])
-    #expect(world.expiry - world.notBefore == 90 * 86_400)
+    #expect(world.expiry == Timestamp.never.seconds)
     let verified = try await run("world", "verify", "izlude-1.world", "--rathena", "ra")
     #expect(verified.code == 0 && verified.output.contains("the rAthena tree is the same"), "\(verified.errors)")
     // Signed by the operator of this network, over every byte.
@@ -219,7 +219,7 @@ struct WorldCommandsTests {
     func version(_ number: UInt64, _ state: WorldReply.State, here: Int, waits: String? = nil) -> WorldReply.Version {
       WorldReply.Version(
         version: number, root: document.mark.root.hex, state: state, maps: 3, mapsHere: here, shards: 3, notBefore: now,
-        expiry: Timestamp(seconds: now.seconds + 40 * 86_400), waits: waits)
+        expiry: .never, waits: waits)
     }
     let reply = WorldReply(
       at: now, voter: WorldCommandsTests.voter, active: 1,

@@ -48,7 +48,7 @@ def report(name: str, delays: list[float]) -> None:
 def real_delay(programs: Path, folder: Path, browser: Browser) -> float:
     """From the node's own event to the frame that shows the host as dead."""
     with Demo(programs, folder, nodes=5) as demo:
-        browser.open(demo.url)
+        browser.open(demo.link)
         browser.expect("#tiles", "5 of 5")
         browser.run(WATCH % ("#hosts", "dead"))
         demo.kill_victim()
@@ -69,7 +69,7 @@ def large_mesh(programs: Path, folder: Path, browser: Browser) -> list[float]:
         start = time.monotonic()
         wait_for("the forecast", lambda: request(dashboard.url + "api/v1/forecast").status == 200)
         print(f"forecast from eight weeks of {HOSTS} hosts: {time.monotonic() - start:.1f} s")
-        browser.open(dashboard.url)
+        browser.open(dashboard.link)
         browser.expect("#hosts", f"of {HOSTS}")
 
         cpu = cpu_seconds(dashboard.child.pid)

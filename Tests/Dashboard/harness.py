@@ -20,6 +20,9 @@ PATIENCE: float = 120
 # A proxy must not receive the tests' webhooks.
 ENVIRONMENT: dict[str, str] = {name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")}
 
+# Of the dashboards that have started, by address.
+TOKENS: dict[str, str] = {}
+
 Value = TypeVar("Value")
 
 
@@ -69,6 +72,8 @@ class Dashboard(Process):
         super().__init__([programs / "mesh-ctl", "dashboard", "--listen", "127.0.0.1:0", "--data", folder / "data", *options],
                          folder / "dashboard.log")
         self.url = self.find(r"dashboard: (\S+)\n")
+        TOKENS[urlsplit(self.url).netloc] = token = (folder / "data/token").read_text().strip()
+        self.link = f"{self.url}#token={token}"
 
 
 class Demo(Process):
@@ -76,7 +81,8 @@ class Demo(Process):
 
     def __init__(self, programs: Path, folder: Path, nodes: int) -> None:
         super().__init__([programs / "mesh-ctl", "lab", "run", "--nodes", nodes], folder / "lab.log")
-        self.url = self.find(r"browser: (\S+)\n")
+        self.link = self.find(r"browser: (\S+)\n")
+        self.url, TOKENS[urlsplit(self.link).netloc] = self.link.split("#token=")
         self.node = self.find(r"MESH_DIR=(\S+)\n")
         self.victim = self.find(r"the shards of (\S+) find")
 
@@ -86,6 +92,8 @@ class Demo(Process):
 
 def request(url: str, method: str = "GET", **headers: str) -> http.client.HTTPResponse:
     parts = urlsplit(url)
+    if parts.netloc in TOKENS:
+        headers.setdefault("Authorization", "Bearer " + TOKENS[parts.netloc])
     connection = http.client.HTTPConnection(parts.netloc, timeout=PATIENCE)
     connection.request(method, parts.path + (parts.query and "?" + parts.query),
                        headers={name.replace("_", "-"): value for name, value in headers.items()})

@@ -30,8 +30,8 @@ def check_page(browser, url, name):
     assert [other for other in browser.requests if not other.startswith(url)] == []
 
 
-def check_metrics(url, **headers):
-    text = request(url + "metrics", **headers).read().decode()
+def check_metrics(url):
+    text = request(url + "metrics").read().decode()
     result = run("promtool", "check", "metrics", stdin=text)
     assert result.returncode == 0, result.stdout
     return text
@@ -73,11 +73,10 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     demo = stack.enter_context(Demo(programs, folder, nodes=4))
     webhook = stack.enter_context(Webhook())
     hooks = write_private(folder / "hooks", f"webhook: {webhook.url}/flaky\n")
-    second = stack.enter_context(Dashboard(programs, folder, "--dir", demo.node, "--token", "--hooks", hooks))
-    token = {"Authorization": "Bearer " + (folder / "data/token").read_text().strip()}
+    second = stack.enter_context(Dashboard(programs, folder, "--dir", demo.node, "--hooks", hooks))
 
     documented = re.findall(r"^\| `(mesh_\w+)`", (ROOT / "docs/reference/monitoring.md").read_text(), re.MULTILINE)
-    exported = re.findall(r"^# TYPE (\w+)", check_metrics(second.url, **token), re.MULTILINE)
+    exported = re.findall(r"^# TYPE (\w+)", check_metrics(second.url), re.MULTILINE)
     assert documented == exported, f"the reference lists other metrics, or another order: {set(documented) ^ set(exported)}"
     for command in ("status", "members", "events", "ring", "maps", "voters", "players", "bridge status", "bridge frames",
                     "bridge queue", "bridge logs", "bridge calls", "drill history", "firewall status", "firewall list",
@@ -85,13 +84,13 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
         expected = json.loads(run(ctl, *command.split(), "--json", "-q", "--dir", demo.node).stdout)
         assert get_json(f"{demo.url}api/v1/{command.replace(' ', '/')}")["schema"] == expected["schema"], command
 
-    browser.open(demo.url)
+    browser.open(demo.link)
     browser.expect("#tiles", "4 of 4")
     browser.expect("#forecast", "Too little history")
     browser.expect("#host-detail", "Mesh traffic")
     wait_for("all shards are served", lambda: "down" not in browser.text("#shards"))
     wait_for("the second dashboard sees that too", lambda: not re.search(
-        r"^mesh_shard_served\S+ 0", request(second.url + "metrics", **token).read().decode(), re.MULTILINE))
+        r"^mesh_shard_served\S+ 0", request(second.url + "metrics").read().decode(), re.MULTILINE))
     stream = stack.enter_context(request(demo.url + "api/v1/stream"))
     demo.kill_victim()
     browser.expect("#warnings", f"{demo.victim} does not answer")
@@ -114,9 +113,10 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     name = wait_for("a door with players", lambda: next((
         door["host"]["name"] for door in get_json(demo.url + "api/v1/status")["play"]["doors"]
         if door["players"] and door["host"]["name"] != demo.victim), None))
-    (folder / "door").mkdir()
+    (folder / "door/data").mkdir(parents=True, mode=0o700)
+    write_private(folder / "door/data/token", (folder / "data/token").read_text())
     door = stack.enter_context(Dashboard(programs, folder / "door", "--dir", Path(demo.node).with_name(name)))
-    browser.open(door.url)
+    browser.open(door.link)
     browser.expect("#connections", "Median round trip")
     check_prometheus(stack.enter_context(start_prometheus(folder, second, door)), demo.victim)
 
@@ -125,7 +125,7 @@ def test_markup_in_names_stays_text(folder, stack, browser):
     node = stack.enter_context(FakeNode(folder, hosts=5, suffix=MARKUP))
     write_history(folder / "data/load-history", hosts=5, weeks=4)
     dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path, "--public", "127.0.0.1:0"))
-    browser.open(dashboard.url)
+    browser.open(dashboard.link)
     browser.expect("#forecast", "Limit reached")
     node.dead.add(2)
     for panel in ("network", "warnings", "hosts", "host-detail", "shards", "failovers", "firewall", "events", "connections", "ring",
@@ -153,7 +153,7 @@ def test_markup_in_names_stays_text(folder, stack, browser):
 def test_crashes_and_console(folder, stack, browser):
     node = stack.enter_context(FakeNode(folder, hosts=3, suffix=MARKUP))
     dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path))
-    browser.open(dashboard.url)
+    browser.open(dashboard.link)
     for words in "mesh-ctl crashes lift 2", "SIGFPE", "hang", "unproven", f"Player{MARKUP} (character 150007) in Bug::OnBoom":
         browser.expect("#crashes", words)
     browser.click("[data-crash='1']")
@@ -177,7 +177,7 @@ def test_many_hosts_are_paged_and_filtered(folder, stack, browser):
     node = stack.enter_context(FakeNode(folder, hosts=500))
     node.dead.add(321)
     dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path))
-    browser.open(dashboard.url)
+    browser.open(dashboard.link)
     browser.expect("#hosts tbody tr:first-child", "host321")
     browser.click("#hosts .pager button:last-child")
     browser.expect("#hosts", "21–40 of 500")
@@ -192,7 +192,7 @@ def test_many_hosts_are_paged_and_filtered(folder, stack, browser):
 def test_old_figures_never_pass_for_live_ones(folder, stack, browser):
     node = stack.enter_context(FakeNode(folder, hosts=3))
     dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path))
-    browser.open(dashboard.url)
+    browser.open(dashboard.link)
     browser.expect("#verdict", "3 of 3")
     assert request(dashboard.url + "healthz").status == 200
     node.is_frozen = True
@@ -213,11 +213,11 @@ def test_old_figures_never_pass_for_live_ones(folder, stack, browser):
 
 def test_token(folder, stack, browser):
     node = stack.enter_context(FakeNode(folder, hosts=3))
-    dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path, "--token"))
+    dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path))
     token = (folder / "data/token").read_text().strip()
     assert token not in dashboard.output and (folder / "data/token").stat().st_mode & 0o77 == 0
     for path in "metrics", "healthz", "api/v1/status", "api/v1/stream", "page/stream", "page/load":
-        assert request(dashboard.url + path, Authorization="Bearer wrong").status == 401, path
+        assert [request(dashboard.url + path, Authorization=header).status for header in ("", "Bearer wrong")] == [401, 401], path
     get_json(dashboard.url + "api/v1/status", Authorization=f"Bearer {token}", Host="mesh.example")
     browser.open(dashboard.url)
     for state, attempt in ("A token is required", "wrong"), ("The token is wrong", token):
@@ -235,7 +235,6 @@ def test_refusals_and_limits(folder, stack, browser):
     node = stack.enter_context(FakeNode(folder, hosts=3))
     dashboard = stack.enter_context(Dashboard(programs, folder, "--socket", node.path))
     url = dashboard.url
-    assert request(url, Host="rebound.example").status == 403
     assert request(url + "api/v1/status", "POST").status == 405
     assert request(url + "api/v1/leave").status == 404
     assert request(url + "api/v1/players?after=x").status == 400

@@ -34,7 +34,7 @@ extension EventLoopTests {
         let (pair, other) = (try Pair(bench), try Pair(bench))
         #expect(pair.far.write("hello".bytes) == .sent)
         bench.run { pair.log.text == "hello".bytes }
-        let measured = bench.loop.qualityOfStreams(acceptedOn: try #require(pair.listener.local).port)
+        let measured = bench.loop.qualityOfStreams(acceptedOn: [try #require(pair.listener.local).port])
         #expect(measured.map { $0.segmentsSent - $0.segmentsResent } == [1])
         #expect(measured.allSatisfy { $0.roundTripMicroseconds > 0 })
         pair.close()

@@ -159,6 +159,7 @@ struct ReleaseTests {
     ("geffen,1,1,4\tscript\tA\t1,{\nONINIT: areamonster \"payon\"; }", false),
     ("-\tscript\tA\t-1,{\nOnInit: mes \"\\\" setcell\"; /* setwall */ } // mapflag\n-\tduplicate(A)\tB\t-1", true),
     ("-\tscript\tA\t-1,{\nOnInit: setcell \"payon\"; }", false), ("-\tscript\tA\t-1,{ setcell \"payon\"; }", true),
+    ("-\tscript\tA\t-1,{\nOnInit: $@count++; }", false), ("-\tscript\tA\t-1,{\nOnInit: .name$ = \"a\"; }", true),
     ("-\tscript\tA\t-1,{\nOnInit: pvpon \"payon\"; }", false),
     ("-\tscript\tA\t-1,{\nOnAgitInit2: end; }", false), ("-\tscript\tA\t-1,{ mes \"{\"; }\npayon\tmapflag\tpvp", false),
   ])

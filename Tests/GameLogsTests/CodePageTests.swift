@@ -37,19 +37,18 @@ extension ForwardingTests {
     #expect(try shops.shown().count == 1 && bench.text("SELECT HEX(title) FROM home.stalls") == expected)
 
     let writer = MapregWriter { () throws(DatabaseFailure) in (try LogBench.connect("home"), "mapreg", codePage) }
-    func store(_ value: [UInt8], onlyUpdates: Bool) throws -> [String] {
+    func store(_ value: [UInt8]) throws -> [String] {
       let names: [[UInt8]] = [Array("$a'$".utf8), [0x24] + bytes.prefix(2) + [0x24]]
       let rows = names.compactMap { MapregChanges.Row(name: $0, index: 3, value: value) }
       #expect(
-        writer.store(try MapregChanges(MapregChanges(rows, onlyUpdates: onlyUpdates).bytes)) == VariableAnswer(.current)
+        writer.store(try MapregChanges(MapregChanges(rows).bytes)) == VariableAnswer(.current)
       )
       return try bench.text("SELECT HEX(value) FROM home.mapreg")
     }
-    #expect(try store(bytes, onlyUpdates: true) == [])
-    #expect(try store(bytes, onlyUpdates: false) == expected + expected)
-    #expect(try store([0x31], onlyUpdates: true) == ["31", "31"])
-    #expect(try store(bytes, onlyUpdates: true) == expected + expected)
-    #expect(try store([], onlyUpdates: false) == [])
+    #expect(try store(bytes) == expected + expected)
+    #expect(try store([0x31]) == ["31", "31"])
+    #expect(try store(bytes) == expected + expected)
+    #expect(try store([]) == [])
   }
 
   @Test("without a valid default_codepage, the server or else the client library decides")

@@ -151,7 +151,7 @@ extension ForwardingTests {
       "CREATE TABLE home.mapreg (\(columns))", "INSERT INTO home.mapreg VALUES ('$a', 0, '1', 'mine')")
     let writer = MapregWriter { () throws(DatabaseFailure) in (try LogBench.connect("home"), "mapreg", .utf8mb4) }
     let row = try #require(MapregChanges.Row(name: Array("$a".utf8), index: 0, value: Array("3".utf8)))
-    _ = writer.store(MapregChanges([row], onlyUpdates: false))
+    _ = writer.store(MapregChanges([row]))
     #expect(try sql.text("SELECT value, note FROM home.mapreg") == ["3|mine"])
   }
 }

@@ -14,6 +14,9 @@ final class ProgramTests {
   private var node: [Int32] = [-1, -1]
   private var process: Int32 = 0
   private var port: UInt16 = 0
+  private var scriptPort: UInt16 = 0
+  /// The extension's socket.
+  private var script: Int32 = -1
 
   init() throws {
     folder = try Lab.scratchFolder()
@@ -39,10 +42,13 @@ final class ProgramTests {
     close(node[1])
     var first = [UInt8](repeating: 0, count: 9)
     try #require(recv(node[0], &first, 9, Int32(MSG_WAITALL)) == 9)
-    if case .listening(let ports) = try ProxyReport(Array(first[4...])) { port = ports.mysql }
+    if case .listening(let ports) = try ProxyReport(Array(first[4...])) {
+      (port, scriptPort) = (ports.mysql, ports.scripts)
+    }
   }
 
   deinit {
+    close(script)
     shutdown(node[0], Int32(SHUT_RDWR))
     close(node[0])
     if process > 0 { waitpid(process, nil, 0) }
@@ -60,6 +66,107 @@ final class ProgramTests {
   private func failure(_ body: () throws -> Void) -> String {
     do { try body() } catch { return "\(error)" }
     return ""
+  }
+
+  private func killAndRestart() throws {
+    kill(process, SIGKILL)
+    waitpid(process, nil, 0)
+    for socket in [node[0], exchange(&script, with: -1)] { close(socket) }
+    try start()
+  }
+
+  /// As the extension, in one turn.
+  private func send(_ text: String, _ mark: RunMark) throws {
+    var frames: [[UInt8]] = [[2, 0, 0, 0, 0, 1, 0, 0, 0, 8] + mark.bytes + [0] + text.utf8]
+    if script < 0 {
+      script = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+      var address = sockaddr_in()
+      (address.sin_family, address.sin_port) = (sa_family_t(AF_INET), scriptPort.bigEndian)
+      address.sin_addr.s_addr = INADDR_LOOPBACK.bigEndian
+      let status: Int32 = withUnsafeBytes(of: address) {
+        Glibc.connect(script, $0.baseAddress?.assumingMemoryBound(to: sockaddr.self), socklen_t($0.count))
+      }
+      try #require(status == 0)
+      frames.insert([1] + "secret".utf8, at: 0)
+    }
+    let bytes: [UInt8] = frames.flatMap { SizedFrames.framed($0) }
+    try #require(write(script, bytes, bytes.count) == bytes.count)
+  }
+
+  /// Returns the only cell, or the kind of another answer.
+  private func ask(_ text: String, _ mark: RunMark) throws -> String {
+    try send(text, mark)
+    while true {
+      var size: UInt32 = 0
+      try #require(recv(script, &size, 4, Int32(MSG_WAITALL)) == 4)
+      var frame = [UInt8](repeating: 0, count: Int(size))
+      try #require(recv(script, &frame, Int(size), Int32(MSG_WAITALL)) == Int(size))
+      switch frame[0] {
+      case 1: return String(decoding: frame.dropFirst(17), as: UTF8.self)
+      case 2: return "error \(Int(frame[5]) | Int(frame[6]) << 8)"
+      case 3: return "failed: " + String(decoding: frame[6...], as: UTF8.self)
+      default: continue
+      }
+    }
+  }
+
+  private func ask(_ texts: [String], attempt: UInt64) throws -> [String] {
+    try texts.enumerated().map { try ask($1, .ticket(UInt64($0), attempt: attempt)) }
+  }
+
+  @Test("a new proxy gives a repeated turn the same answers, and runs no write again")
+  func storedReceipts() throws {
+    try database.rows(
+      """
+      CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, a INT) ENGINE MyISAM; CREATE TABLE u (a INT) ENGINE InnoDB;
+      DELIMITER //
+      CREATE PROCEDURE p() BEGIN INSERT INTO u VALUES (5); SELECT SUM(a) FROM u; END//
+      """, in: "ragnarok")
+    let turn: KeyValuePairs<String, String> = [
+      "SELECT COUNT(*) FROM t": "0", "INSERT INTO t (a) VALUES (1), (2); -- two": "",
+      "SELECT CONCAT(ROW_COUNT(), LAST_INSERT_ID())": "21", "INSERT INTO t VALUES (1, 1)": "error 1062",
+      "SELECT ROW_COUNT()": "-1", "DELETE FROM t WHERE id = 1 RETURNING a": "1", "CALL p()": "5",
+      "DELETE FROM absent": "error 1146", "DELETE FROM t; DELETE FROM u": "error 1064", "BEGIN": "",
+      "UPDATE u SET a = a + 1": "", "COMMIT": "", "BEGIN": "", "DELETE FROM u": "", "ROLLBACK": "",
+      "ALTER TABLE u ADD b INT": "", "USE mysql": "", "UPDATE ragnarok.t SET a = a * 2": "",
+      "LOCK TABLES ragnarok.t WRITE": "", "DELETE FROM ragnarok.t WHERE 0": "",
+      "SELECT 1 FROM ragnarok.u": "error 1100", "UNLOCK TABLES": "",
+    ]
+    try start()
+    #expect(try ask(turn.map(\.key), attempt: 1) == turn.map(\.value))
+    try killAndRestart()
+    #expect(try ask(turn.map(\.key), attempt: 2) == turn.map(\.value))
+    #expect(try database.rows("SELECT * FROM t; SELECT a FROM u", in: "ragnarok") == ["2\t4", "6"])
+  }
+
+  @Test("a write that outlives its proxy is awaited, and not run again")
+  func orphanedWrite() throws {
+    try start()
+    for (index, engine) in ["MyISAM", "InnoDB"].enumerated() {
+      try database.rows("CREATE OR REPLACE TABLE t (a INT) ENGINE \(engine)", in: "ragnarok")
+      let text: String = "INSERT INTO t SELECT SLEEP(2)"
+      try send(text, .ticket(UInt64(index), attempt: 1))
+      let sleepers: String = "SELECT 1 FROM information_schema.processlist WHERE state = 'User sleep'"
+      try #require(LabClock.wait(upTo: 30) { (try? self.database.rows(sleepers)) == ["1"] })
+      try killAndRestart()
+      // The table's key stops even an attempt that claims to be the first.
+      #expect(try ask(text, .ticket(UInt64(index), attempt: UInt64(index + 1))) == "")
+      #expect(try database.rows("SELECT COUNT(*) FROM t", in: "ragnarok") == ["1"], "\(engine)")
+    }
+  }
+
+  @Test("an account that may not keep receipts still writes, and the node is told")
+  func narrowAccount() throws {
+    try database.rows(
+      "CREATE TABLE t (a INT); CREATE USER narrow IDENTIFIED BY 'secret'; GRANT INSERT ON t TO narrow", in: "ragnarok")
+    try LabFiles.write(
+      "map_server_port: \(database.port)\nmap_server_id: narrow\nmap_server_pw: secret\n", to: folder + "/inter.conf")
+    try start()
+    #expect(try ask(["INSERT INTO t VALUES (1)"], attempt: 2) == [""])
+    #expect(try database.rows("SELECT a FROM t", in: "ragnarok") == ["1"])
+    var bytes = [UInt8](repeating: 0, count: 65_536)
+    let count: Int = recv(node[0], &bytes, bytes.count, 0)
+    #expect(String(decoding: bytes[..<count], as: UTF8.self).contains("p2p_receipts is unusable"))
   }
 
   @Test("results, errors, values and settings pass, also after a restart of the database")
@@ -96,7 +203,15 @@ final class ProgramTests {
     }
     let client = try connect()
     defer { client.close() }
-    let problem = failure { try client.execute("KILL CONNECTION_ID()") }
+    #expect(failure { try client.execute("KILL CONNECTION_ID()") }.contains("athena-mesh: Connection was killed"))
+    // The server closes the socket of a connection that another one kills.
+    let id: String = try #require(try client.rows("SELECT CONNECTION_ID()").first?.first ?? nil)
+    _ = try database.rows(
+      """
+      SET GLOBAL event_scheduler = ON;
+      CREATE EVENT ender ON SCHEDULE AT NOW() + INTERVAL 2 SECOND DO KILL \(id)
+      """, in: "ragnarok")
+    let problem = failure { try client.execute("DO SLEEP(60)") }
     #expect(problem.contains("athena-mesh"))
     #expect(problem.contains("the connection to home was lost") == hasFailover, "\(problem)")
   }

@@ -61,11 +61,13 @@ struct ReceiptTests {
   @Test("the successor gets the same answers, and the same id")
   func sameAnswers() {
     let first = Server(rig, host: 1)
-    first.run(read, "UPDATE counter 1", write, "SELECT ROW_COUNT()", read)
+    first.run(read, "UPDATE counter 1", write, "DELETE two rows", "SELECT ROW_COUNT()", read)
     rig.counter = 9
     let second = first.crash(to: 2)
-    #expect(
-      [read, "UPDATE counter 1", write, "SELECT ROW_COUNT()", read].map(second.ask) == ["0", "1", "1", "1", "9"])
+    #expect([read, "UPDATE counter 1", write, "DELETE two rows"].map(second.ask) == ["0", "1", "1", ""])
+    second.ask("SELECT row_count ( ) + ROW_COUNT(), 'ROW_COUNT()', row_count")
+    #expect(rig.executed.last?.text == "SELECT (2) + (2), 'ROW_COUNT()', row_count")
+    #expect(second.ask(read) == "9")
     #expect(rig.counter == 9)
     #expect(rig.count("DO LAST_INSERT_ID(7)") == 1)
   }

@@ -20,10 +20,15 @@ final class Rig {
   var locked: String?
   /// What home's node builds from each text of the volunteer that it accepts.
   var approved = ["SELECT n FROM counter": "SELECT rebuilt FROM counter"]
+  var isApprovalLate = false
   var isDatabaseDown = false
   var loss = 0.0
   var counter = 0
   var sessions = 0
+  /// The database's table of receipts.
+  var receipts: [Ticket.Key: SQLOutcome] = [:]
+  /// What the next statement that contains it ends with, after it has run without a receipt.
+  var ending: (text: String, outcome: SQLOutcome)?
   private var events = DeadlineQueue<() -> Void>()
 
   /// Host 3 is a volunteer.
@@ -71,7 +76,7 @@ final class RigSocket: SQLSocket {
   func hangUp() { isClosed = true }
 }
 
-/// Answers every statement with the counter, which `UPDATE counter N` sets.
+/// Answers with the counter, which `UPDATE counter N` sets. Only `DELETE two rows` has no result.
 private final class RigSession: SQLSession {
   private unowned let rig: Rig
   private let host: Int
@@ -94,6 +99,9 @@ private final class RigSession: SQLSession {
     if let locked = rig.locked, text.contains(locked) { return rig.after(100, work) }
     let (job, done) = jobs.removeFirst()
     if rig.isDatabaseDown, host == 0 || rig.hasFailover { return done(.unreachable("db.internal refuses")) }
+    if let ticket = job.ticket, ticket.isRepeated || ticket.isWrite, let known = receipt(for: ticket) {
+      return done(known)
+    }
     let settings = job.settings.statements.map { String(decoding: $0, as: UTF8.self) }
     rig.executed.append(Rig.Executed(host: host, session: number, text: text, settings: settings))
     if text.hasPrefix("UPDATE counter "), let value = Int(text.dropFirst(15)) { rig.counter = value }
@@ -101,9 +109,28 @@ private final class RigSession: SQLSession {
     var result = SQLResult()
     result.isInTransaction = isInTransaction
     if text.hasPrefix("INSERT") { (result.affectedRows, result.insertID) = (1, 7) }
-    result.columns = [[110]]
-    Array("\(rig.counter)".utf8).withUnsafeBytes { result.append($0) }
+    if text == "DELETE two rows" {
+      result.affectedRows = 2
+    } else {
+      result.columns = [[110]]
+      Array("\(rig.counter)".utf8).withUnsafeBytes { result.append($0) }
+    }
+    if let ending = rig.ending, text.contains(ending.text) {
+      rig.ending = nil
+      return done(ending.outcome)
+    }
+    if let ticket = job.ticket, ticket.isWrite {
+      rig.receipts.merge(ticket.earlier) { old, _ in old }
+      rig.receipts[ticket.key] = .done(result)
+    }
     done(.done(result))
+  }
+
+  private func receipt(for ticket: Ticket) -> SQLOutcome? {
+    rig.receipts.first { key, _ in
+      key == ticket.key
+        || ticket.trustsBothClasses && (key.source, key.statement) == (ticket.key.source, ticket.key.statement)
+    }?.value
   }
 
   func close() {}
@@ -112,7 +139,7 @@ private final class RigSession: SQLSession {
 /// A proxy with one map-server, which has a MySQL connection and the extension.
 final class RigHost: SQLMachine {
   final class Call {
-    /// The value, or a text that starts with `failed` or `unknown`.
+    /// The value, or a text that starts with `error`, `refused`, `failed` (has not run) or `unknown` (may have run).
     var answer: String?
     var wasSlow = false
     fileprivate var then: (String) -> Void = { _ in }
@@ -152,11 +179,23 @@ final class RigHost: SQLMachine {
     proxy.obey(.user(user))
     let (mysql, scripts) = (RigSocket(), RigSocket())
     mysql.heard = { [unowned self] in mysqlReplies.append($0) }
-    scripts.heard = { [unowned self] frame in rig.after(0) { self.hear(frame) } }
+    scripts.heard = { [unowned self, generation = proxies.count] frame in
+      rig.after(0) { if generation == self.proxies.count { self.hear(frame) } }
+    }
     handlers = [proxy.acceptMySQL(mysql), proxy.acceptExtension(scripts)]
     // rAthena connects again only when it needs to.
     if proxies.count == 1 { send([UInt8](repeating: 0, count: 32) + "map-secret".utf8, to: 0) }
     send([1] + "secret".utf8, to: 1)
+  }
+
+  /// The old proxy's statements still reach the database.
+  func restartProxy() {
+    let open: [Call] = calls.filter { $0.answer == nil }
+    start()
+    for call in open {
+      call.answer = "unknown: the proxy has ended"
+      call.then("unknown: the proxy has ended")
+    }
   }
 
   func settle() {
@@ -211,10 +250,13 @@ final class RigHost: SQLMachine {
   private func hear(_ frame: [UInt8]) {
     let call = calls[Int(frame[5]) | Int(frame[6]) << 8]
     guard frame[4] != 4 else { return call.wasSlow = true }
-    let answer =
-      frame[4] == 1
-      ? String(decoding: frame[21...], as: UTF8.self)
-      : (frame[9] == 1 ? "unknown: " : "failed: ") + String(decoding: frame[10...], as: UTF8.self)
+    let answer: String =
+      switch frame[4] {
+      case 1: String(decoding: frame.dropFirst(21), as: UTF8.self)
+      case 2: "error \(Int(frame[9]) | Int(frame[10]) << 8)"
+      default:
+        ["refused: ", "", "failed: ", "unknown: "][Int(frame[9])] + String(decoding: frame[10...], as: UTF8.self)
+      }
     precondition(call.answer == nil)
     call.answer = answer
     call.then(answer)
@@ -236,7 +278,7 @@ final class RigHost: SQLMachine {
     case .check(let id, _, _, _, let text):
       let verdict: Result<SQLStatement, SQLRefusal> =
         rig.approved[String(decoding: text, as: UTF8.self)].map { .success(SQLStatement($0.utf8)) }
-        ?? .failure(SQLRefusal("not approved"))
+        ?? .failure(SQLRefusal("not approved", isPassing: rig.isApprovalLate))
       rig.after(0) { self.proxy?.obey(.verdict(id: id, verdict)) }
     case .settings(_, let settings): user.settings = settings
     case .drained(let isComplete): drains.append(isComplete)

@@ -116,18 +116,41 @@ struct TurnTests {
     #expect(rig.counter == 0)
   }
 
-  @Test("a silent host loses its turn, and its late write is refused")
+  @Test("a silent host loses its turn to a game loop, and its late write does not run")
   func expiry() {
     far.query(read, turn: 1)
     rig.run(50)
     far.isCut = true
-    let (late, next) = (far.query("UPDATE counter 5", turn: 1), home.query(read, turn: 1, isLast: true))
+    let (late, next) = (far.query("UPDATE counter 5", turn: 1), home.query(read, turn: 1, blocks: true, isLast: true))
     rig.run(3_100)
     #expect(next.answer == "0")
     far.isCut = false
     rig.run(3_000)
     #expect(late.answer?.hasPrefix("failed: the script has lost its turn") == true)
     #expect(rig.counter == 0)
+  }
+
+  @Test("a script that can wait leaves the turn to a slow script or a stalled host", arguments: [false, true])
+  func slowTurn(isStalled: Bool) {
+    far.query(read, turn: 1)
+    rig.run(50)
+    far.isCut = isStalled
+    let next = home.query(read, turn: 1, isLast: true)
+    rig.run(isStalled ? 7_000 : 50_000)
+    far.isCut = false
+    let write = far.query("UPDATE counter 5", turn: 1, isLast: true)
+    rig.run(3_000)
+    #expect([write.answer, next.answer] == ["5", "5"])
+  }
+
+  @Test("a dead host's turn ends with its stream")
+  func deadHost() {
+    far.query(read, turn: 1)
+    rig.run(50)
+    far.isCut = true
+    let next = home.query(read, turn: 1, isLast: true)
+    rig.run(10_100)
+    #expect(next.answer == "0")
   }
 
   @Test("a crashed map-server's turn ends at once, and its waiting statements do not run")
@@ -153,9 +176,9 @@ struct TurnTests {
     #expect(younger.answer?.hasPrefix("failed") == true)
   }
 
-  @Test("a write whose answer is lost with home's restart is reported and not repeated")
-  func restart() {
-    let call = far.query("DELETE FROM votes WHERE secret = 1", turn: 1)
+  @Test("a write whose answer is lost with home's restart is not repeated", arguments: [false, true])
+  func restart(blocks: Bool) {
+    let call = far.query("DELETE FROM votes WHERE secret = 1", turn: 1, blocks: blocks)
     home.isCut = true
     rig.run(100)
     home.isCut = false
@@ -163,8 +186,8 @@ struct TurnTests {
     rig.run(3_000)
     #expect(call.answer?.hasPrefix("unknown") == true)
     #expect(rig.count("DELETE FROM votes WHERE secret = 1") == 1)
-    #expect(
-      far.problems == ["DELETE on votes by the script Npc may or may not have run: the connection to home was lost"])
+    let problem = "DELETE on votes by the script Npc may or may not have run: the connection to home was lost"
+    #expect(far.problems == (blocks ? [problem] : []))
   }
 
   @Test("scripts keep the map-server's code page after a restart of the proxy")
@@ -195,7 +218,7 @@ struct TurnTests {
     rig.run(100)
     #expect(blocked.answer == "failed: db.internal refuses")
     #expect(hidden.answer == "failed: the operator's database is not available")
-    rig.run(10_000)
+    rig.run(90_000)
     rig.isDatabaseDown = false
     rig.run(1_000)
     #expect(waiting.answer == "5")
@@ -261,7 +284,7 @@ struct TurnTests {
     let atHome = rig.executed.filter { $0.host == 0 }
     #expect(atHome.map(\.text) == ["SELECT rebuilt FROM counter", "SELECT LAST_INSERT_ID()"])
     #expect(atHome.allSatisfy { $0.settings == ["SET NAMES gbk"] })
-    #expect(refused.answer == "failed: not approved")
+    #expect(refused.answer == "refused: not approved")
   }
 
   @Test(
@@ -275,7 +298,7 @@ struct TurnTests {
     rig.run(5)
     #expect(logout.answer == "0")
     rig.run(100)
-    #expect(calls.allSatisfy { $0.answer == (text == TurnTests.partyLookUp ? "0" : "failed: not approved") })
+    #expect(calls.allSatisfy { $0.answer == (text == TurnTests.partyLookUp ? "0" : "refused: not approved") })
   }
 
   @Test("rAthena's look-up of a party neither ends a volunteer's turn nor keeps it from beginning")

@@ -182,6 +182,17 @@ import Wire
     #expect(owners(view) == Set(view.hosts.map(\.id)))
   }
 
+  @Test func theMinimumsOfCoresAndMemoryApplyToVolunteers() {
+    var sample = PlacementSample(seed: 4)
+    var view = sample.view(hosts: 3, shards: 40)
+    view.rules.requirements = PlacementRules.Requirements(cores: 4, memoryBytes: 8_000_000_000)
+    for (index, (trustClass, megabytes)) in [(0, 2_000), (1, 2_000), (0, 500)].enumerated() {
+      view.hosts[index].trustClass = UInt8(trustClass)
+      (view.hosts[index].resources.cores, view.hosts[index].resources.memoryBytes) = (1, UInt64(megabytes) * 1_000_000)
+    }
+    #expect(Set(view.placed().shards.map(\.owner)) == [view.hosts[0].id])
+  }
+
   @Test func whoSendsTooSlowlyOwnsNothing() {
     var sample = PlacementSample(seed: 4)
     var view = sample.view(hosts: 3, shards: 40)

@@ -1,21 +1,81 @@
 import Control
 import MeshNode
+import SharedBook
 import Testing
 
 @Suite struct BackupBookTests {
-  private func hour(_ count: UInt64) -> Timestamp { Timestamp(seconds: 1_800_000_000 + 3_600 * count) }
+  private var shared = Book()
+  private var book: BackupBook { BackupBook(shared) }
+  private let other = HostName(id: "2", name: "host2")
 
-  @Test func onlyAScheduleWarnsAndOnlyACompleteBackupEndsTheWarning() {
-    var book = BackupBook()
-    book.note(BackupResult(at: hour(0), path: nil, problem: "an earlier mistake"))
-    #expect(book.problem(at: hour(100)) == nil)
-    book.set(BackupSchedule(minute: 0, folder: "/b", keep: 7, logs: true, options: nil), at: hour(1))
-    #expect(book.problem(at: hour(26)) == nil && book.problem(at: hour(28))?.hasPrefix("has not run") == true)
-    book.note(BackupResult(at: hour(30), path: nil, problem: "the disk is full"))
-    #expect(book.problem(at: hour(30)) == "has failed: the disk is full")
-    book.note(BackupResult(at: hour(31), path: "/b/1", problem: "lacks a shard"))
-    #expect(book.problem(at: hour(31)) == "lacks a shard")
-    book.note(BackupResult(at: hour(32), path: "/b/2", problem: nil))
-    #expect(book.problem(at: hour(57)) == nil && book.problem(at: hour(59)) != nil)
+  private func hour(_ count: Double) -> Timestamp { Timestamp(seconds: 1_800_000_000 + UInt64(3_600 * count)) }
+  private func problem(at count: Double) -> String? { book.problem(at: hour(count), canBeCopied: false) }
+
+  private mutating func schedule(_ schedule: BackupSchedule?, at count: Double) {
+    shared.set(BookKey.backupSchedule, to: BackupBook.value(of: schedule, at: hour(count)), at: 1)
+  }
+
+  private mutating func note(_ count: Double, _ path: String?, _ problem: String? = nil, isDaily: Bool = true) {
+    let result = BackupResult(at: hour(count), path: path, problem: problem)
+    shared.set(BookKey.backupResults, to: book.value(noting: result, isDaily: isDaily), at: 1)
+  }
+
+  @Test mutating func onlyTheDailyBackupWarnsAndOnlyACompleteOneEndsTheWarning() {
+    note(0, nil, "an earlier mistake")
+    #expect(problem(at: 100) == nil)
+    schedule(.standard, at: 1)
+    note(2, nil, "a mistyped folder", isDaily: false)
+    #expect(problem(at: 26) == nil && problem(at: 28)?.hasPrefix("has not run") == true)
+    #expect(book.problem(at: hour(28), canBeCopied: false, hasJustStarted: true) == nil)
+    note(30, nil, "the disk is full")
+    #expect(problem(at: 30) == "has failed: the disk is full")
+    note(31, "/b/1", "lacks a shard")
+    #expect(problem(at: 31) == "lacks a shard")
+    note(32, "/b/2")
+    #expect(problem(at: 57) == nil && problem(at: 59) != nil)
+    schedule(nil, at: 60)
+    #expect(problem(at: 900) == nil && !book.isDue(since: hour(72), at: hour(72)))
+  }
+
+  @Test mutating func aMissedBackupIsMadeUpForAndAFailedOneIsRepeated() {
+    schedule(.standard, at: 23.5)
+    #expect(!book.isDue(since: hour(24), at: hour(24)), "the game has just been set up")
+    #expect(book.isDue(since: hour(48), at: hour(48)) && book.isDue(since: hour(48), at: hour(60)))
+    note(48, nil, "the disk is full")
+    #expect(!book.isDue(since: hour(48), at: hour(48.9)) && book.isDue(since: hour(48), at: hour(49.1)))
+    note(49.2, "/b/1")
+    #expect(!book.isDue(since: hour(48), at: hour(71)) && book.isDue(since: hour(72), at: hour(72)))
+    note(9_600, "/b/2")
+    #expect(book.isDue(since: hour(96), at: hour(96)), "the clock was wrong")
+  }
+
+  @Test mutating func aBackupWithoutACopyWarnsIfThereIsAHostForOne() {
+    schedule(.standard, at: 0)
+    note(1, "/b/1")
+    func copy(of count: Double, _ path: String?) -> [UInt8] {
+      var result = BackupResult(at: hour(count), path: path, problem: path == nil ? "no room" : nil)
+      result.host = other
+      return JSONLine.encode(result)
+    }
+    shared.set(BookKey.backupCopies + "2", to: copy(of: 0, "/c/0"), at: 1)
+    #expect(problem(at: 5) == nil && book.problem(at: hour(2), canBeCopied: true) == nil)
+    #expect(book.problem(at: hour(5), canBeCopied: true) == "has no copy on another host")
+    shared.set(BookKey.backupCopies + "2", to: copy(of: 1, nil), at: 1)
+    #expect(
+      book.problem(at: hour(5), canBeCopied: true) == "has no copy on another host: no room"
+        && book.hasFailed(at: other))
+    shared.set(BookKey.backupCopies + "2", to: copy(of: 1, "/c/1"), at: 1)
+    #expect(book.problem(at: hour(5), canBeCopied: true) == nil && book.hasCopy(at: other))
+  }
+
+  @Test func theFileOfAnEarlierReleaseIsTakenOver() throws {
+    let file = """
+      {"schedule":{"minute":60,"folder":"/b","keep":3,"logs":false},"scheduled_at":"2026-01-01T00:00:00.000Z",
+       "last_attempt":{"at":"2026-02-01T01:00:00.000Z","path":"/b/1"},"last_backup":{"at":"2026-02-01T01:00:00.000Z","path":"/b/1"}}
+      """
+    let book = BackupBook(Book(try #require(BackupBook.entries(ofStored: Array(file.utf8), at: hour(0)))))
+    #expect(book.schedule == BackupSchedule(minute: 60, folder: "/b", keep: 3, logs: false, options: nil))
+    #expect(book.results.lastBackup?.path == "/b/1" && book.problem(at: hour(1), canBeCopied: true) == nil)
+    #expect(BackupBook.entries(ofStored: Array("{}".utf8), at: hour(0)) == [])
   }
 }

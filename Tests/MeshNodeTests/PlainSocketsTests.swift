@@ -43,6 +43,7 @@ extension ShellTests {
 
       // The node's side.
       func guest(_ connection: PlainConnectionID, saying login: UnsafeRawBufferPointer) -> RathenaGuest? { .player }
+      func holdsBack(_ login: UnsafeRawBufferPointer) -> Bool { false }
       func accepted(_ connection: PlainConnectionID, _ guest: RathenaGuest) { received[connection] = 0 }
       func opened(_ connection: PlainConnectionID) {}
       func received(_ connection: PlainConnectionID, _ bytes: UnsafeRawBufferPointer) {

@@ -28,4 +28,11 @@ import Testing
       #expect(StandbyRoom.allowsTemplate(loading: loading, memoryRatio: ratio, limit: 1 << 30) == fits)
     }
   }
+
+  @Test func aSuccessorNeedsLessRoomThanAStandby() {
+    func fits(_ ratio: Double?, _ template: StandbyRoom.TemplateState) -> Bool {
+      StandbyRoom.allowsSuccessor(loading: 0, memoryRatio: ratio, limit: 1 << 30, template: template)
+    }
+    #expect(fits(0.75, .ready) && !fits(0.85, .ready) && !fits(0.75, .missing) && !fits(nil, .ready))
+  }
 }

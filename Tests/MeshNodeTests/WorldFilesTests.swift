@@ -166,7 +166,7 @@ final class WorldFilesTests {
     #expect(less.versions[0].state == .incomplete && less.versions[0].mapsHere == 2)
     let refusals: [WorldRefusal] = [
       .malformed, .signature, .otherNetwork(NetworkID(rawValue: 1)), .older(version: 1, than: 2), .conflict(version: 1),
-      .known, .unasked, .unknownVersion(3), .notYet(until: 1), .expired(at: 1), .incomplete(missing: 1),
+      .known, .unasked, .unknownVersion(3), .notYet(until: 1), .incomplete(missing: 1),
       .tree(.missing("npc/a.txt")), .charStatus(here: 1, world: 2),
     ]
     for refusal in refusals {

@@ -125,6 +125,7 @@ import Wire
   private static let bugs: [Bug] = [
     Bug(testDescription: "a closed client is not reported", planted: .goneClientNotTold, endsInLimbo: true),
     Bug(testDescription: "lost players stay online", planted: .lostStayOnline, endsInLimbo: true),
+    Bug(testDescription: "a lost session gets no logout", planted: .logoutNotRun, endsInLimbo: true),
     Bug(testDescription: "a re-entry is not hidden", planted: .entryNotHidden),
     Bug(testDescription: "a crossing is not hidden", planted: .crossingNotHidden),
   ]

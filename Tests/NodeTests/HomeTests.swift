@@ -88,16 +88,14 @@ extension NodeTests {
       }
     }
 
-    @Test("status warns of a world that ends, a host that cannot activate it and a tree that has changed")
+    @Test("status warns of a host that cannot activate the world, and of a tree that has changed")
     func worldWarnings() async throws {
       try await onOwnThread {
         let (lab, play) = try start(voters: 1)
         defer { lab.stop() }
         let home = lab.members[0]
         let before = try #require(lab.status(of: home))
-        #expect(!before.has(.worldEnding) && !before.has(.worldMissing) && !before.has(.treeDrifted))
-        try lab.signAndPublish(lab.worldFile, days: 10)
-        for member in lab.members { try expectStatus(of: member, in: lab) { $0.has(.worldEnding) } }
+        #expect(!before.has(.worldMissing) && !before.has(.treeDrifted))
 
         try "changed\n".write(toFile: play.root + "/db/added.yml", atomically: false, encoding: .utf8)
         let newcomer = try lab.admit()

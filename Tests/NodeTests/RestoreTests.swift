@@ -12,6 +12,8 @@ extension NodeTests.SetupTests {
       try scene.succeed(1, "join", token, "--name", "prt", "--no-maps")
       try scene.expect(.backupFailed, 1, "backup", scene.folder + "/elsewhere")
       try scene.write("// not deployed\nbase_exp_rate: 9\n", to: scene.tree(0) + "/conf/battle_athena.conf")
+      try scene.succeed(1, "config", "set", "firewall.hourly_zeny", "123")
+      try scene.succeed(1, "pin", "prontera", "home", "--yes")
       let backup = try makeBackup(scene)
 
       let (tree, admin) = (scene.folder + "/restored game", try scene.administratorFile())
@@ -36,6 +38,9 @@ extension NodeTests.SetupTests {
       #expect(try scene.database.rows("SELECT userid FROM login", in: "ragnarok") == ["s1", "later"])
       #expect(scene.text(tree + "/conf/battle_athena.conf") == "feature.roulette: off\n")
       #expect(try scene.succeed(2, "config", "show", "--changed").output.contains("hold_limit: 77"))
+      #expect(try scene.succeed(2, "config", "show", "--changed").output.contains("hourly_zeny: 123"))
+      let placed: PlacementReply? = scene.ask(2, .shards(.explain(map: "prontera")))
+      #expect(placed?.shard.pinned?.id == (scene.ask(2, .status) as StatusReply?)?.own.id && placed != nil)
       #expect((scene.ask(2, .world(.show)) as WorldReply?)?.active ?? 0 > 10)
       #expect(try restore(into: tree).errors.contains("belongs to a network"))
 
@@ -47,10 +52,11 @@ extension NodeTests.SetupTests {
     }
   }
 
-  /// Returns its folder.
+  /// Returns the folder of the second host's copy.
   private func makeBackup(_ scene: SetupScene) throws -> String {
     func warnings() -> [String] { (scene.ask(0, .status) as StatusReply?)?.warnings.map(\.code) ?? [] }
-    #expect(warnings().contains(ErrorCode.operatorKeyUnsaved.rawValue))
+    func status(_ host: Int) -> BackupStatusReply? { scene.ask(host, .service(BackupStatusRequest())) }
+    #expect(LabClock.wait(upTo: 30) { status(1)?.schedule?.minute == 270 }, "a daily backup needs no command")
     #expect(try scene.run(scene.command(0, ["backup", "list"])).errors.contains("neither a command nor a folder"))
     func schedule(inSeconds delay: Int) throws {
       var (moment, local) = (time(nil) + delay, tm())
@@ -60,21 +66,26 @@ extension NodeTests.SetupTests {
     }
     try schedule(inSeconds: 7_200)
     try scene.expect(.cannotWrite, 0, "backup", scene.folder + "/passphrase")
+    #expect(!warnings().contains { $0.hasPrefix("M43") })
+    try FileManager.default.removeItem(atPath: scene.folder + "/my backups")
+    #expect(try scene.succeed(0, "backup", "--plain").token.hasPrefix(scene.node(0) + "/data/backups/"))
     #expect(warnings().contains(ErrorCode.dailyBackupFailed.rawValue))
     let first = try scene.succeed(0, "backup", scene.folder + "/my backups", "--plain").token
-    try scene.succeed(0, "backup", "key-saved")
-    #expect(!warnings().contains { $0.hasPrefix("M43") })
 
     // The minute begins in 15 to 75 s.
     try schedule(inSeconds: 75)
     var last: BackupResult?
     _ = LabClock.wait(upTo: 180, every: 0.5) {
-      last = (scene.ask(0, .service(BackupStatusRequest())) as BackupStatusReply?)?.lastAttempt
+      last = status(0)?.lastAttempt
       return last != nil && last?.path != first
     }
     let daily = try #require(last?.path, "\(last?.problem ?? "")")
     #expect(daily != first && !FileManager.default.fileExists(atPath: first))
-    try scene.succeed(2, "backup", "verify", daily)
-    return daily
+    #expect(!warnings().contains { $0.hasPrefix("M43") })
+    try #require(LabClock.wait(upTo: 60) { status(0)?.copies?.first?.at == last?.at })
+    let copy = try #require(status(0)?.copies?.first?.path, "\(status(0)?.text ?? "")")
+    try scene.succeed(2, "backup", "verify", copy)
+    #expect(copy.hasPrefix(scene.node(1)))
+    return copy
   }
 }

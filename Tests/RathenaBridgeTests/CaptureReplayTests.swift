@@ -124,12 +124,11 @@ struct CaptureReplayTests {
       frame.command == Command.changeServer ? frame[..<38] + Self.virtual + frame[44...] : frame
     }
     let players = [Made.player(0), PlayerKey(account: 2_000_001, character: 150_001)]
-    // When A is killed its two players are set offline; the real char-server took that from the closed link.
-    let ended = players.map(Made.offline)
-    let passed = replay.rig.upstream.filter { !Self.ofTheBridge.contains($0.command) && !ended.contains($0) }
+    let passed = replay.rig.upstream.filter { !Self.ofTheBridge.contains($0.command) }
     #expect(passed.count == 79)
     expectSame(passed, expected, "upstream")
-    #expect(replay.rig.upstream.filter { ended.contains($0) } == ended)
+    // When A is killed its two players lose their sessions. One of them logs in again.
+    #expect(replay.rig.ended.count == 1 && replay.rig.ended.allSatisfy(players.contains))
 
     let own = replay.rig.upstream.filter { Self.ofTheBridge.contains($0.command) }
     let union = Made.mapList(["prontera", "prt_in", "izlude", "geffen", "payon"])
@@ -139,7 +138,7 @@ struct CaptureReplayTests {
     // The sum whenever it changes.
     #expect(own.filter { $0.command == Command.userCount }.map { $0[2] } == [0, 1, 2, 3, 1, 0, 1, 0])
     #expect(own.map(\.command).filter { $0 == Command.allOffline || $0 == Command.keepalive } == [Command.keepalive])
-    #expect(replay.rig.multiplexer.presence.count == 0)
+    #expect(replay.rig.multiplexer.presence.count == 1)
     #expect(replay.rig.multiplexer.counters.limitsHit == 0)
     #expect(replay.rig.journal.isEmpty)
   }

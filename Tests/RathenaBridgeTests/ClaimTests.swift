@@ -22,12 +22,17 @@ private struct ClaimRig {
     verdicts(on: .claim(player, from: door), of: host)
   }
 
-  /// Another bridge takes over from the stored state, before it has a char-server.
-  mutating func handOver(to host: HostID) {
+  mutating func store() {
     var stored = Dictionary(uniqueKeysWithValues: rig.mesh.stored.map { ($0.key, $0.value) })
     for write in rig.effects.writes { stored[write.key] = write.value }
+    rig.mesh.stored = stored.sorted { $0.key.lexicographicallyPrecedes($1.key) }
+  }
+
+  /// Another bridge takes over from the stored state, before it has a char-server.
+  mutating func handOver(to host: HostID) {
+    store()
     var mesh = rig.mesh
-    (mesh.ownHost, mesh.stored) = (host, stored.sorted { $0.key.lexicographicallyPrecedes($1.key) })
+    mesh.ownHost = host
     rig = BridgeRig(serves: false) { $0 = mesh }
     rig.charServer(.closed)
     rig.handle(.serve(true))
@@ -64,6 +69,19 @@ private struct ClaimRig {
     if duringRestart { claims.handOver(to: claims.rig.mesh.ownHost) } else { claims.rig.handle(.hostChanged(added)) }
     claims.handOver(to: added)
     #expect(claims.claim(by: 4) == [.granted])
+  }
+
+  @Test func aHostThatIsABridgeAgainDoesNotKeepAnOlderLogin() {
+    var claims = ClaimRig()
+    let other = claims.rig.mesh.admit(6, .bridge, class: 0)
+    claims.rig.handle(.hostChanged(other))
+    claims.store()
+    claims.rig.mesh.admit(6, .door, class: 0)
+    func logins() -> Int { claims.rig.mesh.stored.count { $0.key.starts(with: "@login/".utf8) } }
+    #expect(logins() == 2)
+    claims.rig.enter(ClaimRig.player.key, group: 1)
+    claims.store()
+    #expect(logins() == 1)
   }
 
   @Test func aDoorThatWasCutOffDoesNotTakeItsPlayerBack() {

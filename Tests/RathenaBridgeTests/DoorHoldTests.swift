@@ -23,7 +23,7 @@ extension ReEntryTests {
   }
 
   @Test(
-    "his client goes while he has no map-server, at any moment: he is set offline, once, behind what was said of him")
+    "his client goes while he has no map-server, at any moment: his session ends")
   func clientGoes() {
     // Step 4: the char-server has let him go on, and the map-server that he was to go to has died meanwhile.
     for step in 0...4 {
@@ -43,20 +43,20 @@ extension ReEntryTests {
         rig.up(two, Rig.reign(2), Made.offline(player))
         rig.down(Made.authAccepted(player))
       }
-      #expect(rig.upstream == [Made.offline(player)], "step \(step)")
-      #expect(rig.row(player) == nil && rig.logins.last == .login(account: player.account, nil), "step \(step)")
+      #expect(rig.upstream == (step == 3 ? [Made.offline(player)] : []), "step \(step)")
+      #expect(rig.ended == [player], "step \(step)")
     }
   }
 
-  @Test("a host with doors dies: all its players whom no map-server has are set offline")
+  @Test("a host with doors dies: all its players whom no map-server has are logged out")
   func doorsGone() {
     var rig = stage()
     rig.handle(.gone(Rig.reign(1)))
     rig.forget()
     rig.handle(.doorsGone(HostID(rawValue: 901)))
-    #expect(rig.upstream.isEmpty)
+    #expect(rig.ended.isEmpty)
     rig.handle(.doorsGone(door.host))
-    #expect(rig.upstream == [Made.offline(player)] && rig.row(player) == nil)
+    #expect(rig.ended == [player])
   }
 
   @Test("who is left at a door that was out of reach plays on when it is back, and is a stranger some time later")
@@ -86,9 +86,7 @@ extension ReEntryTests {
     rig.forget()
     rig.down(Made.kick(player))
     #expect(verdicts(rig) == [.refused] && rig.events.isEmpty)
-    #expect(rig.upstream == [Made.offline(player)], "also if the door has vanished")
-    rig.handle(.door(door, .closed))
-    #expect(rig.upstream == [Made.offline(player)])
+    #expect(rig.ended == [player], "also if the door has vanished")
   }
 
   @Test("of two doors with the same client the later one counts; the earlier one ends nothing")
@@ -98,7 +96,7 @@ extension ReEntryTests {
     rig.handle(.gone(Rig.reign(1)))
     rig.forget()
     rig.handle(.door(door, .closed))
-    #expect(rig.upstream.isEmpty && rig.row(player)?.state == .atDoor)
+    #expect(rig.ended.isEmpty && rig.row(player)?.state == .atDoor)
     // Also when it was the earlier one that had asked for him.
     var asked = stage()
     asked.handle(.gone(Rig.reign(1)))
@@ -106,16 +104,16 @@ extension ReEntryTests {
     asked.handle(.door(Made.doorID(2), .holds(Made.doorPlayer(1))))
     asked.forget()
     asked.handle(.door(door, .closed))
-    #expect(asked.upstream.isEmpty && asked.row(player) != nil)
+    #expect(asked.ended.isEmpty && asked.row(player) != nil)
     rig.handle(.door(Made.doorID(2), .closed))
-    #expect(rig.upstream == [Made.offline(player)])
+    #expect(rig.ended == [player])
     // A stranger who only says that he is the player holds nobody.
     rig = stage()
     rig.handle(.door(door, .closed))
     rig.handle(.door(door, .holds(Made.doorPlayer(1, loginID1: 78))))
     rig.forget()
     rig.handle(.gone(Rig.reign(1)))
-    #expect(rig.upstream.first == Made.offline(player))
+    #expect(rig.ended == [player])
   }
 
   @Test("the next bridge knows logins and rows; doors have time to say whom they hold")
@@ -137,7 +135,7 @@ extension ReEntryTests {
     rig.handle(.active(true))
     rig.connect()
     succeed(&rig)
-    #expect(!rig.commandsUp.contains(Command.characterOffline))
+    #expect(rig.ended.isEmpty)
     rig.forget()
     rig.pass(Nanoseconds.seconds(5))
     rig.handle(.door(door, Self.reenter()))
@@ -145,7 +143,7 @@ extension ReEntryTests {
     rig.down(Made.changeAnswer(Self.announcement()))
     rig.pass(Nanoseconds.seconds(25))
     // Nobody has said a word of the other one.
-    #expect(rig.upstream.filter { $0.command == Command.characterOffline } == [Made.offline(Made.player(2))])
+    #expect(rig.ended == [Made.player(2)])
     #expect(verdicts(rig) == [Self.route(next)])
   }
 

@@ -163,7 +163,7 @@ struct FenceTests {
   }
 
   @Test(
-    "an owner dies: its players are set offline one by one, but for those that a door holds or that are on their way")
+    "an owner dies: its players are logged out, but for those that a door holds or that are on their way")
   func ownerDies() {
     var rig = Rig.stage(serving: 2)
     for number: UInt32 in 1...4 { rig.enter(Made.player(number), at: 1) }
@@ -174,19 +174,15 @@ struct FenceTests {
     rig.forget()
     let next = Made.reign(1, host: 9, epoch: 2)
     rig.handle(.owner(next.shard, next))
-    #expect(rig.upstream == [Made.offline(Made.player(1)), Made.offline(Made.player(4))])
-    #expect(rig.multiplexer.presence.sorted.map(\.player) == [2, 3, 5].map(Made.player))
-    rig.forget()
+    #expect(rig.ended == [1, 4].map(Made.player))
     // The char-server does not let 3 in: then nobody has him.
     rig.down(Made.authRefused(Made.player(3)))
-    #expect(rig.upstream == [Made.offline(Made.player(3))])
-    rig.forget()
+    #expect(rig.ended == [1, 3, 4].map(Made.player))
     rig.handle(.door(Made.doorID(2), .closed))
-    #expect(rig.upstream == [Made.offline(Made.player(2))])
-    #expect(rig.multiplexer.presence.count == 1)
+    #expect(rig.ended == [1, 2, 3, 4].map(Made.player))
   }
 
-  @Test("a map-server that is gone for good: players offline, and its maps stay announced")
+  @Test("a map-server that is gone for good: its sessions end, and its maps stay announced")
   func gone() {
     var rig = Rig.stage(serving: 2)
     rig.enter(player, at: 1)
@@ -194,7 +190,7 @@ struct FenceTests {
     #expect(rig.row(player) != nil)
     rig.forget()
     rig.handle(.gone(Rig.reign(1)))
-    #expect(rig.upstream == [Made.offline(player)])
+    #expect(rig.ended == [player] && rig.upstream.isEmpty)
     #expect(rig.commandsDown(two).isEmpty)
     rig.forget()
     rig.start(1, stream: StreamID(11))
@@ -254,15 +250,14 @@ struct FenceTests {
     #expect(rig.upstream.isEmpty && rig.row(player) == nil)
   }
 
-  @Test("a map-server that stops says all are offline: only its own are, one by one")
+  @Test("a map-server that stops says all are offline: only its own sessions end")
   func stops() {
     var rig = Rig.stage(serving: 2)
     for number: UInt32 in 1...2 { rig.enter(Made.player(number), at: 1) }
     rig.enter(Made.player(3), at: 2)
     rig.forget()
     rig.up(one, Rig.reign(1), [UInt8](hex: "182b"))
-    #expect(rig.upstream == [Made.offline(Made.player(1)), Made.offline(Made.player(2))])
-    #expect(rig.multiplexer.presence.sorted.map(\.player) == [Made.player(3)])
+    #expect(rig.ended == [1, 2].map(Made.player) && rig.upstream.isEmpty)
   }
 
   @Test("a client that goes away before the char-server has answered leaves nobody behind")
@@ -283,7 +278,7 @@ struct FenceTests {
     rig.forget()
     rig.up(two, Rig.reign(2), Made.authRequest(player, autotrade: true))
     #expect(rig.upstream.isEmpty)
-    #expect(rig.takeDownstream(two) == [Made.authRefused(player)])
+    #expect(rig.takeDownstream(two) == [Made.authRefused(player, loginID1: 0)])
     rig.up(two, Rig.reign(2), Made.authRequest(Made.player(8), autotrade: true))
     #expect(rig.commandsUp == [Command.authRequest])
   }
@@ -297,7 +292,7 @@ struct FenceTests {
     accepted.replaceSubrange(25 + savePointOffset..<29 + savePointOffset, with: Array("map2".utf8))
     rig.up(two, Rig.reign(2), Made.authRequest(player, autotrade: true))
     rig.down(accepted)
-    #expect(rig.takeDownstream(two) == [Made.authRefused(player)] && rig.row(player) == nil)
+    #expect(rig.takeDownstream(two) == [Made.authRefused(player, loginID1: 0)] && rig.row(player) == nil)
     #expect(rig.upstream.last == Made.offline(player))
     rig.up(one, Rig.reign(1), Made.authRequest(player, autotrade: true))
     rig.down(accepted)

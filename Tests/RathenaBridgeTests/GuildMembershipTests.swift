@@ -88,6 +88,8 @@ import Wire
     #expect(rig.send(create) == .passed)
     rig.send(Made.frame(Command.characterOffline, [2: visitor.character, 6: visitor.account]))
     rig.handle(.door(visitor.door, .closed))
+    // The late logout gets no answer either.
+    rig.pass(Nanoseconds.seconds(11))
     #expect(rig.multiplexer.presence.row(account: visitor.account) == nil)
     rig.down(Made.frame(0x3830, [2: visitor.account, 6: 44]))
     rig.forget()

@@ -120,7 +120,7 @@ struct LeftSaveTests {
     #expect(rig.downstream[standby] == nil)
     successor.handle(.bridgeOpened)
     carry(&successor, &rig)
-    #expect(rig.upstream == [Made.save(player, value: 1), Made.offline(player)])
+    #expect(rig.upstream == [Made.save(player, value: 1)] && rig.ended == [player])
     #expect(rig.events.last == .serving(standby, next))
   }
 
@@ -266,7 +266,7 @@ struct LeftSaveTests {
     #expect(rig.commandsDown(StreamID(2)) == [Command.authRefused])
     successor.handle(.bridgeOpened)
     carry(&successor, &rig)
-    #expect(rig.upstream == [Made.save(player, value: 1), Made.offline(player)] && rig.journal.isEmpty)
+    #expect(rig.upstream == [Made.save(player, value: 1)] && rig.ended == [player] && rig.journal.isEmpty)
   }
 
   @Test("while the char-server is away they wait, and are taken when it has them")
@@ -352,7 +352,7 @@ struct LeftSaveTests {
     Made.save(player).withUnsafeBytes { rig.handle(.leftSave($0, old, sequence: 10)) }
     #expect(rig.upstream.isEmpty && rig.journal.map(\.refusal) == [.staleReign])
     #expect(rig.taken.map(\.reign) == [old] && rig.taken.map(\.sequence) == [10])
-    Made.save(player).withUnsafeBytes { rig.handle(.leftSave($0, Made.reign(1, host: 39, epoch: 39), sequence: 1)) }
+    Made.save(Made.player(2)).withUnsafeBytes { rig.handle(.leftSave($0, Made.reign(1, host: 39, epoch: 39), sequence: 1)) }
     #expect(rig.commandsUp == [Command.saveCharacter])
   }
 

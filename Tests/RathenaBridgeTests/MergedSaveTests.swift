@@ -129,7 +129,7 @@ private let cid: PlayerKey = Made.player(3)
   mutating func whatLeavesTheShardFollowsAllItsSaves(frame: [UInt8]) {
     up(checkpoint(ann, 1) + checkpoint(bob, 1) + [frame])
     #expect(Array(rig.upstream.prefix(8)) == checkpoint(ann, 1) + checkpoint(bob, 1))
-    #expect(rig.commandsUp.last == frame.command || frame.command == Command.changeServer)
+    #expect(rig.commandsUp.dropFirst(8).contains(frame.command) || frame.command == Command.changeServer)
   }
 
   @Test(arguments: 0..<6)

@@ -250,14 +250,14 @@ struct OutageTests {
     #expect(rig.upstream.contains(ReEntryTests.announcement()))
   }
 
-  @Test("a client that goes before the next map-server has come for him is forgotten")
+  @Test("a client that goes before the next map-server has come for him is logged out")
   func gone() {
     var rig = stage()
     rig.handle(.upstreamClosed)
     rig.handle(.door(door, ReEntryTests.reenter()))
     succeed(&rig)
     rig.handle(.door(door, .closed))
-    #expect(rig.row(player) == nil)
+    #expect(rig.ended == [player])
     rig.forget()
     rig.up(StreamID(11), next, Made.authRequest(player))
     #expect(rig.downstream.isEmpty)

@@ -195,7 +195,7 @@ struct ReEntryTests {
     if isClientGone { rig.handle(.door(door, .closed)) }
     rig.forget()
     rig.down(Made.kick(player))
-    #expect(rig.upstream == (isClientGone ? [Made.offline(player)] : []))
+    #expect(rig.ended == (isClientGone ? [player] : []))
   }
 
   @Test("a planned move: not back to where he comes from, unless the shard stays there after all")
@@ -326,7 +326,7 @@ struct ReEntryTests {
     rig.start(1, stream: StreamID(11), owner: false)
     rig.forget()
     rig.handle(.door(door, .closed))
-    #expect(rig.upstream == [Made.offline(player)] && rig.row(player) == nil)
+    #expect(rig.ended == [player])
   }
 
   /// Who played on it when the shard went lost his final save.

@@ -262,11 +262,12 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     ] {
       rig.relay(message(64, .variable, to: Array(name.utf8), body: body))
     }
+    rig.relay(message(65, .variable, to: Array("$row".utf8), body: negative + [16, 1]))
     var sweep = VariableSweep()
     let rows = try rig.multiplexer.changedVariables(&sweep).compactMap { try $0.permanent() }.map {
       "\(String(decoding: $0.name, as: UTF8.self)) \($0.index) \(String(decoding: $0.value, as: UTF8.self))"
     }
-    #expect(rows.sorted() == ["$N 3 -7", "$gone 0 ", "$t$ 0 A"])
+    #expect(rows.sorted() == ["$N 3 -7", "$gone 0 ", "$initial 0 -7", "$t$ 0 A"])
   }
 
   @Test func aClassZeroShardLeadsWhileOneServes() {

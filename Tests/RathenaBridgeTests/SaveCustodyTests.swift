@@ -85,7 +85,7 @@ import Wire
   #if MESH_PLANTED_BUGS
     @Test(arguments: Departure.allCases)
     func withoutTheRowTheNextBridgeRefusesThem(departure: Departure) {
-      var rig = outage { $0.planted = .savesNotAwaited }
+      var rig = outage { $0.planted = [.savesNotAwaited, .logoutNotRun] }
       depart(departure, &rig)
       var next = nextBridge(after: rig)
       next.up(one, Rig.reign(1), save)
@@ -101,9 +101,9 @@ import Wire
     rig.connect()
     // The char-server can drop a save of an offline character.
     #expect(rig.upstream.prefix { $0 != save }.contains(Made.online(player)) && rig.upstream.contains(save))
-    #expect(rig.row(player)?.state == .atDoor)
+    #expect(rig.row(player)?.state == .atDoor && rig.ended.isEmpty)
     rig.prove()
-    #expect(rig.row(player) == nil && rig.upstream.last == Made.offline(player))
+    #expect(rig.ended == [player])
   }
 
   @Test func aLoginWaitsForTheSavesInTheLogOfAFailedHost() {

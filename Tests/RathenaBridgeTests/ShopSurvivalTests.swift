@@ -53,7 +53,7 @@ import Wire
     rig.up(StreamID(2), Rig.reign(2), Made.offline(sibling))
     rig.forget()
     rig.up(StreamID(1), Rig.reign(1), Made.authRequest(keeper, autotrade: true))
-    #expect(rig.upstream.isEmpty && rig.takeDownstream(StreamID(1)) == [Made.authRefused(keeper)])
+    #expect(rig.upstream.isEmpty && rig.takeDownstream(StreamID(1)) == [Made.authRefused(keeper, loginID1: 0)])
   }
 }
 

@@ -325,7 +325,7 @@ struct UpstreamTests {
     #expect(rig.taken.last?.sequence == 45)
   }
 
-  @Test("an owner that dies while saves of its player wait: offline comes behind them")
+  @Test("an owner that dies while saves of its player wait: the logout comes behind them")
   func offlineBehindSaves() {
     var rig = Rig.stage(serving: 2)
     rig.enter(player, at: 1)
@@ -334,8 +334,9 @@ struct UpstreamTests {
     rig.handle(.owner(ShardID(rawValue: 1), Made.reign(1, host: 9, epoch: 2)))
     rig.forget()
     rig.connect()
+    #expect(rig.ended.isEmpty)
     rig.prove()
-    #expect(rig.upstream.suffix(2) == [Made.save(player), Made.offline(player)])
+    #expect(rig.upstream.last == Made.save(player) && rig.ended == [player])
     #expect(rig.upstream.contains(Made.users([player])))
   }
 

@@ -23,12 +23,13 @@ struct MapDoorLimboTests {
     #expect(rig.opened == [Rig.next] && rig.toServer.isEmpty)
     rig.handle(.serverOpened)
     #expect(rig.toServer == Rig.first)
-    rig.server(Rig.accountID + Rig.inventorySize)
+    let largerInventory = [UInt8](hex: "180b 0a00")
+    rig.server(Rig.accountID + Rig.inventorySize + largerInventory)
     #expect(rig.toClient.isEmpty)
     let behind = [UInt8](hex: "0102 0400")
     rig.server(Rig.accepted + behind)
     #expect(
-      rig.toClient == Rig.mapChange("prontera", 116, 73) + Rig.tick(0x3a8c7e) + Rig.inventorySize + behind)
+      rig.toClient == Rig.mapChange("prontera", 116, 73) + Rig.tick(0x3a8c7e) + largerInventory + behind)
     #expect(rig.events == [.limbo(.lost, silence: 0), .reentered(.lost, after: 3_000_000)])
     #expect(rig.door.reign == Rig.next && rig.door.counters.reentries == 1)
     // It goes on, and may happen again.
@@ -360,9 +361,9 @@ struct MapDoorLimboTests {
     rig.handle(.serverClosed)
     rig.handle(.verdict(.route(Rig.next, map: Made.map("prontera"))))
     rig.handle(.serverOpened)
-    for _ in 0..<(MapDoor.heldLimit / 4) { rig.server(Rig.inventorySize) }
+    for _ in 0..<(MapDoor.heldLimit / 4) { rig.server("0102 0400") }
     #expect(rig.end == nil)
-    rig.server(Rig.inventorySize)
+    rig.server("0102 0400")
     #expect(rig.end == .tooMuch && rig.serverCloses == 1)
     rig = MapDoorRig.playing()
     rig.handle(.serverClosed)
@@ -375,5 +376,35 @@ struct MapDoorLimboTests {
     rig.handle(.serverClosed)
     rig.client("3412")
     #expect(rig.end == .serverLost)
+  }
+
+  @Test(arguments: [true, false]) func aReEntryRepeatsNoPartyRulesAndACrossingNoIcon(crosses: Bool) {
+    let (rules, otherRules) = ("d807 01000000 0000", "d807 00000000 0000")
+    let (blessing, agility) = ("9601 0a00 80841e00 01", "9601 0c00 80841e00 01")
+    var rig = MapDoorRig.playing()
+    rig.server([UInt8](hex: rules + blessing + "bd00") + [UInt8](repeating: 0, count: 42))
+    if crosses { rig.server(MapDoorRig.otherServer("prontera", 1, 1)) } else { rig.handle(.serverClosed) }
+    rig.reenter()
+    rig.forget()
+    rig.server(rules + blessing + agility + otherRules)
+    #expect(rig.toClient == [UInt8](hex: (crosses ? "" : blessing) + agility + otherRules))
+  }
+
+  @Test func aReEntryTellsOnlyALevelThatTheClientDoesNotHave() {
+    let (base50, base51, job9) = ("b000 0b00 32000000", "b000 0b00 33000000", "b000 3700 09000000")
+    var rig = MapDoorRig.playing()
+    func levelsOfReEntry() -> [UInt8] {
+      rig.handle(.serverClosed)
+      rig.reenter()
+      rig.forget()
+      rig.server(base50 + job9)
+      return rig.toClient
+    }
+    #expect(levelsOfReEntry().isEmpty)
+    rig.server(base51)
+    #expect(rig.toClient == [UInt8](hex: base51))
+    // The crash has undone the level-up.
+    #expect(levelsOfReEntry() == [UInt8](hex: base50))
+    #expect(levelsOfReEntry().isEmpty)
   }
 }

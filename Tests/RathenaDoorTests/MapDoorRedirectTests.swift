@@ -19,11 +19,23 @@ import Wire
     rig.client(MapDoorRig.askTick)
     rig.handle(.bridgeOpened)
     #expect(rig.toClient == MapDoorRig.otherServer("geffen", 119, 59) && rig.reports.isEmpty && rig.end == nil)
-    if closes { rig.handle(.clientClosed) } else { rig.pass(Nanoseconds.seconds(15)) }
+    if closes { rig.handle(.clientClosed) } else { rig.pass(Nanoseconds.seconds(30)) }
     #expect(rig.end == (closes ? .clientClosed : .left) && rig.reports == [.closed])
   }
 
-  @Test func aClientThatGoesOnTalkingReEntersHere() {
+  @Test func aLateClientKeepsItsChangeOfDoors() {
+    var rig = MapDoorRig.playing()
+    rig.handle(.verdict(.leave(atOnce: false)))
+    rig.handle(.verdict(redirect))
+    rig.forget()
+    for _ in 1...9 {
+      rig.pass(Nanoseconds.seconds(3))
+      rig.client(MapDoorRig.askTick)
+    }
+    #expect(rig.reports.isEmpty && rig.end == nil && rig.toClient.count == 22)
+  }
+
+  @Test func aClientThatAnswersALaterMapChangeReEntersHere() {
     var rig = MapDoorRig.playing()
     rig.handle(.verdict(.leave(atOnce: false)))
     rig.handle(.verdict(redirect))
@@ -31,6 +43,8 @@ import Wire
     rig.client(Array(MapDoorRig.askTick.prefix(3)))
     rig.pass(Nanoseconds.seconds(3))
     rig.client(Array(MapDoorRig.askTick.dropFirst(3)))
+    #expect(rig.toClient.starts(with: [0x91, 0]) && rig.reports.isEmpty)
+    rig.client([0x7d, 0])
     #expect(rig.reports == [.holds(MapDoorRig.player), MapDoorRig.question(.lost)])
     rig.reenter()
     rig.pass(Nanoseconds.seconds(15))

@@ -88,10 +88,14 @@ struct MapDoorReplayTests {
     let maps = [Rig.mapChange("geffen", 119, 59), Rig.mapChange("prontera", 150, 180)]
     var expected = stays[0].fromServer.filter { $0.command != 0x0ac7 }
     for (stay, map) in zip(stays.dropFirst(), maps) {
+      var isRepeating = true
       for packet in stay.fromServer {
+        if packet.command == 0x00bd { isRepeating = false }
         switch packet.command {
         case 0x0283, 0x0b18, 0x0ac7: break
-        case 0x02eb: expected += [map, [0x7f, 0] + packet[2..<6], [UInt8](hex: "180b 0000")]
+        // The client has had these at the login: the mail notice, the experience and the achievements.
+        case 0x09e7, 0x0acb, 0x0a23, 0x0a24: if !isRepeating { expected.append(packet) }
+        case 0x02eb: expected += [map, [0x7f, 0] + packet[2..<6]]
         default: expected.append(packet)
         }
       }

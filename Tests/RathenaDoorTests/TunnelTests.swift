@@ -139,15 +139,26 @@ import Wire
     #expect(rig.reports.last?.report == MapDoorRig.question(.dismissed, from: TunnelRig.reign))
   }
 
-  @Test func aReplayedTicketGetsNoStream() {
+  @Test func anUnansweredResumeCanBeRepeatedAtAnyDoor() {
     var rig = TunnelRig()
     rig.kill(TunnelRig.first)
-    let honest = rig.resume(0, at: TunnelRig.second)
-    let replay = rig.resume(0, at: TunnelRig.third)
-    #expect(rig.reports.last?.report == claim(in: rig))
-    rig.answer(.refused)
-    #expect(rig.tunnels[replay].endReason == 2 && !rig.tunnels[replay].isResumed)
-    #expect(!rig.tunnels[honest].isClosed && !rig.isServerClosed)
+    let unanswered = rig.resume(0, at: TunnelRig.second)
+    rig.cutClients.insert(TunnelRig.second)
+    rig.serve(MapDoorRig.tick(1))
+    let repeated = rig.resume(0, at: TunnelRig.third)
+    rig.play(MapDoorRig.askTick, on: repeated)
+    #expect(rig.tunnels[unanswered].gameBytes.isEmpty && rig.doors[TunnelRig.second]?.guests == [])
+    #expect(rig.tunnels[repeated].isResumed && rig.tunnels[repeated].gameBytes == MapDoorRig.tick(1))
+    #expect(rig.atServer == rig.sent && !rig.isServerClosed)
+  }
+
+  @Test func aSilentSessionLastsAsLongAsOnPlainTCP() {
+    var rig = TunnelRig()
+    rig.cutClients.insert(TunnelRig.first)
+    rig.pass(milliseconds: 58_000)
+    #expect(!rig.isServerClosed)
+    rig.pass(milliseconds: 4_000)
+    #expect(rig.isServerClosed)
   }
 
   @Test func aBlockedAccountCannotResume() {

@@ -61,7 +61,8 @@ struct KeeperRig {
     switch action {
     case .start(let server, let wish):
       let all = starting + running
-      #expect(!all.contains { $0.server.shard == server.shard }, "one process for a shard")
+      let earlier: [Process] = all.filter { $0.server.shard == server.shard }
+      #expect(earlier.isEmpty || earlier.count == 1 && !wish.isOwner, "one process for a shard, and its successor")
       #expect(!all.contains { $0.server.port == server.port }, "one process for a port")
       #expect(server.process > lastProcess, "numbers rise")
       #expect(wish.shard == server.shard)

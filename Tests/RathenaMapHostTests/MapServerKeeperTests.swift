@@ -302,6 +302,45 @@ struct MapServerKeeperTests {
     #expect(rig.emptied == [first[1]])
   }
 
+  private func wishes(edition: UInt32, shards: ClosedRange<UInt64> = 1...1) -> MapServerKeeperInput {
+    .wishes(
+      shards.map { (shard: UInt64) -> MapServerWish in
+        var wish: MapServerWish = Rig.wish(shard, edition: edition)
+        wish.mayLoadSuccessor = true
+        return wish
+      })
+  }
+
+  @Test func withoutAStandbyEachPlaysOnUntilItsSuccessorHasLoaded() throws {
+    var rig = Rig()
+    rig.handle(wishes(edition: 0, shards: 1...2))
+    let old: [MapServer] = rig.running.map(\.server)
+    for server in old { rig.say(.linked, .serving, of: server) }
+    rig.handle(wishes(edition: 1, shards: 1...2))
+    for (index, server) in old.enumerated() {
+      let next: MapServer = try #require(rig.running.last).server
+      #expect(rig.running.count == 3 && next.succeeds(server) && rig.keeper.loadsAtLeisure(next))
+      rig.pass(MapServerKeeper.noticeTime + 1)
+      #expect(rig.emptied.count == index && rig.keeper.standbyCount == 0)
+      rig.say(.linked, of: next)
+      #expect(rig.emptied.last == server && rig.keeper.server(of: server.shard) == next)
+      rig.say(.serving, of: next)
+    }
+    #expect(rig.keeper.reports(now: rig.now).map(\.state) == [.serving, .serving] && rig.running.count == 2)
+  }
+
+  @Test func aSuccessorThatFailsOrIsOutdatedStartsAgainAndInheritsAfterACrash() throws {
+    var (rig, old) = try serving()
+    rig.handle(wishes(edition: 1))
+    rig.end(try #require(rig.running.last).server)
+    rig.handle(wishes(edition: 2))
+    rig.pass(MapServerKeeper.noticeTime + 1)
+    #expect(rig.emptied.isEmpty && rig.running.map(\.wish.edition) == [0, 2])
+    let next: MapServer = try #require(rig.running.last).server
+    rig.end(old)
+    #expect(rig.running.map(\.server) == [next] && !rig.keeper.loadsAtLeisure(next))
+  }
+
   @Test("one whose shard moves ends as it should, so that shops are kept, and begins anew")
   func moving() throws {
     var rig = Rig()

@@ -570,6 +570,15 @@ private struct HostRig {
     #expect(rig.takeRelayed().isEmpty && successor.takeRelayed().isEmpty)
   }
 
+  @Test func everyReportOfAWaitIsPassedOnAndNoneIsKept() {
+    var rig = HostRig()
+    rig.start()
+    for _ in 0..<100 { rig.say(ExtensionMessage.report(Array("Waiting: 1 script waits for\nAnn".utf8)).encoded()) }
+    let subjects: [String] = rig.events.compactMap { if case .waiting(let wait) = $0 { wait.subject } else { nil } }
+    #expect(subjects == Array(repeating: "1 script waits for?Ann", count: 100))
+    #expect(rig.sight?.reports == [])
+  }
+
   @Test func aQuestionIsAnsweredAtOnceWithoutABridge() throws {
     var question = RelayMessage(topic: 66, .all, body: [1])
     question.request = 7
@@ -577,7 +586,9 @@ private struct HostRig {
     rig.start()
     rig.handle(.bridgeClosed(isLost: true))
     rig.commit(question)
-    #expect(rig.written.last == ExtensionMessage.relay(try #require(question.receipt(receivers: 0))).encoded())
+    var receipt = try #require(question.receipt(receivers: 0))
+    receipt.trustClass = 255
+    #expect(rig.written.last == ExtensionMessage.relay(receipt).encoded())
     rig.acknowledge()
     #expect(rig.takeRelayed().isEmpty)
   }
@@ -729,8 +740,8 @@ private struct HostRig {
     let request = RelayMessage(topic: 8, .server, body: Array("17\nnpc/a b.txt\nnpc/c.txt\n".utf8))
     #expect(rig.written.last == ExtensionMessage.relay(request).encoded())
 
-    rig.handle(.reload(HostRig.shard, ReloadRequest(number: 17, scripts: [], databases: ["battle", "items"])))
-    let withDatabases = RelayMessage(topic: 8, .server, body: Array("17 battle items\n".utf8))
+    rig.handle(.reload(HostRig.shard, ReloadRequest(number: 17, scripts: [], databases: ["messages", "motd"])))
+    let withDatabases = RelayMessage(topic: 8, .server, body: Array("17 messages motd\n".utf8))
     #expect(rig.written.last == ExtensionMessage.relay(withDatabases).encoded())
 
     for flag: UInt8 in [0, 1, 2] {

@@ -11,7 +11,7 @@ struct ForkFieldTests {
 
   init() throws {
     tree = try SampleTree()
-    try tree.write("src/map/clif.cpp", "")
+    try tree.write("src/map/clif.cpp", "void note() { sd->notes = make(); }")
     try tree.write(
       "src/map/pc.hpp",
       """
@@ -23,6 +23,7 @@ struct ForkFieldTests {
         uint16 bonusDebuff; // int32 remark;
         std::vector<int32> targets;
         s_autoattack autoattack;
+        int32* notes;
       };
       """)
     try tree.write("src/map/mob.hpp", "struct mob_data { uint16 damagetaken; uint16 rank; };")
@@ -56,39 +57,44 @@ struct ForkFieldTests {
         struct s_slot { int16 id; } slots[3], spare;
         struct s_unused { int16 id; };
         std::map<int32, std::vector<int32>> table;
+        void (*callback)(int);
         void method(int argument = 0);
       };
       """
     let members = MemberList(header: Array(header.utf8)).members(of: "sample") ?? []
     #expect(
-      members.map { $0.name + ($0.mayBePlain ? "" : "!") } == [
-        "first", "pointer!", "grid", "mood", "rate", "number", "text", "slots.id!", "spare.id", "table!",
+      members.flatMap(\.paths) == [
+        "first", "pointer", "grid", "mood", "rate", "number", "text", "slots.id", "spare.id", "table", "callback",
       ])
+    #expect(members.filter { $0.type.last == "*" }.map(\.name) == ["pointer", "callback"])
   }
 
   @Test func eachAddedFieldIsListedWithWhatHappensToIt() throws {
     try tree.write(CarriedFields.path, "player: bonusDebuff  // reset\nplayer: autoattack.enabled\n")
     try tree.write("src/map/unit.hpp", "struct unit_data { uint8 dir; int32 aura; };")
-    let lines = try ForkFields(root: tree.root).report(isAboutToBuild: true)
     #expect(
-      Array(lines.dropFirst().dropLast()) == [
-        "  player: state.afk  // reset", "  player: bonusDebuff  // carried",
-        "  player: targets  // reset (not a plain value)", "  player: autoattack  // reset, except autoattack.enabled",
-        "  player: ud.aura  // reset", "  monster: rank  // reset", "  monster: ud.aura  // reset",
+      try ForkFields(root: tree.root).report.dropFirst().dropLast() == [
+        "  carried: sd->state.afk, sd->bonusDebuff, sd->targets, sd->ud.aura, md->rank, md->ud.aura, sd->autoattack.enabled",
+        "  left to each entry: sd->autoattack",
+        "These keep the game in one shard until conf/mesh_fields.txt has one answer for each:",
+        "  player: notes reset  // it is a pointer, and note may change it",
       ])
-    #expect(lines.last?.contains("copy its line to conf/mesh_fields.txt") == true)
-    #expect(try ForkFields(root: tree.root).report(isAboutToBuild: false).last?.contains("--extension") == true)
+    try CarriedFields.append("player: notes reset", in: tree.root)
+    #expect(try ForkFields(root: tree.root).oneShardCause == nil)
   }
 
-  @Test func theInstallationFollowsTheFile() throws {
+  @Test func theInstallationFollowsTheSourcesAndTheFile() throws {
+    func isBuilt() throws -> Bool { try ForkFields(root: tree.root).isBuilt(in: tree.root) }
+    #expect(try !plan().changesOnlyFields)
     try plan().write()
-    #expect(source() == nil)
-    try tree.write(CarriedFields.path, "\u{feff}# mine\r\nPlayer = sd->state.afk\r\nmonster: \"rank\"\r\nmonster:rank")
+    #expect(try source()?.contains("MESH_FIELD(state.afk, Value)") == true && !isBuilt())
+    try tree.write("map-server", "")
+    #expect(try plan().files.isEmpty && isBuilt())
+    try tree.write(CarriedFields.path, "\u{feff}# mine\r\nPlayer = sd->state.afk  Reset\r\nmonster: \"rank tick\"")
+    #expect(try plan().changesOnlyFields && !isBuilt())
     try plan().write()
-    #expect(
-      source()?.hasSuffix("PLAYER_FIELDS(field) field(state.afk)\n#define MESH_MONSTER_FIELDS(field) field(rank)\n")
-        == true)
-    #expect(try plan().files.isEmpty)
+    #expect(source()?.contains("afk") == false && source()?.contains("MESH_FIELD(rank, Tick)") == true)
+    for header in ["pc", "mob"] { try tree.write("src/map/\(header).hpp", "") }
     try tree.remove(CarriedFields.path)
     try plan().write()
     #expect(source() == nil)
@@ -97,8 +103,9 @@ struct ForkFieldTests {
   @Test(arguments: [
     ("bonusDebuff", "expected `player: NAME`"), ("player: a) exit(1", "the name of one field"),
     ("player: state.", "the name of one field"), ("player: rank", "not among the fields"),
-    ("player: state.active", "not among the fields"), ("player: targets", "cannot be carried"),
-    ("player: autoattack", "cannot be carried"),
+    ("player: state.active", "not among the fields"), ("player: notes", "can only be reset"),
+    ("player: autoattack", "can only be reset"), ("player: targets carry", "keep, tick, unit or reset"),
+    ("monster: rank reset", "line 1 has another answer"),
   ])
   func aLineThatCannotBeFollowedIsRefused(line: String, reason: String) throws {
     try tree.write(CarriedFields.path, "monster: rank\n\(line)\n")

@@ -41,6 +41,7 @@ struct Suite {
 
   func isSelected(by options: RunOptions) -> Bool {
     guard options.isFull || tier != .extra else { return false }
+    guard name != "openkore" || options.openkore != nil || !options.only.isEmpty else { return false }
     guard options.only.isEmpty else { return options.only.contains(where: isNamed) }
     return tier == .quick || options.isFull && tier != .benchmark
   }
@@ -78,7 +79,7 @@ struct Suite {
       "upgrade", "restart", "obstacles", "enable", "gate", "stalled-door", "rejected", "refunded-mail", "web-restart",
       "hung-server", "busy-web",
     ]
-    let moves: [String] = ["move", "deploy", "keyless-backup", "crashed-login", "faults", "undo", "restore"]
+    let moves: [String] = ["move", "deploy", "backup-elsewhere", "crashed-login", "faults", "undo", "restore"]
     return [
       Suite(
         "home", .quick, part: Part(name: "moves", tests: moves), plan: { _ in HomeFaultRun.plan },
@@ -207,6 +208,8 @@ struct Suite {
         CrashTests(game: game).play()
       },
       Suite("database", .quick, plan: { _ in DatabaseSuite.plan }, play: DatabaseSuite.play),
+      Suite("purchases", .quick, plan: { _ in PurchaseSuite.plan }, play: { PurchaseSuite(game: $0).play() }),
+      Suite("waits", .quick, plan: { _ in WaitSuite.plan }, play: WaitSuite.play),
       Suite("volunteers", .quick) { _ in
         GamePlan(
           hosts: volunteers, shards: ShardLayout.towns,
@@ -264,6 +267,9 @@ struct Suite {
       Suite("extreme-values", .quick, plan: { _ in ExtremeValueRun.plan }) { try ExtremeValueRun(game: $0).play() },
       Suite("two-games", .quick, plan: { _ in TwoGames.plan }, play: { try TwoGames($0).play() }),
       Suite("rollback", .quick, plan: { _ in RollbackTests.plan }, play: { try RollbackTests(game: $0).play() }),
+      Suite("sessions", .quick, plan: { _ in SessionTests.plan }, play: { try SessionTests(game: $0).play() }),
+      Suite("openkore", .quick, plan: { _ in RealClientTests.plan }, play: { try RealClientTests($0).play() }),
+      Suite("starts", .quick, plan: { _ in StartTests.plan }, play: { try StartTests(game: $0).play() }),
       Suite("shops", .quick) { _ in
         // This suite covers the map-servers that load the game by themselves.
         var plan: GamePlan = ShopSurvival.plan(hosts: [0, 1], shards: true)
@@ -288,12 +294,18 @@ struct Suite {
         try DeployTests(game)?.playDatabases()
         if game.options.isFull { try WorkspaceTests(game)?.playLong() }
       },
+      Suite("lone-deploys", .quick) { _ in
+        GamePlan(hosts: [], shards: ShardLayout.towns, contents: [DeployTests.content], hasSingle: false)
+      } play: { game in
+        try DeployTests(game)?.playDatabases()
+      },
       Suite("overload", .quick) { _ in
         OverloadTests.plan
       } play: { game in
         try OverloadTests(game).play()
       },
       Suite("rehearsal", .quick, plan: { _ in RehearsalTests.plan }, play: { try RehearsalTests(game: $0).play() }),
+      Suite("joins", .quick, plan: { _ in JoinTests.plan }, play: { try JoinTests($0).play() }),
       Suite("crowd", .quick, plan: { _ in Street.plan }, play: CrowdSuite.play),
       Suite("wars", .quick, plan: { _ in WarSuite.plan }, play: WarSuite.play),
       Suite("battlegrounds", .quick, plan: { _ in BattlegroundSuite.plan }, play: BattlegroundSuite.play),
@@ -318,6 +330,7 @@ struct Suite {
       },
       Suite("small-hosts", .full, plan: { _ in SmallHosts.plan }) { try SmallHosts($0).play() },
       Suite("old-database", .full, plan: { _ in OldDatabase.plan }) { try OldDatabase($0, variables: 300_000).play() },
+      Suite("own-fields", .full, plan: { _ in OwnFieldTests.plan }, play: { try OwnFieldTests(game: $0).play() }),
       Suite("demo", .full, plan: { _ in DemoTests.plan }, play: { DemoTests(game: $0).play() }),
       Suite("generated-frames", .full) { _ in
         GeneratedFrameRun.plan

@@ -54,6 +54,20 @@ import WorldData
     #expect(try SignedWorld(Made.signed(world).bytes).world == world)
   }
 
+  @Test func joinsTravelInTheListing() throws {
+    var before = world
+    before.tree?.listing = try #require(TreeListing([]))
+    before.shards = [WorldShard(name: .of("one"), maps: [0]), WorldShard(name: .of("two"), maps: [1])]
+    var after = before
+    #expect(after.joinShards(with: [before.maps[0].name]).isEmpty)
+    #expect(after.joinShards(with: before.maps.map(\.name)).map(\.text) == ["one", "two"])
+    after.joins = after.joins(after: before)
+    #expect(after.joins.map { "\($0.shard) \($0.heir) \($0.maps)" } == ["two one [\(before.maps[1].name)]"])
+    #expect(try SignedWorld(Made.signed(after).bytes).world == after)
+    before.joins = after.joins
+    #expect(before.flaw == .tree, "the shard has not left the world")
+  }
+
   @Test func hasOneEncoding() throws {
     let bytes = try SignedWorld(unsigned: world).bytes
     for bit in 0..<(bytes.count - SignedWorld.trailerSize) * 8 {

@@ -104,32 +104,18 @@ import WorldData
     #expect(network.count(active: 2) == 4)
   }
 
-  @Test("an expired world is not published and not activated; an active one stays, with warnings")
+  @Test("a host activates a world whose end, as 0.4.0 has signed it, is long past")
   func expiry() throws {
     var network = SyncNetwork(3, seed: 6)
-    network.publish(try bundle(10, expiry: Made.today - 1), at: 1)
-    #expect(network[1].replies[1] == .refused(.expired(at: Made.today - 1)))
-    network.publish(try bundle(10, expiry: Made.today + 15 * Made.day), at: 1, request: 2)
-    network.run(seconds: 60)
-    #expect(network.count(active: 1) == 3)
-    #expect(!network[2].events.contains { if case .ending = $0 { true } else { false } })
+    network.publish(try bundle(10, expiry: Made.today + Made.day), at: 1)
     network.run(seconds: 2 * Made.day)
-    #expect(network[2].events.count { if case .ending = $0 { true } else { false } } == 2, "once a day")
-    network.run(seconds: 14 * Made.day)
-    #expect(network[2].events.count { if case .ending = $0 { true } else { false } } == 14)
-    #expect(network[2].events.filter { if case .ended = $0 { true } else { false } }.count == 1)
-    #expect(network.count(active: 1) == 3, "it stays")
-    // A host that comes now gets the document, and may not make it active.
     network.restart(3) { host in
       host.objects = [:]
       host.documents = [:]
       host.state = WorldState()
     }
     network.run(seconds: 60)
-    #expect(network.active(3) == nil)
-    #expect(network[3].events.contains { if case .waits(_, .expired) = $0 { true } else { false } })
-    network.give(3, .command(.activate(1), request: 9))
-    #expect(network[3].replies[9] == .refused(.expired(at: Made.today + 15 * Made.day)))
+    #expect(network.count(active: 1) == 3)
   }
 
   @Test("rollback: an older world is refused from the operator, from peers, and after a restart")

@@ -137,17 +137,6 @@ import WorldData
     #expect(try decode(signed.bytes).world.maps.count == World.mapLimit)
   }
 
-  @Test("terms: not yet, valid, ending 14 days before, expired")
-  func terms() throws {
-    let world = Made.world(try Made.maps(2))
-    #expect(world.term(at: world.notBefore - 1) == .notYet)
-    #expect(world.term(at: world.notBefore) == .valid)
-    #expect(world.term(at: world.expiry - World.warningSpan - 1) == .valid)
-    #expect(world.term(at: world.expiry - World.warningSpan) == .ending(inSeconds: World.warningSpan))
-    #expect(world.term(at: world.expiry - 1) == .ending(inSeconds: 1))
-    #expect(world.term(at: world.expiry) == .expired)
-  }
-
   @Test("maps are found by name, and shards by map")
   func lookUp() throws {
     let maps = try Made.maps(50)

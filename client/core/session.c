@@ -5,7 +5,7 @@
 
 static const uint64_t CONNECT_TIMEOUT = 10 * SECOND;
 static const uint64_t WELCOME_TIMEOUT = 8 * SECOND;
-static const uint64_t RESUME_TIMEOUT = 30 * SECOND;
+static const uint64_t RESUME_TIMEOUT = 60 * SECOND; /* rAthena waits as long for a silent client. */
 static const uint64_t STALL_PATIENCE = 10 * SECOND; /* TCP retransmits seldom after an outage. */
 static const uint64_t CLOSE_TIMEOUT = 2 * SECOND;
 /* A game stops reading while it loads a map. Beyond this, TCP holds the door back. */
@@ -133,7 +133,7 @@ static void tick_resume(Session *session, uint64_t now) {
   }
   bool is_hopeless = obstacle && !find(session, ROLE_MAIN) && !mc_pool_awaits_answer(&session->pool);
   if (is_hopeless || now - session->lost_at >= RESUME_TIMEOUT) {
-    fail(session, "Lost the door at", obstacle ? obstacle : "no door resumed the session within 30 s", now);
+    fail(session, "Lost the door at", obstacle ? obstacle : "no door resumed the session within 60 s", now);
     return;
   }
   Tunnel *spare = find(session, ROLE_SPARE);
@@ -224,7 +224,8 @@ static void handle_end(Session *session, Tunnel *tunnel, uint8_t reason, uint64_
     if (reason == END_VIOLATION || (reason == END_REFUSED && ++session->refusals >= REFUSAL_LIMIT)) {
       session->refusal = describe_end(reason);
     }
-    if (session->declined_at == 0) session->declined_at = now;
+    /* After a refusal, the silent tunnel may be the one that has the session. */
+    if (session->declined_at == 0 && reason != END_REFUSED) session->declined_at = now;
   } else {
     mc_session_disconnected(session, tunnel, describe_end(reason), now);
   }

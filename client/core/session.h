@@ -24,7 +24,7 @@ typedef struct {
   Buffer transfer_packet;
   uint64_t heard_at; /* On the main tunnel, across resumes */
   uint64_t lost_at, next_attempt_at, ended_at;
-  uint64_t declined_at; /* The first `end` since a candidate last stalled, or 0 */
+  uint64_t declined_at; /* The first `end` but a refusal since a candidate last stalled, or 0 */
   const char *refusal; /* Why the ticket is not worth presenting again, or NULL */
   unsigned refusals;   /* Of the current ticket */
   Log log;

@@ -106,10 +106,10 @@ TEST(does_not_read_the_old_tunnel_while_a_resume_is_pending) {
 
 TEST(waits_for_a_late_answer_that_has_used_up_the_ticket) {
   settle();
-  model.doors[2].answer_delay = 6 * SECOND;
+  model.doors[2].answer_delay = 40 * SECOND;
   model.doors[0].is_dead = true;
   model_send(&model, " step");
-  model_run(&model, 6200);
+  model_run(&model, 40200);
   CHECK(model.doors[1].resumes_asked + model.doors[3].resumes_asked == 3);
   CHECK(model_echoed(&model, TEXT("login step")) && model_status(&model).door_host == 3);
 }
@@ -137,15 +137,15 @@ TEST(returns_to_the_old_tunnel_when_the_spare_stays_silent_and_the_rest_decline)
   CHECK(model_echoed(&model, TEXT("login held")) && model_status(&model).door_host == 1);
 }
 
-TEST(gives_up_after_30_seconds_of_few_attempts) {
+TEST(gives_up_after_60_seconds_of_few_attempts) {
   settle();
   set_answers(END_NOT_NOW);
   model.doors[0].is_dead = true;
-  model_run(&model, 29900);
+  model_run(&model, 59900);
   CHECK(model_status(&model).state == MESH_RESUMING);
   model_run(&model, 200);
-  CHECK(model_status(&model).state == MESH_FAILED && strstr(model_status(&model).error, "within 30 s"));
-  for (size_t i = 1; i < MODEL_DOORS; i++) CHECK(model.doors[i].resumes_asked > 5 && model.doors[i].opened < 20);
+  CHECK(model_status(&model).state == MESH_FAILED && strstr(model_status(&model).error, "within 60 s"));
+  for (size_t i = 1; i < MODEL_DOORS; i++) CHECK(model.doors[i].resumes_asked > 5 && model.doors[i].opened < 35);
 }
 
 TEST(asks_another_door_after_a_refusal) {

@@ -74,7 +74,7 @@ MESH_SCRIPT(warpwaitingpc, local, map, 0, none, "")
 MESH_SCRIPT(searchstores, local, map, 2, none, "")
 
 // Script commands: NPCs. A row with `world` after one with `npc` applies to an NPC without a map.
-MESH_SCRIPT(donpcevent, forwarded, event, 0, call, "The script does not wait. ::OnLabel runs on all shards.")
+MESH_SCRIPT(donpcevent, forwarded, event, 0, call, "::OnLabel runs on all shards.")
 MESH_SCRIPT(cmdothernpc, forwarded, npc, 0, call, "")
 MESH_SCRIPT(enablenpc, forwarded, npc, 0, call, "")
 MESH_SCRIPT(enablenpc, forwarded, world, 0, call, "")
@@ -180,7 +180,7 @@ MESH_SCRIPT(getcastlename, local, castle, 0, none, "")
 MESH_SCRIPT(flagemblem, local, guild, 0, none, "")
 
 // Script commands: parties and guilds
-MESH_SCRIPT(warpparty, forwarded, party, 3, guarded, "RandomAll moves only the members on this shard.")
+MESH_SCRIPT(warpparty, forwarded, party, 3, guarded, "")
 MESH_SCRIPT(warpparty, forwarded, map, 4, none, "")
 MESH_SCRIPT(warpguild, forwarded, guild, 3, guarded, "")
 MESH_SCRIPT(getpartyname, answered, party, 0, call, "")

@@ -24,6 +24,8 @@ MESH_TOPIC(state_author, 9)
 MESH_TOPIC(answer, 10)
 /// From the bridge: the variables of some pages. From an extension: the request for the next pages.
 MESH_TOPIC(variable_pages, 11)
+/// The actor has lost its client and its map-server, and is to enter and log out. The body is its login id and sex.
+MESH_TOPIC(late_logout, 12)
 /// From a class 0 extension to the bridge: a restored ground item was picked up. The body is the item.
 MESH_TOPIC(restored_pickup, 15)
 

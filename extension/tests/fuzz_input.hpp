@@ -19,8 +19,8 @@
 #include "../mesh/pure/records/message.hpp"
 #include "../mesh/pure/records/module.hpp"
 #include "../mesh/pure/records/own_fields.hpp"
-#include "../mesh/pure/relay/relay_message.hpp"
-#include "../mesh/pure/reloads/database_order.hpp"
+#include "../mesh/pure/relay/call_receipts.hpp"
+#include "../mesh/pure/relay/sent_calls.hpp"
 #include "../mesh/pure/reloads/reload_request.hpp"
 #include "../mesh/pure/reloads/typed_reload.hpp"
 #include "../mesh/pure/scripts/call_site.hpp"
@@ -32,6 +32,7 @@
 #include "../mesh/pure/scripts/script_outlook.hpp"
 #include "../mesh/pure/sql/sql_channel.hpp"
 #include "../mesh/pure/sql/sql_statement.hpp"
+#include "../mesh/pure/sql/sql_turn.hpp"
 #include "../mesh/pure/variables/shared_values.hpp"
 #include "../mesh/pure/variables/variable_locks.hpp"
 #include "../mesh/pure/variables/variable_use.hpp"
@@ -128,15 +129,28 @@ struct Fork {
   unsigned flag : 1;
   double rate;
   char title[4];
+  std::map<std::string, std::uint32_t> ticks;
+  std::bitset<3> bits;
+  std::int32_t timer;
 };
 
-#define FORK_FIELDS(field) field(grid) field(flag) field(rate) field(title)
-MESH_FIELD_LIST(ForkList, FORK_FIELDS);
+struct ForkList {
+  template <typename Visit>
+  static void each(Visit visit) {
+    MESH_FIELD(grid, mesh::meaning::Value);
+    MESH_FIELD(flag, mesh::meaning::Value);
+    MESH_FIELD(rate, mesh::meaning::Value);
+    MESH_FIELD(title, mesh::meaning::Value);
+    MESH_FIELD(ticks, mesh::meaning::Tick);
+    MESH_FIELD(bits, mesh::meaning::Value);
+    MESH_FIELD(timer, mesh::meaning::Timer);
+  }
+};
 
 inline void parse_own_fields(std::string_view bytes) {
   unless_refused([&] {
     Fork fork{};
-    mesh::OwnFields<ForkList>(mesh::Reader(bytes)).apply(fork);
+    mesh::OwnFields<ForkList>(mesh::Reader(bytes)).apply(fork, {});
     expect(std::memchr(fork.title, 0, sizeof fork.title) != nullptr);
   });
 }
@@ -176,6 +190,27 @@ inline void parse_relay(std::string_view bytes) {
   const mesh::FarSources sources(index, [](const std::string& map) { return map != "payon"; });
   expect(sources.changes(0) || sources.rewritten(0, bytes) == bytes);
   if (sources.changes(0)) sources.rewritten(0, bytes);
+}
+
+inline void parse_calls(std::string_view bytes) {
+  unless_refused([&] { mesh::SqlTurn::decode(mesh::Reader(bytes)).next_repetition(); });
+  mesh::Reports reports;
+  mesh::Store store;
+  mesh::Relay relay(reports);
+  mesh::SentCalls calls(relay, store, reports);
+  mesh::CallReceipts receipts(relay, store);
+  unless_refused([&] {
+    const std::string name = mesh::Ticket::in(mesh::Reader(bytes)).value_or(mesh::Ticket()).name();
+    for (const char* kind : {"call\t", "receipt\t"}) store.load({mesh::RecordType::world, {}, kind + name}, bytes);
+  });
+  mesh::Restoration restoration(store, reports, true, false);
+  calls.restore(restoration, 1, true);
+  receipts.restore(restoration);
+  unless_refused([&] { receipts.adopt(mesh::Reader(bytes)); });
+  const std::string body(bytes.substr(0, mesh::RelayMessage::longest_body));
+  relay.receive(mesh::RelayMessage{mesh::Topic::call, mesh::Route::map, 0, 1, 0, 0, 0, 0, {}, {}, body}.encoded());
+  relay.dispatch();
+  receipts.tick(1);
 }
 
 inline void parse_world(std::string_view bytes) {
@@ -236,6 +271,7 @@ inline void parse(std::string_view bytes) {
   parse_play(bytes);
   parse_sql(bytes);
   parse_relay(bytes);
+  parse_calls(bytes);
   parse_answer(bytes);
   parse_own_fields(bytes);
   parse_war(bytes);
@@ -244,7 +280,6 @@ inline void parse(std::string_view bytes) {
   std::istringstream request{std::string(bytes)};
   if (const auto reload = mesh::ReloadRequest::parse(request)) {
     mesh::ReloadRequest::names(reload->paths, request.str());
-    mesh::DatabaseOrder::of(reload->databases);
   }
   mesh::TypedReloads::subject_of("reload", bytes);
   if (const auto fork = mesh::ForkRequest::parse(bytes)) fork->value_of("--map-config");

@@ -22,12 +22,11 @@ TEST(a_reload_request_names_scripts_however_a_list_spells_them) {
   CHECK(!mesh::ReloadRequest::names(request->paths, "npc/re/b.txt"));
 }
 
-TEST(a_reload_request_names_databases_after_its_number) {
-  const auto request = parse("17 battle items\nnpc/a.txt\n");
+TEST(a_reload_request_names_texts_after_its_number) {
+  const auto request = parse("17 messages motd\nnpc/a.txt\n");
   CHECK(request && request->number == "17" && request->paths == std::vector<std::string>{"npc/a.txt"});
-  CHECK((request->databases == std::vector<std::string>{"battle", "items"}));
-  CHECK(request->notice_of_start() == "\00217" && request->answer(true) == "\00117");
-  CHECK(parse("17\n")->databases.empty());
+  CHECK(request->has_texts && !parse("17\n")->has_texts);
+  CHECK(!parse("17 motd items\n"));
 }
 
 TEST(a_reload_request_needs_a_number_and_few_paths) {

@@ -115,10 +115,11 @@ TEST(a_round_may_be_cut_short_only_if_the_next_one_does_not_depend_on_it) {
 }
 
 TEST(events_whose_caller_goes_on_are_immediate) {
-  for (const char* name : {"OnBuyItem", "OnTimerQuit", "OnAgitEnd2", "OnPCStatCalcEvent", "OnUnitKillExpress"}) {
+  for (const char* name : {"OnInstanceDestroy", "OnTimerQuit", "OnPCStatCalcEvent", "OnUnitKillExpress"}) {
     CHECK(kind_of_event(name) == EventKind::immediate);
   }
-  for (const char* name : {"OnInit", "OnPCLogoutEvent", "OnClock0100", "L_Filter"}) {
+  for (const char* name :
+       {"OnInit", "OnBuyItem", "OnAgitEnd2", "OnPCLoginEvent", "OnPCLogoutEvent", "OnClock0100", "L_Filter"}) {
     CHECK(kind_of_event(name) == EventKind::other);
   }
   CHECK(kind_of_event("OnTimer10") == EventKind::npc_timer &&

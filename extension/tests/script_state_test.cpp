@@ -52,8 +52,7 @@ TEST(a_script_resumes_only_directly_after_a_call) {
 
 TEST(compound_assignments_keep_their_left_operand) {
   CHECK(spelled(call_at("n(n=i+);", 7)->arguments) == "nc");
-  // The pending `+=` would be lost.
-  CHECK(!call_at("n(n=n()+);", 7));
+  CHECK(spelled(call_at("n(n=n()+);", 7)->pending) == "n(n");
 }
 
 TEST(unbalanced_code_has_no_call_site) {

@@ -136,6 +136,18 @@ TEST(a_private_table_does_not_stand_for_the_operators) {
   CHECK(offers.has_table(true) && !offers.has_table(false));
 }
 
+TEST(an_edit_of_the_table_replaces_a_value_from_play_once_per_start) {
+  Copy copy;
+  VariableOffers offers(copy.values, copy.relay);
+  copy.admit(1, SharedValue{"played", 0, 1}.encoded());
+  offers.begin_edits(7);
+  offers.edit("$a", "edited");
+  CHECK(!offers.advance(5, "prontera", 5, false) && !offers.has_edits(7));
+  copy.echo();
+  CHECK(offers.advance(5, "prontera", 5, false) && copy.values.get("$a") == "edited");
+  CHECK(offers.has_edits(7) && !offers.has_edits(9));
+}
+
 TEST(an_edited_start_up_value_yields_to_a_change_during_play) {
   Copy copy;
   VariableOffers offers(copy.values, copy.relay);

@@ -64,7 +64,7 @@ TEST(a_turn_ends_with_its_last_query_or_one_release) {
 
 TEST(a_mark_follows_the_flags_of_its_query) {
   Client client;
-  client.ask(client.turn, {"N", "DO 1", false, true, false, SqlMarks(2, 4, true, 3).next(1, 5, true, true, 6)});
+  client.ask(client.turn, {"N", "DO 1", false, true, false, SqlMarks(2, 4, true, 3).next(1, 5, true, 6)});
   std::string mark;
   for (const std::uint32_t number : {1, 2, 6, 4, 5}) mark += little_endian(number) + little_endian(0);
   CHECK(client.sent() == frame(2, 1, little_endian(1) + "\12" + mark + "\3\1NDO 1"));
@@ -72,21 +72,48 @@ TEST(a_mark_follows_the_flags_of_its_query) {
 
 TEST(the_time_of_marks_grows_on_any_clock) {
   SqlMarks marks(1, 900, false, 500);
-  for (const std::uint64_t now : {500, 500, 100}) marks.next(0, 0, true, true, now);
+  for (const std::uint64_t now : {500, 500, 100}) marks.next(0, 0, true, now);
   CHECK(marks.time() == 903);
   CHECK(SqlMarks(1, 900, false, 1000).time() == 1000 && SqlMarks(1, 900, true, 500).time() == 500);
 }
 
-TEST(scripts_that_can_wait_need_marks_only_after_a_restore_or_in_a_clock_event) {
-  SqlMarks marks(1, 400, false, 500);
-  CHECK(!marks.next(0, 0, false, true, 499 + SqlMarks::catch_up_time).empty());
-  CHECK(marks.next(0, 0, false, true, 500 + SqlMarks::catch_up_time).empty());
-  CHECK(marks.next(0, 0, false, true, 500).empty() && !marks.next(0, 7, false, true, 500).empty());
+TEST(only_an_overdue_run_asks_for_a_receipt) {
+  const auto asks = [](bool is_overdue, std::uint64_t now) {
+    return SqlMarks(1, 400, false, 500).next(0, 0, is_overdue, now).substr(24, 8) != std::string(8, 0);
+  };
+  CHECK(asks(true, 499 + SqlMarks::catch_up_time) && !asks(true, 500 + SqlMarks::catch_up_time) && !asks(false, 501));
 }
 
-TEST(a_new_run_asks_for_no_receipt) {
-  CHECK(SqlMarks(1, 400, false, 500).next(0, 0, false, false, 501).empty());
-  CHECK(SqlMarks(1, 400, false, 500).next(0, 0, true, false, 501).substr(24, 8) == std::string(8, 0));
+TEST(each_attempt_with_a_ticket_has_another_author) {
+  SqlMarks marks(1, 0, true, 500);
+  const std::string first = marks.ticket(7, false, 500), second = marks.ticket(7, true, 500);
+  CHECK(first.substr(0, 8) == second.substr(0, 8) && first.substr(8, 8) != second.substr(8, 8));
+  CHECK(first[24] == 0 && second[24] == 1 && second.back() == 5);
+}
+
+TEST(a_failure_says_whether_it_can_pass) {
+  for (const char flags : {0, 2, 3}) {
+    Client client;
+    const std::uint32_t id = client.ask(client.turn, {});
+    client.receive(frame(3, id, {flags}));
+    const SqlAnswer answer = client.take(id);
+    CHECK(answer.is_failure() && answer.is_passing == (flags != 0) && answer.may_have_run == (flags == 3));
+  }
+}
+
+TEST(a_lost_turn_repeats_its_statements_and_notices_other_rows) {
+  const auto rows = [](const char* cells) { return SqlAnswer{SqlAnswer::Kind::rows, cells, false, 0, 1, 1}; };
+  for (const bool has_changed : {false, true}) {
+    SqlTurn turn;
+    turn.add({"SELECT NOW()", false, 1}, rows("early"));
+    turn.add({"SELECT n FROM stock", false, 2}, rows("1"));
+    CHECK(turn.next_repetition() == nullptr);
+    turn = SqlTurn::decode(Reader(turn.encode().bytes()));
+    turn.confirm(rows("late"));
+    CHECK(turn.next_repetition()->ticket == 2);
+    turn.confirm(rows(has_changed ? "0" : "1"));
+    CHECK(turn.next_repetition() == nullptr && turn.is_outdated == has_changed);
+  }
 }
 
 TEST(a_successor_catches_up_on_timers_then_the_clock_then_wars) {

@@ -25,6 +25,8 @@ struct Shard {
   std::uint8_t trust_class = 0;
   /// Its messages, and those for it, that are on their way.
   std::deque<RelayMessage> sent, due;
+  bool announces = false;
+  bool awaits_others = false;
   bool is_frozen = false;
   bool is_cut_off = false;
 };
@@ -43,7 +45,7 @@ struct World {
 
   void admit(std::uint32_t index) {
     const auto greeting = [&](Topic topic) {
-      return RelayMessage{topic, Route::server, 0, 0, index + 1, 0, 0, 0, {}, {}, {}};
+      return RelayMessage{topic, Route::server, 0, 0, index + 1, shards[index].trust_class, 0, 0, {}, {}, {}};
     };
     shards[index].due.push_back(greeting(Topic::hello));
     for (const auto& entry : kept) shards[index].due.push_back(entry.second);
@@ -57,6 +59,7 @@ struct World {
     }
     shard.relay.dispatch();
     scripts();
+    if (shard.announces) shard.locks.announce("map", shard.in_use, shard.awaits_others);
     shard.locks.yield(shard.in_use);
     shard.locks.maintain(now);
     Outbox outbox;
@@ -74,6 +77,7 @@ struct World {
     ++messages;
     message.source = index + 1;
     message.trust_class = sender.trust_class;
+    if (message.route == Route::server) return shards[message.target_id() - 1].due.push_back(message);
     kept[{index, message.target}] = message;
     if (message.body.empty()) kept.erase({index, message.target});
     if (message.request != 0) {
@@ -190,24 +194,70 @@ TEST(a_volunteer_cannot_keep_giving_locks_up_late) {
   CHECK(world.wait(1, writing({"$a"})) < 2 * VariableLocks::short_patience + 100);
 }
 
-TEST(a_shard_that_has_stood_still_does_not_trust_its_locks) {
+TEST(a_volunteer_that_has_stood_still_does_not_trust_its_locks) {
   World world;
+  world.shards[0].trust_class = 1;
+  world.admit(0);
   world.wait(0, writing({"$a"}));
   world.shards[0].is_frozen = true;
-  CHECK(world.wait(1, writing({"$a"})) >= VariableLocks::operator_patience);
+  CHECK(world.wait(1, writing({"$a"})) >= VariableLocks::volunteer_patience);
   CHECK(!world.shards[0].locks.acquire(writing({"$a"}), world.now));
   world.shards[0].is_frozen = false;
   CHECK(world.wait(0, writing({"$a"})) > 0);
 }
 
-TEST(a_shard_that_is_cut_off_takes_only_free_locks) {
+TEST(class_zero_keeps_a_lock_for_as_long_as_it_needs_it) {
+  World world;
+  world.wait(0, writing({"$a"}));
+  world.shards[0].in_use = writing({"$a"});
+  CHECK(world.wait(1, writing({"$a"}), 60000) < 0);
+  world.shards[0].in_use = {};
+  CHECK(world.wait(1, writing({"$a"})) == 10);
+}
+
+TEST(a_waiting_run_keeps_its_lock_until_its_shard_is_back) {
+  World world;
+  world.shards[0].announces = true;
+  world.wait(0, writing({"$a", "$idle"}));
+  world.shards[0].in_use = writing({"$a"});
+  world.run(100);
+  // A new bridge, which knows no claims.
+  world.shards[0].is_frozen = true;
+  world.kept.clear();
+  world.admit(1);
+  CHECK(world.wait(1, writing({"$idle"})) > 0 && world.wait(1, writing({"$a"}), 5000) < 0);
+  world.shards[0].is_frozen = false;
+  world.admit(0);
+  CHECK(world.wait(1, writing({"$a"}), 5000) < 0);
+  world.shards[0].in_use = {};
+  CHECK(world.wait(1, writing({"$a"})) > 0);
+}
+
+TEST(a_claim_that_its_shard_has_forgotten_is_withdrawn) {
+  World world;
+  world.round(world.shards[0], 0, [&] { world.shards[0].locks.acquire(writing({"$a"}), world.now); });
+  world.admit(0);
+  world.run(100);
+  CHECK(world.kept.size() == 1);
+  const std::int64_t waited = world.wait(1, writing({"$a"}));
+  CHECK(waited > 0 && waited < 1000);
+}
+
+TEST(a_lock_ends_when_another_map_server_has_the_map) {
+  World world;
+  world.shards[0].announces = true;
+  world.shards[0].in_use = writing({"$a"});
+  CHECK(world.wait(1, writing({"$a"}), 1000) < 0);
+  world.shards[1].locks.is_taken_over = [](const std::string& map, std::uint32_t) { return map == "map"; };
+  CHECK(world.wait(1, writing({"$a"})) == 0);
+}
+
+TEST(a_shard_that_is_cut_off_has_only_its_own_locks) {
   World world;
   world.wait(0, writing({"$theirs"}));
   world.wait(1, writing({"$own"}));
   world.shards[1].is_cut_off = true;
-  CHECK(world.wait(1, writing({"$own"})) == 0);
-  CHECK(world.wait(1, writing({"$free"})) <= VariableLocks::longest_silence + 10 &&
-        world.wait(1, writing({"$more"})) == 0);
+  CHECK(world.wait(1, writing({"$own"})) == 0 && world.wait(1, writing({"$free"})) < 0);
   CHECK(world.wait(1, writing({"$theirs"})) < 0 && world.shards[1].locks.is_cut_off(world.now));
   world.shards[1].is_cut_off = false;
   CHECK(world.wait(1, writing({"$theirs"})) > 0 && !world.shards[1].locks.is_cut_off(world.now));
@@ -220,6 +270,25 @@ TEST(a_lock_does_not_expire_while_the_bridge_is_silent) {
   world.wait(1, writing({"$a"}), 100);
   world.shards[1].is_cut_off = true;
   CHECK(world.wait(1, writing({"$a"})) < 0 && world.shards[1].locks.is_cut_off(world.now));
+}
+
+TEST(an_event_does_not_queue_behind_a_claim_that_waits_for_its_caller) {
+  for (const int rival : {1, 2}) {
+    World world;
+    Shard& caller = world.shards[0];
+    world.wait(0, writing({"$lent"}));
+    caller.in_use = writing({"$lent"});
+    caller.announces = caller.awaits_others = true;
+    CHECK(world.wait(rival, writing({"$lent", "$own"}), 100) < 0);
+    bool has_event_run = false;
+    world.run(200, [&](Shard& shard) {
+      if (&shard == &world.shards[rival]) CHECK(!shard.locks.acquire(writing({"$lent", "$own"}), world.now));
+      if (&shard == &world.shards[1]) has_event_run |= shard.locks.acquire(writing({"$own"}), world.now);
+    });
+    CHECK(has_event_run);
+    caller.in_use = {};
+    CHECK(world.wait(rival, writing({"$lent", "$own"})) >= 0);
+  }
 }
 
 TEST(random_runs_never_overlap_and_all_finish) {

@@ -127,6 +127,8 @@ package struct Node<Channel: PeerChannel> {
       membership.handle(.command(.setLoad(load)), now: now, into: &effects.membership)
     case .setEndpoint(let endpoint):
       membership.handle(.command(.setEndpoint(endpoint)), now: now, into: &effects.membership)
+    case .metadataChanged(let version):
+      membership.handle(.command(.metadataChanged(version: version)), now: now, into: &effects.membership)
     case .askForSourceAddress:
       membership.handle(.command(.askForSourceAddress), now: now, into: &effects.membership)
     case .revoke(let revocation):

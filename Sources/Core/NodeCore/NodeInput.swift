@@ -43,6 +43,8 @@ package enum NodeCommand {
   case setLoad(LoadRecord)
   /// The endpoint to advertise, when the configuration names one.
   case setEndpoint(Endpoint)
+  /// This host has signed new facts about itself.
+  case metadataChanged(version: UInt64)
   /// Refreshes `Membership.sourceAddress`.
   case askForSourceAddress
   /// An operator's revocation.

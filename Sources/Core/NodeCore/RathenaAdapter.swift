@@ -63,6 +63,7 @@ extension Node {
 
   /// After `RathenaInput.closeDoor`: the players who would be disconnected by a stop now, but not by a later one.
   package mutating func playersToMove(now: Now) -> Int { withRoles(now) { $0.playersToMove($1) } }
+  package mutating func playersToLogOut(now: Now) -> Int { withRoles(now) { $0.playersToLogOut($1) } }
 
   // MARK: The game's health
 
@@ -519,6 +520,12 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   func isAdmitted(_ host: HostID) -> Bool { node.pointee.hosts.map { $0.certified(host) != nil } ?? true }
   func isAlive(_ host: HostID) -> Bool { host == ownHost || node.pointee.membership.status(of: host) == .alive }
 
+  func generation(of host: HostID) -> UInt64? {
+    if host == ownHost { return node.pointee.membership.incarnation.generation }
+    guard let member = node.pointee.membership.member(host), member.silence != nil, isAlive(host) else { return nil }
+    return member.incarnation.generation
+  }
+
   func endpoint(of host: HostID) -> Endpoint? {
     host == ownHost ? node.pointee.membership.endpoint : node.pointee.membership.member(host)?.endpoint
   }
@@ -562,5 +569,6 @@ extension ShardPlacement {
       shard: entry.shard, owner: entry.owner.map { Reign(shard: entry.shard, host: $0, epoch: entry.epoch) },
       members: entry.members, succession: entry.replicas.filter(entry.members.contains),
       absentees: entry.replicas.filter { !entry.members.contains($0) })
+    pin = entry.pin
   }
 }

@@ -51,6 +51,8 @@ package enum RathenaInput {
   case mapServerGone(ShardID, hasCrashed: Bool = false)
   /// This node is about to stop, so its players should move to other doors. See `Node.playersToMove`.
   case closeDoor
+  /// Disconnects the players whose sessions would end with this node, so that its map-servers log them out.
+  case dismissPlayers
   /// The operator returns to plain rAthena. See `GameClosure`.
   case closeGame
   /// This node is about to stop its map-servers.
@@ -59,6 +61,9 @@ package enum RathenaInput {
   case empty(ShardID)
   /// The shard's map-server is to reload scripts.
   case reload(ShardID, ReloadRequest)
+  /// These two are described in `MapHostInput`.
+  case handOver(ShardID)
+  case inherit(ShardJoin, [MapRecordChange])
   /// Kills the map-server that `drillTarget` has named.
   case drill(Reign)
   case firewall(FirewallInput)
@@ -72,7 +77,8 @@ package enum RathenaInput {
   case probed(LinkAddress, isOpen: Bool)
   /// Once a second. See `GameHealth`, and `HostPulse` for the warning.
   case checkHealth(warning: UInt16)
-  /// These four are described in `BridgeInput`.
+  /// These five are described in `BridgeInput`.
+  case tableMark(TableMark?)
   case beginCut(UInt64)
   case endCut(UInt64)
   case checkDatabase

@@ -23,6 +23,8 @@ package struct RathenaRoles {
   private var isClientTableMeasured: Bool = false
   private var hasOpenDoor: Bool = true
   private var isStopping: Bool = false
+  /// The accounts of `RathenaInput.dismissPlayers`.
+  private var dismissed: Set<UInt32> = []
   private var closure: GameClosure = GameClosure()
   private var mapHost: MapHost
   private var standbyPause: StandbyPause = StandbyPause()
@@ -59,6 +61,7 @@ package struct RathenaRoles {
   }
   package var missedArrivals: [MissedArrivals] { ownBridge?.missedArrivals ?? [] }
   package var links: [LinkSight] { mapHost.links.sights }
+  package var awaitedJoins: [ShardJoin] { mapHost.links.awaitedJoins }
   /// What the latest login of a map-server has said.
   package var extensionState: ExtensionState? { mapHost.links.extensionState }
   /// This host's saves that the database lacks. While there are any, the bridge's backlog before them counts too.
@@ -146,6 +149,8 @@ package struct RathenaRoles {
     case .ending: tell(.ending, mesh, &effects)
     case .empty(let shard): tell(.replace(shard), mesh, &effects)
     case .reload(let shard, let request): tell(.reload(shard, request), mesh, &effects)
+    case .handOver(let shard): tell(.handOver(shard), mesh, &effects)
+    case .inherit(let join, let records): tell(.inherit(join, records), mesh, &effects)
     case .drill(let reign): tellBridge(.drill(reign), mesh, &effects)
     case .firewall(let input): tellBridge(.firewall(input), mesh, &effects)
     case .clientRules(let rules):
@@ -167,6 +172,9 @@ package struct RathenaRoles {
       isStopping = true
       tellBridge(.ending, mesh, &effects)
       publishOffer(mesh, &effects)
+    case .dismissPlayers:
+      dismissed.formUnion(door.stranded(on: mesh.ownHost))
+      door.handle(.dismissStranded, in: mesh, into: &effects)
     case .probed(let address, let isOpen):
       offers.note(address, isOpen: isOpen)
       tellBridge(.probed(address, isOpen: isOpen), mesh, &effects)
@@ -174,6 +182,7 @@ package struct RathenaRoles {
       tell(.probe, mesh, &effects)
       tellBridge(.probeServers, mesh, &effects)
       hasOpenDoor = ownBridge?.hasOpenDoor(in: mesh) ?? true
+    case .tableMark(let mark): tellBridge(.tableMark(mark), mesh, &effects)
     case .beginCut(let id): tellBridge(.beginCut(id), mesh, &effects)
     case .endCut(let id): tellBridge(.endCut(id), mesh, &effects)
     case .keptSaves(let order): tellBridge(.keptSaves(order), mesh, &effects)
@@ -230,13 +239,19 @@ package struct RathenaRoles {
 
   func clearance(ofDoor host: HostID, _ mesh: any MeshView) -> DoorClearance? {
     guard host == mesh.ownHost else { return ownBridge?.clearance(of: host, in: mesh) }
-    guard let bridge, mesh.reaches(bridge) else { return DoorClearance(staying: guests.count) }
-    return offers.clearance ?? DoorClearance(moving: guests.count)
+    guard let bridge, mesh.isAlive(bridge) else { return DoorClearance(staying: guests.count) }
+    // A broken link to a living bridge is back in a moment.
+    return (mesh.reaches(bridge) ? offers.clearance : nil) ?? DoorClearance(moving: guests.count)
   }
 
   func playersToMove(_ mesh: any MeshView) -> Int {
     guard ownBridge?.isClosed != true else { return 0 }
     return max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, pendingTransfers)
+  }
+
+  /// Those whom `RathenaInput.dismissPlayers` concerns, and who are still on a map-server of this host.
+  func playersToLogOut(_ mesh: any MeshView) -> Int {
+    dismissed.union(door.stranded(on: mesh.ownHost)).count(where: mapHost.links.hasUser)
   }
 
   func doorsToProbe(_ mesh: any MeshView) -> [LinkAddress] {
@@ -344,11 +359,20 @@ package struct RathenaRoles {
     let templates = Set((world?.tree?.instanceMaps ?? []).compactMap { LinkMapName($0.text) })
     tell(.templates(templates), mesh, &effects)
     tell(.permits(world?.permits?.table), mesh, &effects)
+    let joins: [ShardJoin] = (world?.joins ?? []).compactMap { join in
+      LinkMapName(join.maps[0].text).map {
+        ShardJoin(shard: join.id, heir: join.heirID, version: join.version, map: $0)
+      }
+    }
+    tell(.joins(joins), mesh, &effects)
     if let world { databaseAccess.adopt(world) }
     guard isActive, ownBridge != nil, let world else { return }
-    let served = world.shards.map { shard in
+    var served = world.shards.map { shard in
       let maps = shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
       return ServedShard(shard: shard.id, maps: maps, templates: maps.filter(templates.contains))
+    }
+    served += world.joins.map {
+      ServedShard(shard: $0.id, maps: $0.maps.compactMap { LinkMapName($0.text) }, heir: $0.heirID)
     }
     let facts = world.tree?.facts ?? GameFacts()
     var rules = WorldRules(

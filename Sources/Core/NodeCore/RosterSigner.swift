@@ -36,6 +36,14 @@ package final class RosterSigner: RecordSigner, CertificateRenewal, CertifiedHos
     }
   }
 
+  /// Returns the new version of our metadata, if the hash of the settings is another than before.
+  package func restate(configuration: [UInt8]) -> UInt64? {
+    guard let fresh = HostFacts(configuration: configuration, build: facts.build), fresh != facts else { return nil }
+    ownVersion &+= 1
+    state(fresh)
+    return ownVersion
+  }
+
   package func sign(_ domain: RecordDomain, _ body: UnsafeRawBufferPointer) -> Signature {
     roster.sign(domain.record, body)
   }

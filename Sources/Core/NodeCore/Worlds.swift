@@ -195,13 +195,17 @@ extension ActiveWorld {
     rules.requirements.memoryBytes = world.settings.minMemoryBytes
     rules.requirements.bandwidthBitsPerSecond = world.settings.minBandwidthBitsPerSecond
     rules.requirements.uptimePerMille = Int(world.settings.minUptimePerMille)
+    let shards: [ActiveWorld.Shard] = world.shards.map {
+      ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, databaseNeed: DatabaseNeed(of: $0, in: world))
+    }
+    let leaving: [ActiveWorld.Shard] = world.joins.map { join in
+      let heir: ShardID = join.heirID
+      return ActiveWorld.Shard(id: join.id, maps: 0, databaseNeed: shards.first { $0.id == heir }?.databaseNeed ?? .unused)
+    }
     self.init(
       version: world.version, salt: salt, rules: rules,
       voters: VoterSetDescription(
         number: 1, voters: world.voters.map { VoterSeat(host: $0.host, store: $0.store) }),
-      shards: world.shards.map {
-        ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, databaseNeed: DatabaseNeed(of: $0, in: world))
-      }
-        + [ActiveWorld.Shard(id: RathenaRoles.bridgeShard, maps: 0, kind: .bridge)])
+      shards: shards + leaving + [ActiveWorld.Shard(id: RathenaRoles.bridgeShard, maps: 0, kind: .bridge)])
   }
 }

@@ -56,6 +56,8 @@ package struct Certificate: Hashable, Sendable {
   package let bytes: [UInt8]
 
   package var hostID: HostID { key.hostID }
+  /// It lasts until it is replaced or revoked. Only class 0 can have one.
+  package var isEndless: Bool { notAfter == Expiry.never }
 
   package static func == (left: Certificate, right: Certificate) -> Bool { left.bytes == right.bytes }
   package func hash(into hasher: inout Hasher) { hasher.combine(serial) }
@@ -176,7 +178,7 @@ extension Certificate {
       rest.allSatisfy({ $0 == 0 })
     else { throw CertificateRefusal.padding }
     guard serial != 0 else { throw CertificateRefusal.serial }
-    guard notAfter > notBefore, notAfter - notBefore <= Certificate.lifetimeLimit else {
+    guard notAfter > notBefore, notAfter - notBefore <= Certificate.lifetimeLimit || isEndless && trustClass == 0 else {
       throw CertificateRefusal.lifetime
     }
     guard roles.isSubset(of: .all), !roles.isEmpty else { throw CertificateRefusal.roles }

@@ -55,7 +55,6 @@ package enum WorldRefusal: Error, Hashable, Sendable {
   // Activation:
   case unknownVersion(UInt64)
   case notYet(until: UInt64)
-  case expired(at: UInt64)
   case incomplete(missing: Int)
   case tree(TreeListing.Difference)
   case charStatus(here: UInt32, world: UInt32)

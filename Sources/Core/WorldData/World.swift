@@ -112,8 +112,9 @@ package struct World: Hashable, Sendable {
   package var network: NetworkID
   /// From 1; a higher one replaces a lower one.
   package var version: UInt64
-  /// Unix seconds: not active before, and cannot be activated at or after `expiry`.
+  /// Unix seconds: not active before.
   package var notBefore: UInt64
+  /// Only a host of 0.4.0 looks at it. A world lasts until a higher version replaces it.
   package var expiry: UInt64
   /// Of placement's hash: 16 random bytes.
   package var salt: [UInt8]
@@ -129,6 +130,7 @@ package struct World: Hashable, Sendable {
   package var callSites: [CallSite] = []
   /// Nil in a world of an earlier release, or without scripts.
   package var permits: WorldPermits?
+  package var joins: [WorldJoin] = []
 
   package init(
     network: NetworkID, version: UInt64, notBefore: UInt64, expiry: UInt64, salt: [UInt8], voters: [WorldVoter],
@@ -175,22 +177,6 @@ package struct World: Hashable, Sendable {
   package func cells(of shard: WorldShard) -> Int { shard.maps.reduce(0) { $0 + maps[$1].size.cells } }
 
   package var largeMaps: [MapName] { maps.filter(\.size.isLarge).map(\.name) }
-
-  /// Where the document's time of use stands.
-  package func term(at unixSeconds: UInt64) -> Term {
-    if unixSeconds < notBefore { return .notYet }
-    if unixSeconds >= expiry { return .expired }
-    return expiry - unixSeconds <= World.warningSpan ? .ending(inSeconds: expiry - unixSeconds) : .valid
-  }
-
-  package enum Term: Hashable, Sendable {
-    case notYet, valid
-    case ending(inSeconds: UInt64)
-    case expired
-  }
-
-  /// The warning begins so long before the end: 14 days, in seconds.
-  package static let warningSpan: UInt64 = 14 * 86_400
 }
 
 extension World {

@@ -61,7 +61,6 @@ package struct WorldDifference: Hashable, Sendable {
     add("salt", before.salt.hex, after.salt.hex)
     add("voters", before.voters.shown, after.voters.shown)
     add("not_before", before.notBefore, after.notBefore)
-    add("expiry", before.expiry, after.expiry)
     let old = before.settings
     let new = after.settings
     add("replication_factor", old.replicationFactor, new.replicationFactor)

@@ -126,10 +126,6 @@ package enum WorldEvent: Hashable, Sendable {
   /// It could be active by its time and is not, for this reason; once for each reason.
   case waits(WorldMark, WorldRefusal)
   case refused(WorldRefusal, from: HostID)
-  /// The active world ends in so many seconds; once a day from 14 days before.
-  case ending(WorldMark, inSeconds: UInt64)
-  /// The active world has ended: it stays active, and nothing else than a newer one helps.
-  case ended(WorldMark)
   /// Objects were damaged on the disk; peers are asked for them. The names of their maps in the active world.
   case healing(maps: [MapName])
   case storeFailed

@@ -1,18 +1,19 @@
 import Wire
 
-// Format 2 has no fields for call sites and permits, and a tree that has rules needs no exact listing. So these
+// Format 2 has no fields for call sites, permits and joins, and a tree that has rules needs no exact listing. So these
 // sections travel in that listing, as the paths "SECTION/NUMBER/BASE64URL".
 extension World {
   private static let bytesPerPath: Int = 180
   private static let firstPathNumber: Int = 10_000
   private static let callSiteSection: String = "sql"
   private static let permitSection: String = "run"
+  private static let joinSection: String = "old"
 
-  private var hasSections: Bool { !callSites.isEmpty || permits != nil }
+  private var hasSections: Bool { !callSites.isEmpty || permits != nil || !joins.isEmpty }
 
   var areSectionsValid: Bool {
     !hasSections
-      || tree?.rules != nil && tree?.listing.files.isEmpty == true
+      || tree?.rules != nil && tree?.listing.files.isEmpty == true && areJoinsValid
         && callSites.reduce(0) { $0 + $1.encodedSizeBound } <= CallSite.totalSizeLimit
   }
 
@@ -26,7 +27,8 @@ extension World {
     }
     guard hasSections else { return nil }
     return TreeListing(
-      paths(World.callSiteSection, CallSite.encode(callSites)) + paths(World.permitSection, permits?.packed ?? []))
+      paths(World.callSiteSection, CallSite.encode(callSites)) + paths(World.permitSection, permits?.packed ?? [])
+        + paths(World.joinSection, WorldJoin.encode(joins)))
   }
 
   /// A listing with any other content stays a listing, and all marked shards are then restricted.
@@ -38,6 +40,7 @@ extension World {
     }
     callSites = (try? bytes(World.callSiteSection)?.withUnsafeBytes(CallSite.decode)) ?? []
     permits = bytes(World.permitSection).flatMap(WorldPermits.init(packed:))
-    if packedSections == listing { tree?.listing = empty } else { (callSites, permits) = ([], nil) }
+    joins = (try? bytes(World.joinSection)?.withUnsafeBytes(WorldJoin.decode)) ?? []
+    if packedSections == listing { tree?.listing = empty } else { (callSites, permits, joins) = ([], nil, []) }
   }
 }

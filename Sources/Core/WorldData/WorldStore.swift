@@ -222,11 +222,7 @@ package struct WorldStore: Sendable {
       guard version >= floor.version else { throw .older(version: version, than: floor.version) }
     }
     try checkVoters(world)
-    switch world.world.term(at: now.wallSeconds) {
-    case .notYet: throw .notYet(until: world.world.notBefore)
-    case .expired: throw .expired(at: world.world.expiry)
-    case .valid, .ending: break
-    }
+    guard world.world.notBefore <= now.wallSeconds else { throw .notYet(until: world.world.notBefore) }
     let missing = missing(of: world).count
     guard missing == 0 else { throw .incomplete(missing: missing) }
     try checkTree(world.world)

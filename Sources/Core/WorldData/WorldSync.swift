@@ -91,9 +91,6 @@ package struct WorldSync {
 
   private struct Told {
     var waiting: WorldRefusal?
-    /// Days before the end that were told of the active world.
-    var daysLeft: UInt64?
-    var ended: WorldMark?
     var whole: WorldMark?
   }
 
@@ -151,7 +148,6 @@ package struct WorldSync {
     tellWhole(into: &effects)
     ask(now: now, into: &effects)
     activateIfDue(now: now, into: &effects)
-    warn(now: now, into: &effects)
     schedule(now: now, into: &effects)
   }
 
@@ -193,7 +189,6 @@ package struct WorldSync {
 
   private func publishable(_ document: [UInt8], now: Now) throws(WorldRefusal) -> SignedWorld {
     let world = try store.examine(document, now: now)
-    guard world.world.expiry > now.wallSeconds else { throw .expired(at: world.world.expiry) }
     guard !isWriting(world.mark) else { throw .known }
     return world
   }
@@ -251,22 +246,6 @@ package struct WorldSync {
     guard mark != told.whole else { return }
     told.whole = mark
     if let mark { effects.events.append(.whole(mark)) }
-  }
-
-  private mutating func warn(now: Now, into effects: inout WorldEffects) {
-    guard let active = store.active else { return }
-    switch active.world.term(at: now.wallSeconds) {
-    case .ending(let seconds):
-      let days = seconds / 86_400
-      guard told.daysLeft != days else { return }
-      told.daysLeft = days
-      effects.events.append(.ending(active.mark, inSeconds: seconds))
-    case .expired:
-      guard told.ended != active.mark else { return }
-      told.ended = active.mark
-      effects.events.append(.ended(active.mark))
-    case .valid, .notYet: told.daysLeft = nil
-    }
   }
 
   // MARK: Writing

@@ -104,8 +104,6 @@ package final class Lab {
       "network", "create", network, "--name", first.name, "--dir", first.folder, "--passphrase-file", passphraseFile,
       "--address", "\(options.address):\(first.relayPort ?? first.port)", "--no-input",
     ])
-    // A throwaway key needs no backup.
-    try LabFiles.write("", to: first.folder + "/keys/operator-saved")
   }
 
   deinit { stop() }

@@ -105,22 +105,20 @@ extension Lab {
     return ["--maps", list] + maps.cachePaths.flatMap { ["--map-cache", $0] }
   }
 
-  package func signAndPublish(_ file: String, days: Int? = nil) throws(LabError) {
-    try sign(file, days: days)
+  package func signAndPublish(_ file: String) throws(LabError) {
+    try sign(file)
     try publish(file: file)
   }
 
-  private func sign(_ file: String, days: Int? = nil) throws(LabError) {
-    let term: [String] = days.map { ["--days", "\($0)"] } ?? []
-    try control(
-      ["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"] + term)
+  private func sign(_ file: String) throws(LabError) {
+    try control(["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"])
   }
 
   private func publish(file: String) throws(LabError) {
     try control(["world", "publish", file, "--dir", operatorFolder, "--no-input"])
   }
 
-  /// Only the steward takes the order, so every member is asked.
+  /// A volunteer's host takes the order only as the steward, so every member is asked.
   package func pin(_ shard: String, to host: Member, within seconds: Double) throws(LabError) {
     let isOrdered = LabClock.wait(upTo: seconds, every: 1) {
       members.contains { steward in

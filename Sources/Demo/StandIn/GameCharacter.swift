@@ -37,6 +37,8 @@ package struct GameCharacter: Hashable, Sendable {
   package var counter: UInt32 = 0
   /// When this status was saved, in tenths of a millisecond, or 0. It travels in the field for SP.
   package var stamp: UInt32 = 0
+  /// Set by the login event, and cleared by the logout event. It travels in the field behind the stamp.
+  package var isLoggedIn: Bool = false
   fileprivate static let stampOffset: Int = 68
   static let counterName = "counter"
 
@@ -59,6 +61,7 @@ package struct GameCharacter: Hashable, Sendable {
     savePointPadding = try status.bytes[279]
     zeny = try status.zeny
     stamp = try status.bytes.loadUnaligned(fromByteOffset: GameCharacter.stampOffset, as: UInt32.self)
+    isLoggedIn = try status.bytes[GameCharacter.stampOffset + 4] == 1
   }
 
   package static func stamp(at time: UInt64) -> UInt32 { UInt32(truncatingIfNeeded: time / 100_000) }
@@ -85,6 +88,7 @@ extension Writer {
     u32(40)  // hit points: alive
     zeros(gap(to: GameCharacter.stampOffset))
     u32(character.stamp)
+    u8(character.isLoggedIn ? 1 : 0)
     zeros(gap(to: 169))
     linkText(character.name, size: 24)
     zeros(gap(to: 196))

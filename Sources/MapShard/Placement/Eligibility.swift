@@ -76,7 +76,7 @@ struct Eligibility {
       if host.trustClass > rules.ownersTrustClass { unfit.insert(.trustClass) }
       if !host.hasActiveWorld { unfit.insert(.world) }
       if isAtHome, !host.roles.contains(.home) { unfit.insert(.notHome) }
-      let needs = rules.requirements
+      let needs = rules.requirements.applied(toClass: host.trustClass)
       if host.resources.cores < max(1, needs.cores) { unfit.insert(.cores) }
       if host.resources.memoryBytes < needs.memoryBytes { unfit.insert(.memory) }
       if let uplink = host.resources.uplinkBitsPerSecond, uplink < needs.bandwidthBitsPerSecond {

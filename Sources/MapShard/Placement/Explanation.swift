@@ -126,7 +126,7 @@ extension Explanation.Verdict {
 extension Unfit {
   /// What keeps a host from owning, one phrase each, with the figure and the setting where there is one.
   package func texts(_ host: PlacementHost, _ rules: PlacementRules) -> [String] {
-    let needs = rules.requirements
+    let needs = rules.requirements.applied(toClass: host.trustClass)
     let all: [(Unfit, String)] = [
       (.gone, "is not there"),
       (.returning, "was dead a short time ago: keeps what it has, takes nothing new yet"),

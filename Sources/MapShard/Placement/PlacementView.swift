@@ -75,7 +75,14 @@ package struct PlacementRules: Hashable, Sendable {
     package var bandwidthBitsPerSecond: UInt64 = 0
     package var uptimePerMille = 0
 
-    package init() {}
+    package init(cores: Int = 0, memoryBytes: UInt64 = 0) { (self.cores, self.memoryBytes) = (cores, memoryBytes) }
+
+    /// The operator's own host needs only the core and the memory of one map-server. Its weight limits its share.
+    package func applied(toClass trustClass: UInt8) -> Requirements {
+      var needs: Requirements = self
+      if trustClass == 0 { (needs.cores, needs.memoryBytes) = (0, min(memoryBytes, 750_000_000)) }
+      return needs
+    }
   }
 
   package init() {}

@@ -27,10 +27,11 @@ final class ControlDesk: Service, ControlAnswering {
   unowned let shell: Shell
   private let routes: Routes
   private let services: [any Service]
+  private let forwarding: ForwardingService
 
-  init(_ shell: Shell, _ routes: Routes, services: [any Service]) {
+  init(_ shell: Shell, _ routes: Routes, services: [any Service], forwarding: ForwardingService) {
     self.shell = shell
-    (self.routes, self.services) = (routes, services)
+    (self.routes, self.services, self.forwarding) = (routes, services, forwarding)
     shell.output.audit.failed = { [unowned self] fault in auditFailed(fault) }
   }
 
@@ -39,6 +40,10 @@ final class ControlDesk: Service, ControlAnswering {
   private var now: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
 
   func answer(_ request: ControlRequest, for connection: ControlConnection) -> ControlAnswer {
+    if let host = forwarding.forward(request, for: connection) {
+      guard request.changesSomething else { return .later }
+      return audited(request, connection) { (.later, Change(.begun, detail: "passed to \(name(of: host))")) }
+    }
     switch request {
     case .status:
       var reply = routes.status.statusReply()
@@ -206,13 +211,17 @@ final class ControlDesk: Service, ControlAnswering {
     let hosts = identity.roster.hosts.filter { host in
       wanted.isEmpty || wanted.contains(host.description) || wanted.contains(name(of: host))
     }
-    return CertificatesReply(
+    var reply = CertificatesReply(
       at: now,
       certificates: hosts.compactMap { host in
         identity.roster.certificate(of: host).map {
           CertificatesReply.Entry(host: hostName(host), state: memberState(of: host), certificate: $0.bytes)
         }
       })
+    // A node that has just started knows no other host, and so no older one.
+    let isSettled: Bool = loop.now.monotonic &- (shell.life.liveAt ?? loop.now.monotonic) >= Nanoseconds.seconds(10)
+    reply.allowsEndless = isSettled && [.member, .alone].contains(shell.joining.state) && shell.protocolLevel >= .sharedBook
+    return reply
   }
 
   /// Renewed certificates go to their hosts; our own is taken at once, and in use when it is durable.

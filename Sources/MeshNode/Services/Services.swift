@@ -15,6 +15,7 @@ final class Services: ShellServices {
   let control: ControlDesk
   let home: HomeService
   private let mapServers: MapServerService
+  private let variables: VariableService
   private let all: [any Service]
   private let routes: ControlDesk.Routes
   private let orders: OrderFile
@@ -33,15 +34,18 @@ final class Services: ShellServices {
     let crashes = CrashService(shell, witness: witness)
     supervisor?.witness = witness
 
-    let (orders, waits, machine) = (OrderFile(shell, parts.orders), ControlWaits(shell), MachineService(shell))
+    let (shared, forwarding) = (BookService(shell, parts.book), ForwardingService(shell))
+    let orders = OrderFile(shell, shared, stored: parts.storedOrders)
+    let (waits, machine) = (ControlWaits(shell), MachineService(shell))
     let reporter = StewardReporter(
       shell, machine: machine, mapServers: mapServers, orders: orders, isNewHost: parts.isNewHost)
+    shared.changed = { [unowned orders, unowned reporter] in if orders.review() { reporter.reportToSteward() } }
     reporter.queryRates = { sql.queryRates }
     mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
     deploy.becameReady = { [unowned reporter] in reporter.reportToSteward() }
     let census = CensusService(shell)
     let placement = PlacementService(shell, orders: orders, controlWaits: waits, census: census)
-    let drains = OrderService(shell, orders: orders, placement: placement, reporter: reporter, mapServers: mapServers)
+    let drains = OrderService(shell, orders: orders, placement: placement, mapServers: mapServers)
     let shards = ShardService(shell, placement: placement, orders: drains)
     let rating = RatingService(shell, attendance: parts.attendance, records: parts.records)
     let doctor = DoctorService(shell, machine: HostFindings(shell, machine: machine, mapServers: mapServers))
@@ -51,7 +55,8 @@ final class Services: ShellServices {
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
-    let (tree, limits) = (TreeWatchService(shell), LimitService(shell))
+    let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
+    variables = VariableService(shell, mapServers: mapServers)
     let site = SiteService(shell, orders: orders, mapServers: mapServers, machine: machine, tree: tree)
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
@@ -59,16 +64,19 @@ final class Services: ShellServices {
       AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
       waits, shards, voters, worlds, bridge, rollback,
       tree, site, mapServers,
-      extensions, deploy, VariableService(shell, mapServers: mapServers), GameLogService(shell, placement: placement),
+      extensions, deploy, variables, GameLogService(shell, placement: placement),
       firewall, doctor, try DrillService(shell, orders: orders, waits: waits), CallService(shell, bridge: bridge),
-      limits, DrillStopwatch(shell), census,
+      limits, scripts, DrillStopwatch(shell), census,
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell, rollback: rollback), sql,
       ShopUploader(shell), ShopPublisher(shell), saves, TablePublisher(shell),
       TableFollower(shell, mapServers: mapServers),
-      HealthService(shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback, site, limits]),
+      HealthService(
+        shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback, site, limits, scripts]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
-      BackupService(shell), BottleneckService(shell), home, HomeEnrolment(shell, home: home),
+      JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
+      BackupService(shell, shared: shared), BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
+      HomeEnrolment(shell, home: home),
     ]
     routes = ControlDesk.Routes(
       status: StatusService(
@@ -77,7 +85,8 @@ final class Services: ShellServices {
       shards: shards, worlds: WorldService(shell, voters: voters, deploy: deploy), voters: voters,
       takeovers: TakeoverService(shell, placement: placement, waits: waits), bridge: bridge, firewall: firewall)
     doctor.status = routes.status
-    control = ControlDesk(shell, routes, services: all)
+    control = ControlDesk(shell, routes, services: all, forwarding: forwarding)
+    forwarding.desk = control
     (self.mapServers, self.orders, self.reporter, self.machine) = (mapServers, orders, reporter, machine)
     self.home = home
     routes.status.home = { home.status }
@@ -96,6 +105,7 @@ final class Services: ShellServices {
 
   /// The node has begun to take part in the mesh.
   func nodeStarted() {
+    orders.importStored()
     orders.tellSteward()
     reporter.reportToSteward()
   }
@@ -121,10 +131,13 @@ final class Services: ShellServices {
 
   func measured(_ bytes: UInt64, in span: UInt64) { machine.measured(bytes, in: span) }
   func doctorIsDue(now: Now) { routes.doctor.doctorIsDue(now: now) }
-  func prepareHomeMove(whenDone done: @escaping () -> Void) { home.prepareMove(then: done) }
+  func prepareHomeMove(whenDone done: @escaping () -> Void) {
+    variables.finish { [home] in home.prepareMove(then: done) }
+  }
 
   var runsMapServers: Bool { mapServers.runsAny }
   func mapServer(with login: UnsafeRawBufferPointer) -> MapServer? { mapServers.server(with: login) }
+  func awaitsPredecessor(_ server: MapServer) -> Bool { mapServers.awaitsPredecessor(server) }
   func note(_ news: MapServerNews, of server: MapServer) { mapServers.note(news, of: server) }
   func killMapServer(of shard: ShardID) { mapServers.kill(shard) }
   func stopMapServer(of shard: ShardID) { mapServers.stop(shard) }

@@ -6,6 +6,7 @@ import KeyStore
 import Logging
 import NodeCore
 import NodeRuntime
+import SecureChannel
 
 /// Reads the configuration again. All of it is checked before any of it counts; what needs a restart is named.
 extension Shell {
@@ -45,6 +46,10 @@ extension Shell {
     }
     let differences = settings.differences(to: fresh)
     settings.adopt(fresh)
+    let stated: [UInt8] = NodeFactory.facts(settings, program: nil).configuration
+    if life.liveAt != nil, let version = signer.restate(configuration: stated) {
+      command(.metadataChanged(version: version))
+    }
     Telemetry.set(level: settings.node.logLevel)
     services?.reloaded()
     addresses.lookup.adopt(listed)

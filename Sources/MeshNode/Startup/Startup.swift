@@ -9,6 +9,7 @@ import Logging
 import NodeCore
 package import NodeRuntime
 import SecureChannel
+import SharedBook
 import SystemPackage
 import Wire
 import WorldData
@@ -161,7 +162,8 @@ package enum Startup {
       return ShellParts(
         loop: loop, identity: identity, settings: settings, node: node, signer: signer, ports: ports, disk: disk,
         storeDisk: StoreDisk(loop, store.path),
-        worldDisk: WorldDisk(loop, worldFiles), orders: OrderBook(state.orders),
+        worldDisk: WorldDisk(loop, worldFiles), book: state.book,
+        storedOrders: state.orders?.withUnsafeBytes { try? StoredOrders($0, of: identity.host) },
         attendance: state.attendance, records: state.records,
         isNewHost: state.generation == 0, links: links,
         rathena: try RathenaHost(loop, settings, identity, entropy: entropy),
@@ -238,7 +240,8 @@ struct ShellParts {
   var disk: Disk
   var storeDisk: StoreDisk
   var worldDisk: WorldDisk
-  var orders: OrderBook
+  var book: Book
+  var storedOrders: StoredOrders?
   var attendance: Attendance
   var records: HostRecords
   var isNewHost: Bool

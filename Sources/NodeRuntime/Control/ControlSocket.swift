@@ -34,7 +34,7 @@ package final class ControlSocket: ListenerClient {
   private unowned let answering: any ControlAnswering
   private let loop: Loop
   private var listener: Listener?
-  private var connections: [ControlConnection] = []
+  private var connections: [SocketRequester] = []
   private var isClosing = false
 
   package init(_ loop: Loop, path: String, answering: any ControlAnswering) throws(Fault) {
@@ -62,7 +62,7 @@ package final class ControlSocket: ListenerClient {
       return nil
     }
     let isPrivileged = peer.user == 0 || peer.user == geteuid() || peer.group == getegid()
-    let connection = ControlConnection(
+    let connection = SocketRequester(
       stream, user: peer.user, isPrivileged: isPrivileged, server: self, now: monotonic)
     let isFull = connections.count { !$0.isEnding } >= ControlSocket.connectionLimit
     connections.append(connection)
@@ -85,7 +85,7 @@ package final class ControlSocket: ListenerClient {
   /// Verbs are a fixed set, so this table is bounded.
   func count(_ verb: String) { requests[verb, default: 0] &+= 1 }
 
-  func ended(_ connection: ControlConnection) { connections.removeAll { $0 === connection } }
+  func ended(_ connection: SocketRequester) { connections.removeAll { $0 === connection } }
 
   /// An event was appended.
   package func eventHappened() {

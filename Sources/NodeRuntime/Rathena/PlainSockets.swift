@@ -9,6 +9,8 @@ package import Wire
 package protocol PlainSocketsClient: AnyObject {
   /// Whose connection it is; `nil`: a stranger's, it is closed. `login`: the first frame of a char-link.
   func guest(_ connection: PlainConnectionID, saying login: UnsafeRawBufferPointer) -> RathenaGuest?
+  /// Whether a map-server's connection must wait for `admitHeldBack`.
+  func holdsBack(_ login: UnsafeRawBufferPointer) -> Bool
   func accepted(_ connection: PlainConnectionID, _ guest: RathenaGuest)
   func opened(_ connection: PlainConnectionID)
   func received(_ connection: PlainConnectionID, _ bytes: UnsafeRawBufferPointer)
@@ -28,6 +30,8 @@ package final class PlainSockets {
   /// Guests of one address (IPv6: one /64) who have not said yet who they are. Clients say it at once, also when a whole café
   /// comes back; without a limit one machine could hold all places of a door.
   package static let strangersLimit = 64
+  /// A map-server without an answer to its login sends only keepalives.
+  private static let heldBackLimit: Int = 4 << 10
   private static let gatherLimit: Int = 64 << 10
 
   /// Where a connection came in.
@@ -233,10 +237,20 @@ extension PlainSockets: StreamClient {
       return
     }
     guests[connection]?.login.append(contentsOf: bytes)
-    guard let said = guests[connection]?.login, said.count >= LoginFrame.size else { return }
-    let guest = said.withUnsafeBytes {
-      client?.guest(connection, saying: UnsafeRawBufferPointer(rebasing: $0[..<LoginFrame.size]))
+    admit(connection)
+  }
+
+  /// Asks the client again about each connection that it has held back.
+  func admitHeldBack() { for connection in guests.filter({ !$0.value.isKnown }).keys.sorted() { admit(connection) } }
+
+  private func admit(_ connection: PlainConnectionID) {
+    guard let stream = guests[connection]?.stream, let said = guests[connection]?.login, said.count >= LoginFrame.size
+    else { return }
+    let login: [UInt8] = Array(said.prefix(LoginFrame.size))
+    if login.withUnsafeBytes({ client?.holdsBack($0) }) == true {
+      return said.count <= PlainSockets.heldBackLimit ? greeted(connection) : stream.reset()
     }
+    let guest: RathenaGuest? = login.withUnsafeBytes { client?.guest(connection, saying: $0) }
     guard let guest else {
       counted.strangers &+= 1
       return stream.reset()

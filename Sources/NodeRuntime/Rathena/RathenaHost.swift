@@ -84,6 +84,7 @@ package final class RathenaHost {
       duties.bridge?.policy = PolicySettings(settings.bridge)
       duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest
       duties.bridge?.ticketKey = RathenaHost.secret(from: entropy)
+      duties.bridge?.startSecret = RathenaHost.secret(from: entropy)
       duties.bridge?.doorAway = duties.doors.limboLimit
       let server = Endpoint(address: settings.bridge.charServer.host, port: settings.bridge.charServer.port)
       if let server, server.reach == .loopback, settings.bridge.charDoor == .everywhere(port: server.port) {

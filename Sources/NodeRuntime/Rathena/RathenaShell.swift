@@ -17,6 +17,9 @@ extension Shell {
     gather(.rathena(.begin(rathena.duties)))
   }
 
+  /// A map-server has ended, so its successor may speak for the shard.
+  package func admitSuccessors() { rathena?.sockets.admitHeldBack() }
+
   func perform(_ actions: [RathenaEffects.Action], _ buffer: MessageBuffer) {
     guard let rathena else { return }
     for action in actions { perform(action, buffer, rathena) }
@@ -89,6 +92,14 @@ extension Shell: PlainSocketsClient {
     services?.note(.linked, of: server)
     rathena?.sources.noteLinked(server.shard)
     return .mapServer(server.shard, server.process)
+  }
+
+  package func holdsBack(_ login: UnsafeRawBufferPointer) -> Bool {
+    guard let services, let server = services.mapServer(with: login), services.awaitsPredecessor(server) else {
+      return false
+    }
+    services.note(.linked, of: server)
+    return true
   }
 
   package func accepted(_ connection: PlainConnectionID, _ guest: RathenaGuest) {

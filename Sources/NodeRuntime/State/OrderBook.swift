@@ -1,29 +1,23 @@
 import MapShard
 package import NodeCore
+package import SharedBook
 package import Wire
 
-/// What the operator has ordered of shards and hosts, kept by the node that was told.
-///
-/// A host's own drain goes to the steward with its reports; pins and drains of other hosts count at the steward only.
+/// What the operator has ordered of shards and hosts.
 package struct OrderBook: Equatable {
   package static let limit: Int = 4_096
 
-  /// This host gives everything away.
-  package var drainsHere: Bool = false
-  package var drained: Set<HostID> = []
-  package var pins: [ShardID: HostID] = [:]
+  package private(set) var drained: Set<HostID> = []
+  package private(set) var pins: [ShardID: HostID] = [:]
   /// Of each day, at the bridge.
-  package var drillMinute: UInt16?
+  package private(set) var drillMinute: UInt16?
 
-  package init() {}
-
-  package init(_ content: [UInt8]?) {
-    guard let content else { return }
-    content.withUnsafeBytes { bytes in
-      var reader = Reader(bytes)
-      guard let book = try? OrderBook(&reader) else { return }
-      self = book
+  package init(_ book: Book) {
+    drained = Set(book.values(under: BookKey.drains).compactMap { HostID($0.name) })
+    for (name, host) in book.values(under: BookKey.pins) {
+      if let shard = UInt64(name) { pins[ShardID(rawValue: shard)] = HostID(String(decoding: host, as: UTF8.self)) }
     }
+    drillMinute = book[BookKey.drill].flatMap { UInt16(String(decoding: $0, as: UTF8.self)) }
   }
 
   package var steward: StewardOrders {
@@ -33,39 +27,40 @@ package struct OrderBook: Equatable {
     return orders
   }
 
-  /// {drains here 1, drained hosts (varint, 8 each), pins (varint, {shard 8, host 8} each), minute of the drill 2 or
-  /// nothing}, sorted.
-  package var encoded: [UInt8] {
-    let size = 3 + 2 * 10 + drained.count * 8 + pins.count * 16
-    return [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
-      var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
-      writer.u8(drainsHere ? 1 : 0)
-      writer.varint(UInt64(drained.count))
-      for host in drained.sorted() { writer.hostID(host) }
-      writer.varint(UInt64(pins.count))
-      for (shard, host) in pins.sorted(by: { $0.key < $1.key }) {
-        writer.shardID(shard)
-        writer.hostID(host)
-      }
-      if let drillMinute { writer.u16(drillMinute) }
-      count = writer.count
-    }
+  /// One order, as a key and value of the book.
+  package typealias Order = (key: String, value: [UInt8])
+
+  package static func drain(_ host: HostID, _ isWanted: Bool) -> Order {
+    (BookKey.drains + host.description, isWanted ? [1] : [])
   }
 
-  static let sizeLimit: Int = 3 + 20 + limit * 24
+  package static func pin(_ shard: ShardID, to host: HostID?) -> Order {
+    (BookKey.pins + "\(shard.rawValue)", Array((host?.description ?? "").utf8))
+  }
 
-  private init(_ reader: inout Reader) throws(WireError) {
-    switch try reader.u8() {
-    case 0: drainsHere = false
-    case 1: drainsHere = true
-    default: throw .invalid
-    }
-    for _ in 0..<(try reader.count(atMost: OrderBook.limit)) { drained.insert(try reader.hostID()) }
+  package static func drill(at minute: UInt16?) -> Order { (BookKey.drill, Array((minute.map { "\($0)" } ?? "").utf8)) }
+}
+
+/// The file `orders` of releases up to 0.4.0: {drains here 1, drained hosts (varint, 8 each), pins (varint, {shard 8,
+/// host 8} each), minute of the drill 2 or nothing}.
+package struct StoredOrders {
+  static let sizeLimit: Int = 3 + 20 + OrderBook.limit * 24
+
+  /// These counted wherever they were stored.
+  package private(set) var own: [OrderBook.Order] = []
+  /// These counted only while their host was the steward.
+  package private(set) var asSteward: [OrderBook.Order] = []
+
+  package init(_ bytes: UnsafeRawBufferPointer, of host: HostID) throws(WireError) {
+    var reader = Reader(bytes)
+    if try reader.count(atMost: 1) == 1 { own.append(OrderBook.drain(host, true)) }
     for _ in 0..<(try reader.count(atMost: OrderBook.limit)) {
-      let shard = try reader.shardID()
-      pins[shard] = try reader.hostID()
+      asSteward.append(OrderBook.drain(try reader.hostID(), true))
     }
-    if !reader.isAtEnd { drillMinute = try reader.u16() }
+    for _ in 0..<(try reader.count(atMost: OrderBook.limit)) {
+      asSteward.append(try OrderBook.pin(reader.shardID(), to: reader.hostID()))
+    }
+    if !reader.isAtEnd { own.append(OrderBook.drill(at: try reader.u16())) }
     try reader.expectEnd()
   }
 }

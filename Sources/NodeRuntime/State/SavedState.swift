@@ -3,6 +3,7 @@ import Glibc
 import KeyStore
 package import NodeCore
 import SecureChannel
+package import SharedBook
 package import Wire
 
 /// What a node knew when it ran last.
@@ -14,8 +15,9 @@ package struct SavedState {
   /// The file with the store's id was damaged, and was this host's: the store itself may still name it.
   package var isStoreDamaged = false
   package var place: StorePlace?
-  /// As `OrderBook` has them.
+  /// As `StoredOrders` has them.
   package var orders: [UInt8]?
+  package var book: Book = Book()
   package var attendance = Attendance()
   package var records: HostRecords = HostRecords()
   package var peers: [KnownPeer] = []
@@ -90,6 +92,7 @@ package struct SavedState {
     case .generation: assign(StateBody.number(from: content), to: \.generation)
     case .labelFloor: assign(StateBody.number(from: content), to: \.labelFloor)
     case .orders: assign(content, to: \.orders)
+    case .book: assign(try? Book(content), to: \.book)
     case .attendance: assign(Attendance(content), to: \.attendance)
     case .hostRecords: assign(HostRecords(content), to: \.records)
     case .store: assign(StateBody.number(from: content), to: \.store)

@@ -1,5 +1,6 @@
 import Hashing
 import SecureChannel
+import SharedBook
 package import Wire
 
 /// The files of a node's own state, one fact each, so that each is written alone and whole.
@@ -14,7 +15,7 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
   case labelFloor = 4
   /// The id of this data directory: with the host it is a voter's seat (`ownership-protocol.md` E9).
   case store = 5
-  /// The operator's pins and drains.
+  /// The operator's pins and drains, as releases up to 0.4.0 kept them.
   case orders = 6
   /// How much of the time other hosts were there.
   case attendance = 7
@@ -22,6 +23,8 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
   case place = 8
   /// Failures and violations of other hosts.
   case hostRecords = 9
+  /// What belongs to the whole mesh.
+  case book = 10
 
   package var name: String {
     switch self {
@@ -34,6 +37,7 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
     case .attendance: "attendance"
     case .place: "place"
     case .hostRecords: "host-records"
+    case .book: "book"
     }
   }
 
@@ -41,9 +45,10 @@ package enum StateFile: UInt8, CaseIterable, Sendable {
   package var sizeLimit: Int {
     switch self {
     case .generation, .labelFloor, .store: StateEnvelope.overhead + 8
-    case .orders: StateEnvelope.overhead + OrderBook.sizeLimit
+    case .orders: StateEnvelope.overhead + StoredOrders.sizeLimit
     case .attendance: StateEnvelope.overhead + Attendance.sizeLimit
     case .hostRecords: StateEnvelope.overhead + HostRecords.sizeLimit
+    case .book: StateEnvelope.overhead + Book.sizeLimit
     case .place: StateEnvelope.overhead + StorePlace.sizeLimit
     case .peers: StateEnvelope.overhead + 2 + StateBody.peerLimit * (HostKey.size + 19)
     case .revocations: StateEnvelope.overhead + 2 + StateBody.revocationLimit * (2 + StateBody.revocationSizeLimit)
@@ -65,7 +70,7 @@ package enum StateEnvelope {
   static let headerSize = 24
   static let overhead = headerSize + 8
 
-  enum Damage: Error, Equatable {
+  package enum Damage: Error, Equatable {
     case torn(String)
     case ofAnotherHost(HostID)
   }
@@ -86,7 +91,9 @@ package enum StateEnvelope {
   }
 
   /// The content of a file that is whole and ours.
-  static func unwrap(_ file: StateFile, of host: HostID, _ bytes: UnsafeRawBufferPointer) throws(Damage) -> [UInt8] {
+  package static func unwrap(_ file: StateFile, of host: HostID, _ bytes: UnsafeRawBufferPointer) throws(Damage)
+    -> [UInt8]
+  {
     var header = Header()
     do throws(WireError) {
       var reader = Reader(bytes)

@@ -9,6 +9,8 @@ package struct Archive {
     let file: String
     /// Changes with the name, size, time or mode of any file.
     let stamp: String
+    /// A line for each entry that this user may not read.
+    let omissions: [String]
   }
 
   private let root: String
@@ -19,7 +21,7 @@ package struct Archive {
   ///
   /// - Parameter others: folders that may lie in the tree, and do not belong to it.
   package static func tree(_ root: String, without others: [String]) -> Archive {
-    let paths = ["./log/*", "./core", "./core.[0-9]*", "./.*.pid", "./src/*.[oa]", "./3rdparty/*.o"]
+    let paths = ["./log/*", "./core", "./core.[0-9]*", "./.*.pid", "./src/*.[oa]", "./3rdparty/*.o", "*/lost+found"]
     let tests = paths.map { ["-path", $0] } + others.filter(PrivateFile.exists).map { ["-samefile", $0] }
     return Archive(root: root, exclusion: Array(tests.joined(separator: ["-o"])))
   }
@@ -34,12 +36,24 @@ package struct Archive {
 
   func list(in scratch: String) throws(Fault) -> Listing {
     let (file, log) = (scratch + "/files", scratch + "/find.log")
-    let words =
-      ["find", "-L", ".", "-ignore_readdir_race", "-mindepth", "1", "("] + exclusion + [")", "-prune", "-o"]
-      + ["-type", "d", "-fprint0", file, "-fprintf", scratch + "/stamp", "%p\\0", "-o"]
-      + ["-type", "f", "-fprint0", file, "-fprintf", scratch + "/stamp", "%p %s %T@ %C@ %m\\0"]
-    try Tool.start(words, in: root, log: log).finish(within: Tool.timeLimit)
-    return Listing(file: file, stamp: try BackupManifest.File(measuring: "stamp", in: scratch).checksum)
+    let (stamp, denied): (String, String) = (scratch + "/stamp", "Permission denied")
+    let kinds: [String] =
+      ["!", "-readable", "!", "-type", "l", "-fprintf", "/dev/stderr", "find: '%p': \(denied)\n", "-prune", "-o"]
+      + ["-type", "d", "-fprint0", file, "-fprintf", stamp, "%p\\0", "-o"]
+      + ["-type", "f", "-fprint0", file, "-fprintf", stamp, "%p %s %T@ %C@ %m\\0"]
+    let start: [String] = ["env", "LC_ALL=C", "find", "-L", ".", "-ignore_readdir_race", "-mindepth", "1", "("]
+    let process = try Tool.start(start + exclusion + [")", "-prune", "-o"] + kinds, in: root, log: log)
+    let outcome = Result { () throws(Fault) in try process.finish(within: Tool.timeLimit) }
+    let said: [UInt8] = try TreePath.content("find.log", in: scratch, limit: 64 << 20) ?? []
+    let lines: [Substring] = String(decoding: said, as: UTF8.self).split(separator: "\n")
+    // A link that leads in a circle has nothing that the archive would lack.
+    let others: [Substring] = lines.filter {
+      !$0.contains("File system loop detected") && !$0.hasSuffix("Too many levels of symbolic links")
+    }
+    if lines.isEmpty || process.status != 1 || !others.allSatisfy({ $0.hasSuffix(denied) }) { try outcome.get() }
+    return Listing(
+      file: file, stamp: try BackupManifest.File(measuring: "stamp", in: scratch).checksum,
+      omissions: others.map { String($0.trimmingPrefix("find: ")).printable(limit: 200) })
   }
 
   func pack(_ listing: Listing, to path: String) throws(Fault) {

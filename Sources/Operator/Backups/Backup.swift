@@ -96,6 +96,8 @@ extension BackupManifest.File {
     }
     // These two errors come from file systems that have nothing to write.
     guard fsync(descriptor) == 0 || errno == EINVAL || errno == EROFS else { throw Fault.unwritable(path) }
+    // So that `verify` reads the disk, and not the memory.
+    posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
     self.init(name: name, size: total, checksum: Digest(of: hash).hex, stamp: nil)
   }
 

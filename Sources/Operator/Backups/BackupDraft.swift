@@ -1,9 +1,6 @@
 package import Control
 import GameFiles
-import Glibc
 import KeyStore
-import RathenaTree
-import WorldData
 
 /// A backup that is being written. Its folder gets its final name only when it is whole. All methods block.
 package final class BackupDraft {
@@ -13,20 +10,15 @@ package final class BackupDraft {
   /// For files that do not become part of the backup.
   package let scratch: String
   let folder: String
-  private let parent: String
-  private let networkID: String?
+  /// Files that could not be read, each with the reason.
+  package private(set) var omissions: [String] = []
+  private let shelf: BackupShelf
   private let previous: Backup?
 
-  /// Removes what an interrupted backup of the same network has left in `parent`.
-  ///
-  /// - Parameter networkID: tells this game from others whose networks have the same name.
-  package init(_ manifest: BackupManifest, in parent: String, networkID: String? = nil) throws(Fault) {
-    (self.manifest, self.parent, self.networkID) = (manifest, parent, networkID)
-    folder = "\(parent)/\(manifest.network)\(networkID.map { "-" + $0 } ?? "")\(BackupDraft.suffix)"
+  package init(_ manifest: BackupManifest, on shelf: BackupShelf) throws(Fault) {
+    (self.manifest, self.shelf, previous, folder) = (manifest, shelf, shelf.backups.first, try shelf.begin())
     scratch = folder + "/scratch"
-    previous = Backup.all(in: parent).first { $0.manifest.network == manifest.network }
-    try FolderRemoval.remove(folder)
-    for path in [folder, scratch] { try PrivateFile.makeFolder(path) }
+    try PrivateFile.makeFolder(scratch)
   }
 
   deinit { try? FolderRemoval.remove(folder) }
@@ -39,16 +31,13 @@ package final class BackupDraft {
   /// Shares the previous backup's file if none of the archive's files has changed.
   package func add(_ archive: Archive, as part: BackupPart) throws(Fault) {
     let (name, listing) = (part.rawValue, try archive.list(in: scratch))
-    let path = "\(folder)/\(name)"
+    omissions += listing.omissions
     if let previous, let known = previous.manifest[name], known.stamp == listing.stamp,
-      link(previous.path(of: part), path) == 0
+      try shelf.share(known, of: previous, with: folder)
     {
-      var shared = try BackupManifest.File(measuring: name, in: folder)
-      shared.stamp = known.stamp
-      if shared == known { return manifest.files.append(shared) }
-      unlink(path)
+      return manifest.files.append(known)
     }
-    try archive.pack(listing, to: path)
+    try archive.pack(listing, to: "\(folder)/\(name)")
     try record(name, stamp: listing.stamp)
   }
 
@@ -59,32 +48,10 @@ package final class BackupDraft {
     manifest.files.append(file)
   }
 
-  /// The newest backup with the operator key always stays, because a later home may lack the key.
-  ///
   /// - Parameter count: how many backups of this network stay in the parent folder; `nil` for all.
   package func finish(keeping count: Int?) throws(Fault) -> Backup {
     try FolderRemoval.remove(scratch)
     try PrivateFile.replace("\(folder)/\(BackupManifest.fileName)", with: manifest.bytes)
-    let time = CalendarTime(manifest.at)
-    let stem = "\(parent)/\(manifest.network)-\(time.dateText)-\(time.clockText.replacing(":", with: ""))Z"
-    // A small game can be backed up twice in a second.
-    let name: String = (1...).lazy.map { $0 == 1 ? stem : "\(stem)-\($0)" }.first { !PrivateFile.exists($0) } ?? stem
-    guard rename(folder, name) == 0 else { throw Fault.unwritable(name) }
-    // No earlier backup is removed before this one would outlast a power cut.
-    try PrivateFile.makeDurable(parent)
-    let backup = try Backup(at: name)
-    if let count {
-      let others = Backup.all(in: parent).filter { $0.folder != name && isOfThisGame($0) }
-      let keyHolder: Backup? = ([backup] + others).first { $0.hasIntactOperatorKey }
-      for old in others.dropFirst(count - 1) where old.folder != keyHolder?.folder {
-        try FolderRemoval.remove(old.folder)
-      }
-    }
-    return backup
-  }
-
-  private func isOfThisGame(_ backup: Backup) -> Bool {
-    backup.manifest.network == manifest.network
-      && (try? SignedWorld(backup.content(of: .world))).map { "\($0.world.network)" } == networkID
+    return try shelf.admit(folder, keeping: count)
   }
 }

@@ -76,14 +76,16 @@ package struct BackupManifest: Codable, Hashable, Sendable {
 
   package subscript(name: String) -> File? { files.first { $0.name == name } }
 
+  static func isPlain(_ name: String) -> Bool {
+    (1...64).contains(name.utf8.count) && name.first != "."
+      && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-" || $0 == ".") }
+  }
+
   /// No name may lead out of the folder, and no setting may hold a second line.
   private var isSound: Bool {
-    func isPlain(_ name: String) -> Bool {
-      (1...64).contains(name.utf8.count) && name.first != "."
-        && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "-" || $0 == ".") }
-    }
     let needed = BackupPart.required.map(\.rawValue) + databases.flatMap(\.files)
-    return ([network, host] + files.map(\.name)).allSatisfy(isPlain) && needed.allSatisfy { self[$0] != nil }
+    return ([network, host] + files.map(\.name)).allSatisfy(BackupManifest.isPlain)
+      && needed.allSatisfy { self[$0] != nil }
       && !databases.isEmpty && settings.allSatisfy { !($0.key + $0.value).contains(where: \.isNewline) }
   }
 }
@@ -93,7 +95,7 @@ package enum BackupPart: String, Sendable {
   case tree = "rathena.tar.gz"
   /// The store of deployed files.
   case releases = "releases.tar.gz"
-  /// The firewall's folder and the node's logs.
+  /// The shared book, the firewall's folder and the node's logs.
   case records = "records.tar.gz"
   case world
   case mapState = "map-state"

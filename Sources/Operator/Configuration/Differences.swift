@@ -20,6 +20,7 @@ extension Settings {
 
   /// Takes over what works without a restart.
   package mutating func adopt(_ other: Settings) {
+    sharedPaths = other.sharedPaths
     for setting in Schema.settings where setting.change != .restart { _ = setting.write(&self, setting.read(other)) }
   }
 

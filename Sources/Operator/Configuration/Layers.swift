@@ -44,20 +44,33 @@ package struct Surroundings: Sendable {
 }
 
 /// Reads a configuration: defaults, then `security_level`, then the file, what it imports where it imports it, then
-/// `--set`. The last one that sets a value wins. All mistakes of all files are found in one run.
+/// the shared settings, then `--set`. The last one that sets a value wins. All mistakes of all files are found in one run.
 package enum SettingsReader {
   static let optionName = "--set"
+  /// In the data folder: what `mesh-ctl config set` has set.
+  package static let sharedFile: String = "shared.conf"
 
   /// - Parameters:
   ///   - path: the first file; `nil`: defaults and options only.
   ///   - options: as given with `--set`, in order.
-  package static func load(
-    _ path: String?, options: [String] = [], surroundings: Surroundings = Surroundings(), from source: some FileSource
+  package static func load<Source: FileSource>(
+    _ path: String?, options: [String] = [], surroundings: Surroundings = Surroundings(), from source: Source
   ) -> LoadedSettings {
-    var layers = Layers(reader: FileReader(source: source))
-    if let path { layers.readFirst(path) }
-    for option in options { layers.readOption(option) }
-    return layers.finish(surroundings)
+    func read(_ addition: (inout Layers<Source>) -> Void) -> LoadedSettings {
+      var layers = Layers(reader: FileReader(source: source))
+      if let path { layers.readFirst(path) }
+      addition(&layers)
+      for option in options { layers.readOption(option) }
+      return layers.finish(surroundings)
+    }
+    let own: LoadedSettings = read { _ in }
+    guard let file = own.settings.map({ "\($0.node.dataDirectory)/\(sharedFile)" }),
+      case .found = source.read(file, limit: 0)
+    else { return own }
+    let whole: LoadedSettings = read { $0.readShared(file) }
+    guard let error = whole.messages.errors.first else { return whole }
+    // A node that did not start would never get the correction.
+    return read { $0.warn(ofShared: "the shared settings are not used on this host: " + error.text, at: error.place) }
   }
 }
 
@@ -79,6 +92,7 @@ struct Layers<Source: FileSource> {
   /// By setting; the order is never used.
   private(set) var assigned: [Int: Assigned] = [:]
   private(set) var messages = Messages()
+  private var sharedPaths: Set<String> = []
 
   init(reader: FileReader<Source>) { self.reader = reader }
 
@@ -96,6 +110,26 @@ struct Layers<Source: FileSource> {
           severity: .error, code: error.code, text: error.text, place: Place(file: path, line: 1, column: 1),
           help: help))
     }
+  }
+
+  mutating func readShared(_ path: String) {
+    let (own, file): ([Int: Assigned], Int) = (assigned, texts.count)
+    readFirst(path)
+    for (index, setting) in Schema.settings.enumerated() where assigned[index]?.spots.last?.text == file {
+      sharedPaths.insert(setting.path)
+      // The shipped file states several defaults.
+      guard let earlier = own[index], let spot = earlier.spots.last, earlier.value != assigned[index]?.value,
+        earlier.value != setting.read(Settings())
+      else { continue }
+      warn(
+        ofShared: "this value of `\(setting.name)` has no effect, because `mesh-ctl config set` has set another",
+        at: texts[spot.text].place(of: spot.span.lowerBound))
+    }
+  }
+
+  mutating func warn(ofShared text: String, at place: Place?) {
+    let help: String = "use `mesh-ctl config set` or `config unset`, or remove the host's own line"
+    messages.add(Message(severity: .warning, code: .sharedSetting, text: text, place: place, help: help))
   }
 
   private mutating func register(_ text: SourceText) -> Int {
@@ -305,6 +339,7 @@ struct Layers<Source: FileSource> {
   mutating func finish(_ surroundings: Surroundings) -> LoadedSettings {
     var origins = [Origin](repeating: .builtIn, count: Schema.settings.count)
     var settings = Settings()
+    settings.sharedPaths = sharedPaths
     apply(assigned, to: &settings)
     for (path, value) in Schema.preset(settings.securityLevel) {
       guard let index = Schema.indices[path], assigned[index] == nil else { continue }

@@ -56,6 +56,7 @@ package enum MessageCode: String, CaseIterable, Sendable {
   case copyMissing = "C061"
   case fewerPortsThanServers = "C062"
   case moreConnectionsThanFiles = "C063"
+  case sharedSetting = "C064"
   // The bootstrap list.
   case badPeerLine = "C070"
   case badPeerName = "C071"
@@ -312,6 +313,11 @@ extension MessageCode {
       (
         "Each map-server listens on a port of its own, from the third of port_range (plus 10,000). There are more map-servers than ports, so the last ones cannot start.",
         "mesh-ctl config explain p2p_settings.network.port_range"
+      )
+    case .sharedSetting:
+      (
+        "A value from `mesh-ctl config set` replaces the one in each host's own file. If the shared values and a host's other settings do not fit together, that host uses only its own file, so that its node can start.",
+        "mesh-ctl config show --origin"
       )
     case .moreConnectionsThanFiles:
       (

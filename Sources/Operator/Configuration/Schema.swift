@@ -42,6 +42,17 @@ package struct Setting: Sendable {
     }
   }
 
+  /// `mesh-ctl config set` can change it for all hosts. The others concern one machine.
+  package var isShared: Bool {
+    let others: [String] = [
+      "security.certificate_lifetime", "bridge.door_choice", "bridge.player_groups", "bridge.custom_frames",
+      "bridge.log_rows_per_day",
+    ]
+    return concernsVolunteers || section == Schema.root + ".firewall" || others.contains { path == Schema.root + "." + $0 }
+  }
+  /// A shared setting that volunteers' hosts get too.
+  package var concernsVolunteers: Bool { isMeshWide || section == Schema.root + ".clients" }
+
   /// The last word of the path.
   package var name: String { Schema.split(path).name }
   /// The path without its last word.

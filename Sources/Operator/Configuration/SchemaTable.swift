@@ -38,7 +38,7 @@ extension Schema {
     // MARK: Security
     Setting(
       "security.certificate_lifetime", \.security.certificateLifetime, seconds(3600...90 * 86400), .live,
-      "Lifetime of each certificate signed by `mesh-ctl admit` or `mesh-ctl renew`. A shorter one limits the use of a stolen key; a longer one lets the operator's node, which delivers renewals, stay offline longer. Defaults to the `security_level` preset."
+      "Lifetime of each certificate of a volunteer's host. A shorter one limits the use of a stolen key; a longer one lets the class 0 hosts, which deliver renewals, stay offline longer. Defaults to the `security_level` preset."
     ),
     Setting(
       "security.locked_memory", \.security.lockedMemory, words(LockedMemory.self), .restart,
@@ -49,12 +49,12 @@ extension Schema {
     Setting(
       "host_requirements.min_cpu_cores", \.hostRequirements.cpuCores, .number(.count, 0...1024), .world,
       meshWide: true,
-      "CPU cores needed to own shards. A host that misses any requirement can still join and hold replicas. `mesh-ctl doctor` names the requirement it missed."
+      "CPU cores that a volunteer's host needs to own shards. A host that misses any requirement can still join and hold replicas. `mesh-ctl doctor` names the requirement it missed."
     ),
     Setting(
       "host_requirements.min_memory_gb", \.hostRequirements.memoryBytes,
       .number(.gigabytes, 0...65_536_000_000_000), .world, meshWide: true,
-      "Memory needed to own shards, in decimal gigabytes, so that a machine sold with 8 GB meets a value of 8."
+      "Memory that a volunteer's host needs to own shards, in decimal gigabytes, so that a machine sold with 8 GB meets a value of 8. A class 0 host needs 0.75 at most."
     ),
     Setting(
       "host_requirements.min_bandwidth_mbps", \.hostRequirements.bandwidthBitsPerSecond,

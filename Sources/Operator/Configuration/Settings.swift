@@ -9,6 +9,8 @@ package struct Settings: Sendable {
   package var securityLevel = SecurityLevel.high
   package var security = Security()
   package var hostRequirements = HostRequirements()
+  /// The paths of the settings that `mesh-ctl config set` has set. Copies of a host's own settings leave them out.
+  package internal(set) var sharedPaths: Set<String> = []
   package var maps = MapSettings()
   package var network = Network()
   package var node = Node()

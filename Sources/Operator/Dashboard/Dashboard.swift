@@ -12,8 +12,6 @@ package final class Dashboard {
     package var folder: String
     package var listen: Endpoint
     package var publicListen: Endpoint?
-    /// A token is always required beyond loopback.
-    package var requiresToken: Bool = false
     package var hooks: [Hook] = []
 
     package init(controlSocket: String, folder: String, listen: Endpoint) {
@@ -25,20 +23,19 @@ package final class Dashboard {
 
   package let url: String
   package let publicURL: String?
-  package let token: (value: String, file: String)?
+  package let token: (value: String, file: String)
   private let keeper: HistoryKeeper
 
   /// Returns once it listens. The node need not run yet.
   package init(_ options: Options, log: @escaping @Sendable (String) -> Void) throws(Fault) {
     signal(SIGPIPE, SIG_IGN)
     let folder = try DataFolder(options.folder)
-    let needsToken = options.requiresToken || options.listen.reach != .loopback
-    token = needsToken ? (try folder.token(), folder.tokenFile) : nil
+    token = (try folder.token(), folder.tokenFile)
     let (history, damage) = try folder.readHistory()
     let board = Board(Monitor(history: history, at: .now), log: log)
     board.setProblem(damage, of: HistoryKeeper.source)
 
-    let policy: AccessPolicy = token.map { .token($0.value) } ?? .loopback
+    let policy = AccessPolicy(token: token.value)
     let site = OperatorSite(board: board, node: NodeProxy(socket: options.controlSocket), policy: policy)
     url = try WebServer(site, board: board).listen(on: options.listen)
     publicURL = try options.publicListen.map { address throws(Fault) in

@@ -1,6 +1,6 @@
 import RathenaTree
 
-/// Decides whether the extension can reload an edit of the battle settings with the same result as a start.
+/// Decides whether a template can reload an edit of the battle settings with the same result as a start.
 enum BattleSettings {
   /// Why it cannot, as the rest of a sentence about the file.
   static func obstacle(from old: [UInt8], to new: [UInt8]) -> String? {
@@ -33,8 +33,8 @@ enum BattleSettings {
     warp_point_debug
     """)
 
-  /// rAthena reads these at each use, or the extension reloads the database that has copied them
-  /// (`database_order.hpp`). Nobody knows when a fork reads a setting of its own.
+  /// rAthena reads these at each use, or the template reloads the database that has copied them.
+  /// Nobody knows when a fork reads a setting of its own.
   private static let reloadable: Set<String> = words(
     """
     achievement_mob_share agi_penalty_count agi_penalty_num agi_penalty_target agi_penalty_type alchemist_summon_reward

@@ -28,7 +28,8 @@ package struct Release: Hashable, Sendable {
   package var previous: UInt64 = 0
   /// The digest of the game rules, as in the world.
   package var rules: Digest
-  /// A map-server with the rules `base` reaches this release by reloading the files `reloads`, unless that is empty.
+  /// A template with the rules `base` reaches this release by reloading the files `reloads`, unless that is empty.
+  /// So does a map-server with players, if they are scripts and texts.
   package var base: Digest
   package var reloads: [String] = []
   /// Sorted by the bytes of their paths.

@@ -126,7 +126,7 @@ package struct ReleaseDraft {
     return release
   }
 
-  /// The names of the databases whose reload takes a map-server from the deployed release to this draft. It is empty if
+  /// The names of the databases whose reload takes a template from the deployed release to this draft. It is empty if
   /// only scripts change, and `nil` if a reload is not enough.
   package func reloadedDatabases(_ changes: [TreeListing.Difference], since deployed: Release, _ store: ReleaseStore)
     -> [String]?
@@ -138,7 +138,7 @@ package struct ReleaseDraft {
     return ReloadableDatabase.names(reading: paths)
   }
 
-  /// Why running map-servers cannot reload these files.
+  /// Why a reload of these files would not have the result of a start.
   ///
   /// - Parameter target: has the new files, instead of this draft.
   package func reloadObstacle(

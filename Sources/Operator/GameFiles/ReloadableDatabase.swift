@@ -1,6 +1,6 @@
 import RathenaTree
 
-/// What the extension can reload with the same result as a start. It adds the databases that depend on these.
+/// What a template can read again with the same result as a start. The extension adds those that a start reads later.
 package enum ReloadableDatabase: String, CaseIterable, Sendable {
   case battle, messages, items, cash, skills, monsters, jobs, attendance, motd, refine, pets, quests, achievements
 
@@ -8,6 +8,9 @@ package enum ReloadableDatabase: String, CaseIterable, Sendable {
   private static let itemTables: [String] = [
     "item_db.yml", "item_db_equip.yml", "item_db_etc.yml", "item_db_usable.yml",
   ]
+
+  /// It is read in a moment, and nothing keeps a copy of it. Only these are reloaded in a map-server with players.
+  package var isText: Bool { self == .messages || self == .motd }
 
   /// Its files in the folders of `db`.
   private var files: [String] {

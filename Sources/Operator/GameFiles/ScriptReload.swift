@@ -8,7 +8,8 @@ package enum ScriptReload {
   private static let lastingCommands: [String] = [
     "guardian", "bg_monster", "setmapflag", "setmapflagnosave", "removemapflag", "setcell", "setwall", "duplicate",
     "setbattleflag", "setiteminfo", "setitemscript", "addmonsterdrop", "delmonsterdrop", "pvpon", "pvpoff", "gvgon",
-    "gvgoff", "gvgon3", "gvgoff3",
+    "gvgoff", "gvgon3", "gvgoff3", "delwall", "atcommand", "charcommand", "channel_create", "instance_create",
+    "makeitem", "makeitem2",
   ]
 
   /// Why it cannot, as the rest of a sentence about the file. Any command of a file with `OnInit` may run at start-up.
@@ -26,6 +27,8 @@ package enum ScriptReload {
         if let label = labels.first(where: { word.hasPrefix($0.lowercased()) }) { return "has \(label)" }
         if word == "oninit" { hasInit = true }
         if lastingCommands.contains(word) { lasting = "uses \(word)" }
+        // It would find what the earlier OnInit has left, and other files' OnInit may have copied that.
+        if word.hasPrefix("$") || word.hasPrefix("\"$") { lasting = "uses global variables" }
         // An NPC without a map runs OnInit on every shard. Another NPC's call could arrive before that shard's reload.
         if word == "monster" || word == "areamonster", map != "-",
           !["\"" + map, "\"this", "strnpcinfo"].contains(line.dropFirst(index + 1).first ?? "")

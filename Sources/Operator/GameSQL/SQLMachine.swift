@@ -29,9 +29,10 @@ package struct SQLJob: Equatable, Sendable {
   package var settings: SessionSettings
   /// The job depends on the one before, so it must not run on a new connection.
   package var continues: Bool
+  package var ticket: Ticket?
 
-  package init(_ statement: SQLStatement, settings: SessionSettings, continues: Bool = false) {
-    (self.statement, self.settings, self.continues) = (statement, settings, continues)
+  package init(_ statement: SQLStatement, settings: SessionSettings, continues: Bool = false, ticket: Ticket? = nil) {
+    (self.statement, self.settings, self.continues, self.ticket) = (statement, settings, continues, ticket)
   }
 }
 

@@ -19,7 +19,7 @@ package enum HomeMembership {
     Schema.settings.compactMap { setting in
       let (key, value) = (String(setting.path.trimmingPrefix("p2p_settings.")), setting.text(in: settings))
       guard HomeCharter.sections.contains(where: key.hasPrefix), !ownKeys.contains(where: key.hasPrefix),
-        value != setting.text(in: Settings())
+        value != setting.text(in: Settings()), !settings.sharedPaths.contains(setting.path)
       else { return nil }
       // Another machine does not have this address.
       let door = key == "bridge.map_door" ? settings.bridge.mapDoor.map { "\"0.0.0.0:\($0.port)\"" } : nil
@@ -89,9 +89,5 @@ package enum HomeMembership {
     for section in HomeCharter.homeSections { file.remove(section) }
     try file.write()
     unlink(HomeFolder(dataFolder: settings.node.dataDirectory).linkPasswordFile)
-    // These copies of the operator's renewals would give hosts their old roles again.
-    guard !PrivateFile.exists(settings.node.keysDirectory + "/operator") else { return }
-    let renewals = settings.node.keysDirectory + "/renewals"
-    for name in (try? FolderWalk.names(in: renewals)) ?? [] { unlink("\(renewals)/\(name)") }
   }
 }

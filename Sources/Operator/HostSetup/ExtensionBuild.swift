@@ -39,6 +39,8 @@ package struct ExtensionBuild {
     }
   }
 
+  package var changesOnlyFields: Bool { sources.changesOnlyFields }
+
   package var log: String { "\(root)/\(ExtensionBuild.logPath)" }
 
   package var step: String {

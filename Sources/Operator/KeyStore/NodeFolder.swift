@@ -7,8 +7,8 @@
 ///     identity            this host's secret keys (`Identity`)
 ///     network             name, operators' public keys and the network's secret (`Network`)
 ///     certificate         what the operator says about this host (`Certificate`)
-///     operator            the operator's signing key, encrypted; only where the network was made
-///     renewals/HOSTID     certificates that were signed ahead (`PreparedRenewals`); where the operator works
+///     operator            the operator's signing key, encrypted; on class 0 hosts
+///     renewals/HOSTID     certificates that were signed ahead (`PreparedRenewals`); on class 0 hosts
 ///     invitations/        the secrets and terms of tokens (`InvitationStore`)
 ///     bootstrap           peers of the welcome line, one a line: `name address:port public-key`
 ///   data/                 0700; setting node.data_dir; state of the node
@@ -36,6 +36,9 @@ package struct NodeFolder: Hashable, Sendable {
   /// In `data`. `setup` leaves this file when the mesh follows plain rAthena, and so does `restore`. The node removes it.
   package static let freshStartFile: String = "fresh-start"
 
+  /// In `data`: the daily backups and the copies of other hosts' ones.
+  package static let backups: String = "backups"
+
   /// Whether a node has run with this folder.
   package var hasStore: Bool { PrivateFile.exists(data + "/store-id") }
 
@@ -43,8 +46,6 @@ package struct NodeFolder: Hashable, Sendable {
   package var network: String { keys + "/network" }
   package var certificate: String { keys + "/certificate" }
   package var operatorKey: String { keys + "/operator" }
-  /// An empty file that says that the operator key has a backup.
-  package var operatorKeySaved: String { keys + "/operator-saved" }
   package var renewals: String { keys + "/renewals" }
   package var invitations: String { keys + "/invitations" }
   package var bootstrap: String { keys + "/bootstrap" }

@@ -1,5 +1,4 @@
 package import Control
-import Glibc
 package import SecureChannel
 package import Wire
 
@@ -28,10 +27,7 @@ package struct PreparedRenewals: Sendable {
   /// nothing is left.
   package func save(_ certificates: [Certificate], of host: HostID) throws(Fault) {
     let path = path(of: host)
-    guard !certificates.isEmpty else {
-      unlink(path)
-      return
-    }
+    // The node would restore a missing file from the shared book.
     try PrivateFile.makeFolder(folder)
     try certificates.flatMap(\.bytes).withUnsafeBytes { bytes in
       Result { () throws(Fault) in try PrivateFile.write(path, bytes, replacing: .always) }

@@ -126,6 +126,7 @@ extension Console {
   /// Runs the body of a command and ends the process with its code.
   static func run(_ options: GlobalOptions, canWatch: Bool = false, _ body: (Console) throws(Fault) -> ExitCode) throws
   {
+    MemoryShortage.prepare()
     let console = Console(options)
     if !options.quiet {
       WaitClock.start(isInPlace: console.errorTerminal.isTerminal && console.environment["TERM"] != "dumb")

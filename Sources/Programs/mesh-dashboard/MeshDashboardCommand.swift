@@ -21,7 +21,6 @@ struct MeshDashboardCommand: ParsableCommand {
   @Option(name: .customLong("public"), help: "Where to serve the public page.", transform: endpoint)
   var publicListen: Endpoint?
   @Option(help: "The file with the hooks.") var hooks: String?
-  @Flag(help: "Require the token on loopback too.") var token: Bool = false
   @Flag(help: "Also print an error as JSON.") var json: Bool = false
   @Flag(help: "Print an error in colour.") var color: Bool = false
 
@@ -44,7 +43,7 @@ struct MeshDashboardCommand: ParsableCommand {
 
   private func serve() throws(Fault) {
     var options = Dashboard.Options(controlSocket: socket, folder: data, listen: listen)
-    (options.publicListen, options.requiresToken) = (publicListen, token)
+    options.publicListen = publicListen
     if let hooks { options.hooks = try Hook.read(file: hooks) }
     // Blocked before any thread starts, so that only `sigwait` receives them.
     var signals = sigset_t()
@@ -54,9 +53,8 @@ struct MeshDashboardCommand: ParsableCommand {
 
     let dashboard = try Dashboard(options) { Self.write($0 + "\n", to: .standardError) }
     // The token is kept out of logs.
-    let secret: String? = isatty(STDOUT_FILENO) == 1 ? dashboard.token.map { "#token=" + $0.value } : nil
-    var lines: String = "dashboard: \(dashboard.url)\(secret ?? "")\n"
-    if let file = dashboard.token?.file { lines += "token file: \(file)\n" }
+    let secret: String = isatty(STDOUT_FILENO) == 1 ? "#token=" + dashboard.token.value : ""
+    var lines: String = "dashboard: \(dashboard.url)\(secret)\ntoken file: \(dashboard.token.file)\n"
     if let url = dashboard.publicURL { lines += "public page: \(url)\n" }
     Self.write(lines, to: .standardOutput)
     var received: Int32 = 0

@@ -48,9 +48,9 @@ final class FileMirror {
     // A space would end the pattern.
     let ownFolders = inside.map { "- " + $0.dropFirst(site.tree.count).replacing(" ", with: "?") }
     let records = [
-      "firewall/***", "backups.json", "build-cache/***", "game-files/", "game-files/*.release",
-      "game-files/objects/***",
+      "firewall/***", "build-cache/***", "game-files/", "game-files/*.release", "game-files/objects/***",
     ]
+    // Only a candidate of 0.4.0 asks for the renewals.
     let modules: [(name: String, path: String, filter: [String])] = [
       ("renewals", site.keysFolder, ["+ /renewals/***", "- *"]), ("worlds", site.nodeFolder, ["+ /*.world", "- *"]),
       ("data", site.folder.dataFolder, records.map { "+ /" + $0 } + ["- *"]), ("tree", site.tree, ownFolders),
@@ -94,14 +94,9 @@ final class FileMirror {
     let treeOptions =
       ["--update", "--copy-unsafe-links", "--links", "--backup", "--backup-dir=\(site.folder.path)/replaced"]
       + ["/.git", "*.o", "*.a", "/log"].map { "--exclude=" + $0 } + (site.hasCopiedTree ? ["--delete"] : [])
-    // Where the operator's key is, the renewals are made.
-    let isSigner = PrivateFile.exists(site.keysFolder + "/operator")
     return [
       firewall, Job(source: "tree/", target: site.tree, options: treeOptions),
       Job(source: "data/", target: data, options: ["--update", "--exclude=/firewall"]),
-      Job(
-        source: "renewals/", target: site.keysFolder,
-        options: ["--update"] + (isSigner ? ["--existing"] : ["--delete", "--include=/renewals/***", "--exclude=*"])),
       Job(source: "worlds/", target: site.nodeFolder, options: ["--update", "--no-perms", "--omit-dir-times"]),
       Job(source: "tree/log/", target: "\(site.folder.path)/logs/\(host)", options: ["--delete"]),
     ]

@@ -21,6 +21,7 @@ final class BlockingSession {
   private static let defaultCollations: [UInt8] = [8, 33, 45]
   /// The errors for a table that does not exist. `DROP` has its own.
   private static let missingTable: [UInt16] = [1_146, 1_051]
+  private static let preventedByOption: UInt16 = 1_290
 
   private let tree: HostTree
   private let isLog: Bool
@@ -35,10 +36,11 @@ final class BlockingSession {
   func run(_ job: SQLJob) -> SQLOutcome {
     if connection?.raw.isClosedByServer == true || job.settings.collation != applied.collation { close() }
     guard connection != nil || !job.continues else {
-      return .failed("the database has closed the script's session", mayHaveRun: false)
+      return .unreachable("the database has closed the script's session")
     }
     do throws(DatabaseFailure) {
       let session = try prepare(job.settings)
+      if let ticket = job.ticket, let connection { return run(job, with: ticket, on: connection) }
       let outcome = execute(job.statement, in: session)
       guard case .error(let code, _) = outcome, BlockingSession.missingTable.contains(code),
         StatementOutline(job.statement).tables == [MapServerDatabases.marketCopy]
@@ -50,6 +52,22 @@ final class BlockingSession {
       return .unreachable(error.description)
     }
   }
+
+  private func run(_ job: SQLJob, with ticket: Ticket, on connection: MariaDBConnection) -> SQLOutcome {
+    let table = ReceiptTable(
+      name: Quoting.sqlName(connection.server.database) + "." + Ticket.table, session: connection.raw,
+      characterSet: characterSet, loss: loss, execute: { [self] in execute($0, in: connection.raw) },
+      connect: { [self] () throws(DatabaseFailure) in try connect(collation: job.settings.collation) })
+    do throws(ReceiptTable.Interruption) {
+      return try table.run(job.statement, with: ticket)
+    } catch {
+      close()
+      return error.outcome
+    }
+  }
+
+  /// With failover, the connection leads to mesh-home, which closes it when this host stops being home.
+  private func loss(_ reason: String) -> SQLOutcome { tree.detours.isEmpty ? .lost(reason) : .homeLost }
 
   /// A map-server loads from a temporary copy of the markets, which a restart of the database or the proxy drops.
   private func copyMarkets() throws(DatabaseFailure) {
@@ -109,15 +127,24 @@ final class BlockingSession {
     }
     switch ending {
     case .done(let columns, let affectedRows, let insertID):
-      guard size <= SQLResult.sizeLimit else { return .failed("a result may have at most 63 MiB", mayHaveRun: false) }
+      guard size <= SQLResult.sizeLimit else { return .refused("a result may have at most 63 MiB") }
       (result.columns, result.affectedRows, result.insertID) = (columns, affectedRows, insertID)
       result.isInTransaction = session.isInTransaction
       return .done(result)
-    case .refused(let code, let message): return .error(code: code, message: message)
+    case .refused(let code, let message):
+      let text = String(decoding: message, as: UTF8.self)
+      // With failover, the database of a former home is read-only.
+      guard code == BlockingSession.preventedByOption, !tree.detours.isEmpty, text.contains("read-only") else {
+        return .error(code: code, message: message)
+      }
+      close()
+      return .unreachable(text)
+    case .dismissed(let reason):
+      close()
+      return .unreachable(reason)
     case .connectionLost(let reason):
       close()
-      // With failover, the connection leads to mesh-home, which closes it when this host stops being home.
-      return tree.detours.isEmpty ? .failed(reason, mayHaveRun: true) : .homeLost
+      return loss(reason)
     }
   }
 }

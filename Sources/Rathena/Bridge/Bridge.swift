@@ -22,6 +22,7 @@ package struct Bridge {
   private var operations: Operations = Operations()
   private var freshStart: FreshStart?
   private var pause: BridgePause?
+  private var tableMark: TableMark?
 
   /// - Parameter freshStart: the state with which a `FreshStart` begins; nil to continue the mesh's own.
   package init(settings: MultiplexerSettings, freshStart: SavedGame? = nil) {
@@ -84,7 +85,7 @@ package struct Bridge {
     case .stall(let span): if pause == nil { run(.stall(span), mesh, &effects) }
     case .dialect(let dialect): run(.dialect(dialect), mesh, &effects)
     case .world(let shards, let rules):
-      freshStart?.shards = shards.map(\.shard)
+      freshStart?.shards = shards.filter { $0.heir == nil }.map(\.shard)
       run(.worldRules(rules), mesh, &effects)
       run(.world(shards), mesh, &effects)
       for served in shards { learnOwner(of: served.shard, mesh, &effects) }
@@ -111,10 +112,13 @@ package struct Bridge {
       for change in doors.directory.refresh(site, hosts: hosts, isServing: isActive, mesh, &effects) {
         events.append(.doorPort(change.host, isOpen: change.isOpen))
       }
-      doors.arrivals.tick(multiplexer, hasOutage: outage != nil || pause != nil || isClosed, mesh)
+      for player in doors.arrivals.tick(multiplexer, hasOutage: outage != nil || pause != nil || isClosed, mesh) {
+        run(.notArrived(player), mesh, &effects)
+      }
       publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
+      updateStart(mesh, &effects)
       if isActive, pause == nil { operations.takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
       if isClosed { close(mesh, &effects) }
       if isActive, freshStart?.advance(multiplexer, mesh, &effects) == true {
@@ -132,6 +136,9 @@ package struct Bridge {
     case .firewall(let input): run(.firewall(input), mesh, &effects)
     case .keptSaves(let order): run(.keptSaves(order), mesh, &effects)
     case .editWanted(let account): run(.editWanted(account: account), mesh, &effects)
+    case .tableMark(let mark):
+      tableMark = mark
+      updateStart(mesh, &effects)
     case .probeServers: run(.probeServers, mesh, &effects)
     case .storedMail(let stamps): run(.storedMail(stamps), mesh, &effects)
     case .checkDatabase: if charServer.beginCheck(evenIfIdle: true) { events.append(.databaseCheck) }
@@ -260,6 +267,12 @@ package struct Bridge {
     }
     // A door without the key issues no tickets.
     publishSpares(to: mesh.hosts(withRole: .door), mesh, &effects)
+  }
+
+  private mutating func updateStart(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard isActive, pause == nil, let secret = multiplexer.settings.startSecret else { return }
+    let start = GameStart(mesh, secret: secret, mark: tableMark)
+    if start != multiplexer.scene.relay.start { run(.start(start), mesh, &effects) }
   }
 
   private mutating func publishSpares(to hosts: [MeshHost], _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -437,6 +450,7 @@ package struct Bridge {
       guard let id = streams.open(host, number) else {
         return effects.send(.close(stream: number, isOutdated: false), to: host)
       }
+      updateStart(mesh, &effects)
       run(.streamOpened(id, reign(shard, epoch), process: process, door: HostStreams.address(of: id)), mesh, &effects)
     case .frame(let number, let epoch, let sequence, let bytes):
       if let id = streams[host, number] { run(.frame(bytes, id, epoch, sequence: sequence), mesh, &effects) }
@@ -458,7 +472,7 @@ package struct Bridge {
     case .gone(let shard, let epoch):
       let (ended, planned) = (reign(shard, epoch), operations.moves.target(of: shard))
       run(.gone(ended), mesh, &effects)
-      let input = operations.askForTakeover(of: ended, planned: planned, multiplexer, at: mesh.now.monotonic, &effects)
+      let input = operations.askForTakeover(of: ended, planned: planned, multiplexer, mesh, &effects)
       if let input { run(input, mesh, &effects) }
     case .moving(let shard, let epoch, let next):
       guard multiplexer.owner(of: shard) == reign(shard, epoch), !isClosed else { return }

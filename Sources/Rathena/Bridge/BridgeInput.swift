@@ -34,6 +34,8 @@ package enum BridgeInput {
   case keptSaves(KeptSaveOrder)
   /// A client at the char door waits for `Multiplexer.mayEdit`.
   case editWanted(account: UInt32)
+  /// Nil if nothing is known of the table.
+  case tableMark(TableMark?)
   /// Asks for a check although no answer waits for one, in order to notice the start or the end of an outage.
   case checkDatabase
   /// Answers `BridgeEvent.databaseCheck`.

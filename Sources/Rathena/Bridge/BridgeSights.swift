@@ -47,6 +47,8 @@ extension Multiplexer {
   /// The char-server has accepted the link.
   package var isLinked: Bool { backend.upstream.isReady }
   package var presence: Presence { sessions.presence }
+  /// The players whose sessions have ended, and whose logout events are still to run.
+  package var lateLogouts: [PlayerKey] { sessions.late.players }
   package var diary: PlayerDiary { sessions.diary }
   private var backend: Backend { scene.backend }
   private var sessions: Sessions { scene.sessions }

@@ -329,6 +329,8 @@ struct CharServerFrames {
       }
       // No map-server has a player whose client vanished during a crossing, so none would answer the kick.
       scene.sessions.abandonCrossing(of: account, &scene.backend, &step)
+      // The kick would end a late logout before its events.
+      if scene.sessions.late.shard(of: account) != nil { return }
     case Command.attachment where stream == nil:
       ReturnedAttachment.mail(with: frame, layout: step.dialect.mail)?.asFrame(.toCharServer) { mail -> Void in
         // Only a submitted mail is recorded if the link ends before its answer.
@@ -389,19 +391,59 @@ struct CharServerFrames {
       forward(frame, to: entry.stream, scene, &step)
       return scene.sessions.entryRefused(account, &scene.backend, &step)
     }
+    if let request = entry.request, request.isLate {
+      return receiveLateEntry(accepted, for: request, entry, &guards, &scene, &step)
+    }
     // A rejection can become known after the request has left.
     if let request = entry.request, let reign = entry.reign,
       scene.sessions.hasKeptSaves(of: account, scene.backend)
         || isHeldWithoutClient(account, outside: reign, guards.policy, scene)
         || request.isAutotrade && !isShop(accepted, of: reign.shard, scene.backend.shards, step.dialect)
     {
-      step.counters.answeredHere &+= 1
-      if let stream = scene.backend.servers.linked(entry.stream) {
-        step.send(to: stream, upTo: 19) { $0.authRefusedFrame(request) }
-      }
-      if !request.isAutotrade { scene.sessions.entryRefused(account, &scene.backend, &step) }
-      return scene.undoLoad(of: request.player, askedIn: reign, &step)
+      return refuse(request, entry.stream, in: reign, &scene, &step)
     }
+    deliver(frame, accepted, entry, &guards, &scene, &step)
+  }
+
+  /// The char-server has loaded the character as for a shop, and the bridge adds the login.
+  private func receiveLateEntry(
+    _ accepted: AuthAcceptedFrame, for request: AuthRequestFrame, _ entry: ExpectedAnswers.Entry,
+    _ guards: inout Safeguards,
+    _ scene: inout Scene, _ step: inout Step
+  ) {
+    guard let reign = entry.reign else { return }
+    let (account, shards) = (request.player.account, scene.backend.shards)
+    // A session that was crossing belongs to the map of its last save.
+    if scene.relay.hasCarried(by: account), let map = lastMap(of: accepted, step.dialect), !shards.isTemplate(map),
+      let shard = shards.shard(of: map), shard != reign.shard
+    {
+      scene.sessions.late.move(account, to: shard)
+    }
+    guard let login = scene.sessions.lateLogin(of: request, on: reign.shard, shards: shards),
+      !scene.sessions.hasKeptSaves(of: account, scene.backend), let status = try? accepted.status.bytes
+    else { return refuse(request, entry.stream, in: reign, &scene, &step) }
+    login.entryFrame(status: [UInt8](status)).asFrame(.toMapServer) { frame -> Void in
+      guard let continued = try? AuthAcceptedFrame(frame, step.dialect.character.entry) else { return }
+      deliver(frame, continued, entry, &guards, &scene, &step)
+    }
+  }
+
+  private func refuse(
+    _ request: AuthRequestFrame, _ asker: StreamID?, in reign: Reign, _ scene: inout Scene, _ step: inout Step
+  ) {
+    step.counters.answeredHere &+= 1
+    if let stream = scene.backend.servers.linked(asker) {
+      step.send(to: stream, upTo: 19) { $0.authRefusedFrame(request) }
+    }
+    if !request.isAutotrade { scene.sessions.entryRefused(request.player.account, &scene.backend, &step) }
+    scene.undoLoad(of: request.player, askedIn: reign, &step)
+  }
+
+  private func deliver(
+    _ frame: Frame, _ accepted: AuthAcceptedFrame, _ entry: ExpectedAnswers.Entry, _ guards: inout Safeguards,
+    _ scene: inout Scene,
+    _ step: inout Step
+  ) {
     if let stream = entry.stream.flatMap({ scene.backend.servers[$0] }) {
       guards.deliver(entry: frame, to: stream, &scene, &step)
     } else {
@@ -423,9 +465,12 @@ struct CharServerFrames {
     -> Bool
   {
     guard (try? accepted.status.account) == accepted.player.account else { return false }
-    // Without a build profile the last map is still at upstream's offset in all supported versions.
-    let map = try? (accepted.status.verified(dialect.character) ?? accepted.status).lastMap
-    return map.map { shards.shard(of: $0) == shard } ?? true
+    return lastMap(of: accepted, dialect).map { shards.shard(of: $0) == shard } ?? true
+  }
+
+  /// Without a build profile, it is still at upstream's offset in all supported versions.
+  private func lastMap(of accepted: AuthAcceptedFrame, _ dialect: LinkDialect) -> LinkMapName? {
+    try? (accepted.status.verified(dialect.character) ?? accepted.status).lastMap
   }
 
   /// 2b06, for an announcement or for a map outside the mesh.

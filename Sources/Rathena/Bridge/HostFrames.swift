@@ -275,7 +275,7 @@ struct HostFrames {
         guard scene.guildStorages.accepts(frame, from: sender.reign.shard, &step) else { return .notHere }
       case Command.saveCastle:
         // Honest map-servers of all shards free the castles of a disbanded guild.
-        guard try castles.accepts(frame, from: sender.reign.shard, &step) else {
+        guard try castles.accepts(frame, from: sender.reign.shard, scene.backend.shards, &step) else {
           step.counters.droppedUnneeded &+= 1
           return nil
         }
@@ -329,7 +329,7 @@ struct HostFrames {
       let ids = try frame.subject()
       if let refusal = guards.take(frame, stream: stream.id, reign: stream.reign, &scene, &step) { return refusal }
       if let account = ids.account, scene.presence.isHere(ids, at: stream.reign) {
-        scene.sessions.left(account, &scene.backend, &step)
+        scene.sessions.givenUp(account, &scene.backend, &step)
       }
     default:
       var audience: [StreamID] = []
@@ -366,7 +366,9 @@ struct HostFrames {
     }
     if let refusal = guards.take(frame, stream: sender.stream, reign: sender.reign, &scene, &step) { return refusal }
     guards.policy.learn(save: frame, from: sender.stream, &step)
-    scene.relay.playerSaved(account: save.player.account)
+    if row?.state == .playing, row?.reign == sender.reign {
+      scene.relay.playerSaved(account: save.player.account, &step)
+    }
     if sender.stream != nil {
       scene.sessions.saved(save, at: sender.reign, shards: &scene.backend.shards, &step)
     } else if save.isFinal {
@@ -381,7 +383,11 @@ struct HostFrames {
   ) throws(WireError) -> FrameRefusal? {
     let request = try AuthRequestFrame(frame)
     guard !scene.sessions.awaitsSaves(of: request.player.account, scene.backend) else { return .notHere }
-    if request.isAutotrade {
+    if request.isLate {
+      guard scene.sessions.lateLogin(of: request, on: stream.reign.shard, shards: scene.backend.shards) != nil else {
+        return .notHere
+      }
+    } else if request.isAutotrade {
       // The login of another character has closed the account's shop.
       let latest = guards.policy.accounts[request.player.account]?.player ?? request.player
       guard latest == request.player,

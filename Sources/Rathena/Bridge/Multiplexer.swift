@@ -42,6 +42,8 @@ package struct Multiplexer {
     scene.relay.variables.advance(&sweep)
   }
 
+  package var variableLineage: UInt64? { GameStart.lineage(of: scene.relay.variables) }
+
   package var isAtWar: Bool { scene.relay.variables.shelf.singles.contains(where: \.isRunningWar) }
 
   /// Whether a mail's content may be neither in the database nor among the kept answers.
@@ -114,6 +116,7 @@ package struct Multiplexer {
       scene.backend.upstream.link.excuseSilence(for: span, at: step.time)
       scene.backend.upstream.checks.postponeDeadlines(by: span)
       hosts.postponeParked(by: span, &step)
+    case .start(let start): scene.relay.start = start
     case .fence: scene.backend.upstream.fence(&step)
     case .dialect(let dialect): self.dialect = dialect
     case .worldRules(let rules):
@@ -137,6 +140,7 @@ package struct Multiplexer {
     case .inherit(.guildStorage(let guild, let shard?)): scene.guildStorages.restore(guild, heldBy: shard)
     case .inherit(.account(_, let record?)): guards.policy.restore(record)
     case .inherit(.mark(let shard, let mark)): scene.sessions.unjudged.restore(mark, of: shard)
+    case .inherit(.carried(_, let message?)): scene.relay.restore(carried: message)
     case .inherit(.variable(let variable)): scene.relay.restore(variable)
     case .inherit(.finishedMail(let mail, let serial)): scene.backend.upstream.storedMail.restore(finished: mail, serial: serial)
     case .inherit(.acknowledgement(let taken, [], _)):
@@ -157,6 +161,7 @@ package struct Multiplexer {
       guards.policy.receive(report, of: door, sessions: scene.sessions, &step)
       doorRequests.receive(report, of: door, &scene.sessions, &scene.backend, &step)
       if case .intent = report { hosts.retryParked(&guards, &scene, &step) }
+    case .notArrived(let player): scene.allowLogin(after: player, &step)
     case .doorsGone(let host): doorRequests.closeDoors(of: host, &scene.sessions, &scene.backend, &step)
     case .closeGame:
       scene.backend.upstream.isGameClosed = true
@@ -189,6 +194,7 @@ package struct Multiplexer {
       openStream(Downstream(id: id, reign: reign, process: process, door: door), &step)
     case .streamExtended(let id, let isLogged):
       scene.backend.servers.noteLog(of: id, isLogged: isLogged, shards: &scene.backend.shards)
+      step.wakesMapServers = true
     case .sync: scene.backend.upstream.sync(&step)
     case .relay(let message, let id):
       hosts.receive(message, from: id, until: step.time &+ ParkedFrames.patience, &guards, &scene, &step)
@@ -216,6 +222,7 @@ package struct Multiplexer {
     switch kind {
     case .door, .doorsKnown, .crossing, .doorAway, .doorChange:
       doorRequests.fire(kind, subject: timer.subject, &scene.sessions, &scene.backend, &step)
+    case .lateLogouts: scene.sessions.advanceLateLogouts(&scene.backend, &step)
     case .parked: hosts.retryParked(&guards, &scene, &step)
     case .round: step.wakesMapServers = true
     case _ where timer.token != scene.backend.upstream.link.connection: break
@@ -290,9 +297,9 @@ package struct Multiplexer {
   private mutating func settleMapServers(_ step: inout Step) {
     scene.backend.servers.settle(
       shards: &scene.backend.shards, upstream: scene.backend.upstream, quarantined: firewall.quarantined, &step
-    ) { stream, step in
+    ) { stream, joined, step in
       scene.guildStorages.askHost(of: stream, &step)
-      scene.relay.admit(stream, trustClass: guards.policy.trustClass(of: stream.reign.host), &step)
+      scene.relay.admit(stream, joining: joined, trustClass: guards.policy.trustClass(of: stream.reign.host), &step)
     }
     for stream in scene.backend.servers.takeWithdrawn() { scene.chat.forget(stream, &step) }
     let joined = scene.relay.follow(scene.backend.servers, guards.policy, quarantined: firewall.quarantined, &step)

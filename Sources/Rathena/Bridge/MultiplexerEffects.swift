@@ -135,6 +135,8 @@ package enum MultiplexerEvent: Hashable, Sendable {
   case leftSaveRefused(Reign, FrameRefusal, sequence: UInt64)
   /// The char-server wants an account kicked whose map-server has no link now.
   case kickWithoutServer(account: UInt32, reason: UInt8)
+  /// No map-server has run the logout events of a session that has lost its client and its map-server.
+  case logoutLost(account: UInt32)
   /// An account has arrived at one map-server while another one held it.
   case takenOver(account: UInt32, from: Reign)
   /// A GM has entered without powers, because a volunteer's host may be using the login.

@@ -19,8 +19,11 @@ package struct ServedShard: Hashable, Sendable {
   package let maps: [LinkMapName]
   /// Those of `maps` that exist only to be copied into instances, besides the ones named like `1@tower`.
   package let templates: [LinkMapName]
+  /// Set for a shard that has left the world. It serves its maps until this one has a map-server with them.
+  package let heir: ShardID?
 
-  package init(shard: ShardID, maps: [LinkMapName], templates: [LinkMapName] = []) {
+  package init(shard: ShardID, maps: [LinkMapName], templates: [LinkMapName] = [], heir: ShardID? = nil) {
+    self.heir = heir
     self.templates = templates
     self.shard = shard
     self.maps = maps
@@ -63,6 +66,8 @@ package enum MultiplexerInput {
   case doorsGone(HostID)
   /// Every door is to close its client. The map-servers then log the players out.
   case closeGame
+  /// The client has not reached the map door to which it was sent. It may still come, or log in again.
+  case notArrived(PlayerKey)
   /// A client has left this door for another, and its host is dead. The link to it may still be up.
   case doorLost(DoorID)
   /// The player is to leave the map-server, in order to re-enter through another door.
@@ -76,6 +81,7 @@ package enum MultiplexerInput {
   case fence
   /// Whether no other host has the role of a bridge.
   case onlyBridge(Bool)
+  case start(GameStart)
   /// The replicas have all changes up to this `MultiplexerEffects.commitTicket`, or their log has refused one.
   case committed(ticket: UInt64, isRefused: Bool = false)
 

@@ -17,6 +17,8 @@ package struct MultiplexerSettings: Sendable {
   package var checksSaves: Bool = false
   /// Random bytes with which doors authenticate their clients' tickets. Nil: doors issue none.
   package var ticketKey: [UInt8]?
+  /// Random bytes from which `OnInit` draws, if this bridge starts the game. Nil: it marks no starts.
+  package var startSecret: [UInt8]?
   /// What the char-server is told; the same for all bridges.
   package var address = LinkAddress.virtual
   /// A char-server that gets 2,047 maps in one 2afa overruns a buffer; 2,040 were seen to be fine.

@@ -116,6 +116,8 @@ enum MultiplexerTimer: UInt8 {
   case round
   /// `leftovers` follows in a later turn of the event loop.
   case lastRead
+  /// Some sessions have yet to log out.
+  case lateLogouts
 }
 
 extension [UInt8] {

@@ -21,6 +21,8 @@ enum ClientPacket {
   static let walks: UInt16 = 0x0087
   static let stops: UInt16 = 0x0088
   static let mapChange: UInt16 = 0x0091
+  static let mapChangeSize: Int = 22
+  static let parameter: UInt16 = 0x00b0
   static let charSelectAnswer: UInt16 = 0x00b3
   static let resurrected: UInt16 = 0x0148
   static let quitAnswer: UInt16 = 0x018b
@@ -37,6 +39,15 @@ enum ClientPacket {
   /// The character's attributes; follows the map-server's login steps.
   static let initialStatus: UInt16 = 0x00bd
   static let openWindow: UInt16 = 0x0ae2
+  static let statusIcon: UInt16 = 0x0196
+  static let timedStatusIcon: UInt16 = 0x0983
+  static let partyRules: UInt16 = 0x07d8
+  static let ownGuild: UInt16 = 0x016c
+  static let newMail: UInt16 = 0x09e7
+  static let quests: UInt16 = 0x09f8
+  static let achievements: UInt16 = 0x0a23
+  static let achievement: UInt16 = 0x0a24
+  static let experience: UInt16 = 0x0acb
   static let attendanceWindow: UInt8 = 7
 
   /// The first packet has account, character and login id at these places since 2012, however long it is and whatever id it

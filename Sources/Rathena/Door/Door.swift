@@ -49,6 +49,8 @@ package struct Door {
   private var spareOutput: MapDoorEffects?
   private var links: PlayerLinks = PlayerLinks()
   private var isBridgeReached: Bool = false
+  /// The node is about to stop, and would only wait for the logout of a new player.
+  private var isDismissing: Bool = false
   private var lastSession: UInt64 = 0
   private var lastStream: UInt64 = 0
 
@@ -67,8 +69,18 @@ package struct Door {
     sessions.values.compactMap { session in
       guard let key = session.door.player?.key else { return nil }
       return DoorGuest(
-        player: key, reign: session.door.reign, place: session.door.place, isServed: session.door.isServed)
+        player: key, reign: session.door.reign, place: session.door.place,
+        isServed: session.door.isServed && !session.door.awaitsWorld)
     }
+  }
+
+  /// The accounts that play on a map-server of this door's own `host`, and cannot resume at another door.
+  package func stranded(on host: HostID) -> [UInt32] {
+    strandedSessions(on: host).compactMap { sessions[$0]?.door.player?.key.account }
+  }
+
+  private func strandedSessions(on host: HostID) -> [UInt64] {
+    sessions { $0.stream?.reign.host == host && ($0.tunnel?.hasTicket != true || !tunnels.hasSpareDoors) }
   }
 
   /// For diagnostics.
@@ -101,7 +113,7 @@ package struct Door {
     case .charServerReady: charDoors.admitWaiting(&effects)
     case .editAllowed(let account): charDoors.releaseEdits(of: account, &effects)
     case .player(let client, let alias, let address, let side):
-      guard !isFull else { return effects.actions.append(.close(client)) }
+      guard !isFull, !isDismissing else { return effects.actions.append(.close(client)) }
       let number = openSession(client, ClientOrigin(alias: alias, address: address, side: side), mesh, &effects)
       connections[client] = settings.secret == nil ? .player(session: number) : .newcomer(session: number, matched: 0)
     case .chosen(let client, let address):
@@ -115,6 +127,9 @@ package struct Door {
       loseStreams(mesh, &effects) {
         $0.reign.shard == new.shard && $0.reign.epoch < new.epoch && $0.reign.host != new.host
       }
+    case .dismissStranded:
+      isDismissing = true
+      for number in strandedSessions(on: mesh.ownHost) { run(.verdict(.refused), number, mesh, &effects) }
     case .bridgeOpened, .bridgeClosed:
       isBridgeReached = if case .bridgeOpened = input { true } else { false }
       if isBridgeReached { clients.bridgeOpened() }

@@ -20,6 +20,8 @@ package enum DoorInput {
   case verdict(door: UInt64, DoorVerdict)
   /// This reign has begun, so earlier reigns of other hosts have ended.
   case reignBegan(Reign)
+  /// Disconnects those of `Door.stranded`.
+  case dismissStranded
   case bridgeOpened
   case bridgeClosed
   case spares(SpareDoors)

@@ -57,6 +57,7 @@ package struct MapDoor {
   /// The reign whose map-server was lost after the player had settled there, until the re-entry.
   private var lostWhileSettled: Reign?
   private var intentBudget: Allowance = Allowance()
+  private var memory: ClientMemory = ClientMemory()
   /// Separate, so that chat cannot crowd out a request.
   private var typedBudget: Allowance = Allowance()
 
@@ -79,9 +80,8 @@ package struct MapDoor {
     guard phase != .ended else { return }
     defer { if phase == .ended { early = [] } }
     guard phase != .redirected else {
-      // The packets are void, but their boundaries count if the client stays.
-      if case .client(let bytes) = input { receiveOfClient(bytes, now: now, into: &effects) }
-      return entry.awaitClose(input, now: now, into: &effects)
+      guard case .client(let bytes) = input else { return entry.awaitClose(input, into: &effects) }
+      return receiveOfClient(bytes, now: now, into: &effects)
     }
     switch input {
     case .client(let bytes):
@@ -113,6 +113,8 @@ package struct MapDoor {
   /// Where he stands, by the packets that have passed.
   package var place: DoorPlace? { standing.place }
   package var isServed: Bool { phase == .playing }
+  /// The client has loaded its map after a re-entry, and the map-server still lacks a part of the character.
+  var awaitsWorld: Bool { isRepeatingLogin && !isLoading && !isServerRaw }
 
   /// The player is known, but the client's packets cannot be told apart.
   var isUnreadable: Bool { isClientRaw && player != nil && phase != .ended }
@@ -196,7 +198,12 @@ package struct MapDoor {
         door.counters.toServer &+= UInt64(writer.count)
       }
       if asksForTick { answerForSilentServer(now: now, into: &effects) }
-    case .redirected: cutOfClient(bytes, into: &effects) { _, _, _ in }
+    case .redirected:
+      var hasLoadedMap: Bool = false
+      cutOfClient(bytes, into: &effects) { door, packet, _ in
+        if ClientPacket.command(of: packet) == ClientPacket.loadEnd, !exchange(&door.isLoading, with: false) { hasLoadedMap = true }
+      }
+      entry.hearRedirected(hasLoadedMap: hasLoadedMap, now: now, into: &effects)
     case _ where entry.isIn:
       // An answer is never longer than its question.
       write(.toClient, upTo: 3 * (ofClient.remainder.count + bytes.count), into: &effects) { door, writer, effects in
@@ -312,6 +319,7 @@ package struct MapDoor {
     // The client's reply to the map-server's ping needs no answer.
     case ClientPacket.ping: return
     default:
+      if ClientPacket.command(of: packet) == ClientPacket.loadEnd { isLoading = false }
       counters.packetsDropped &+= 1
       return
     }
@@ -368,7 +376,9 @@ package struct MapDoor {
 
   /// False for what the client does not get.
   private mutating func pass(_ packet: Frame, now: Now, into effects: inout MapDoorEffects) -> Bool {
-    try? standing.note(packet, account: player?.key.account ?? 0, now: now)
+    let account: UInt32 = player?.key.account ?? 0
+    try? standing.note(packet, account: account, now: now)
+    guard (try? memory.isNews(packet, account: account, isRepeated: isRepeatingLogin)) != false else { return false }
     switch packet.command {
     case ClientPacket.accepted where phase == .entering: enterWorld(now: now, into: &effects)
     case ClientPacket.mapChange: isLoading = true
@@ -521,12 +531,14 @@ package struct MapDoor {
       enterWorld(now: now, into: &effects)
     default:
       guard inspector?.passesFromHost(packet, at: now.monotonic) ?? true else { return }
+      guard (try? memory.isNews(packet, account: player?.key.account ?? 0, isRepeated: true)) != false else { return }
       entry.hold(packet, into: &effects)
     }
   }
 
   private mutating func enterWorld(now: Now, into effects: inout MapDoorEffects) {
     isRepeatingLogin = entry.isIn || entry.isArriving
+    memory.beginReEntry(isCrossing: entry.limbo?.cause == .crossing)
     isLoading = true
     if standing.map == nil { standing.map = entry.limbo?.map }
     if let limbo = entry.limbo, let cause = limbo.cause {

@@ -126,9 +126,8 @@ package struct MapDoorSettings: Sendable {
   /// Longest time that a change of doors waits for a player who goes on fighting.
   package var moveLimit = Nanoseconds.seconds(30)
   /// How long a client that was sent to another door may keep its connection.
-  /// An idle client sends a packet every 10 s.
-  package var redirectLimit: UInt64 = Nanoseconds.seconds(15)
-  /// A client that still sends packets after this time does not know the packet that has sent it away.
+  package var redirectLimit: UInt64 = Nanoseconds.seconds(30)
+  /// A client that still sends packets after this time may not know the packet that has sent it away.
   package var redirectPatience: UInt64 = Nanoseconds.seconds(3)
   /// How long a resuming client waits for the bridge to notice the loss of its old door, before it tries anew.
   package var claimLimit: UInt64 = Nanoseconds.seconds(3)

@@ -37,7 +37,7 @@ struct ServerEntry {
   /// The client has ignored a change of doors.
   private(set) var staysHere: Bool = false
   /// While the client is expected to close, what its re-entry here would continue with.
-  private var redirection: (at: UInt64, limbo: Limbo)?
+  private var redirection: (at: UInt64, limbo: Limbo, place: DoorPlace, isProbed: Bool)?
   private var isBridgeAway: Bool = false
   /// Timers of earlier lives are late.
   private var life: UInt32 = 0
@@ -132,7 +132,7 @@ struct ServerEntry {
     guard phase == .asking, isIn, var waiting = limbo else { return }
     guard !staysHere else { return end(.serverLost, into: &effects) }
     waiting.settle()
-    redirection = (now.monotonic, waiting)
+    redirection = (now.monotonic, waiting, place, false)
     tellClient(upTo: ClientPacket.otherServerSize, into: &effects) { $0.otherServerPacket(place, address) }
     (phase, limbo) = (.redirected, nil)
     effects.events.append(.redirected(address))
@@ -155,17 +155,23 @@ struct ServerEntry {
     if isIn { ask(into: &effects) } else { end(.limboTooLong, into: &effects) }
   }
 
-  /// Like a stock map-server, the door leaves it to a redirected client to close first. One that goes on
-  /// talking re-enters here.
-  mutating func awaitClose(_ input: MapDoorInput, now: Now, into effects: inout MapDoorEffects) {
-    switch input {
-    case .client:
-      guard let player, let (since, waiting) = redirection, now.monotonic &- since >= settings.redirectPatience else {
-        return
-      }
+  /// A redirected client that goes on talking has either not read that packet yet, or does not know it. Only in the second
+  /// case does it answer a map change that follows, and it then re-enters here.
+  mutating func hearRedirected(hasLoadedMap: Bool, now: Now, into effects: inout MapDoorEffects) {
+    guard let player, let (since, waiting, place, isProbed) = redirection else { return }
+    if isProbed, hasLoadedMap {
       (staysHere, redirection) = (true, nil)
       effects.reports.append(.holds(player))
       begin(waiting, into: &effects)
+    } else if !isProbed, now.monotonic &- since >= settings.redirectPatience {
+      redirection?.isProbed = true
+      tellClient(upTo: ClientPacket.mapChangeSize, into: &effects) { $0.mapChangePacket(place) }
+    }
+  }
+
+  /// Like a stock map-server, the door leaves it to a redirected client to close first.
+  mutating func awaitClose(_ input: MapDoorInput, into effects: inout MapDoorEffects) {
+    switch input {
     case .clientClosed: end(.clientClosed, into: &effects)
     case .deadline(let timer) where timer.token == life: end(.left, into: &effects)
     default: break

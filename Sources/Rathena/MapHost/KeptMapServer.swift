@@ -1,7 +1,15 @@
 import RathenaProtocol
 import Wire
 
-/// What the keeper knows of one shard's map-server.
+/// A shard has one map-server on a host. While that one plays with old files, its successor may load beside it.
+struct MapServerSlot: Hashable {
+  let shard: ShardID
+  var isSuccessor: Bool = false
+
+  var other: MapServerSlot { MapServerSlot(shard: shard, isSuccessor: !isSuccessor) }
+}
+
+/// What the keeper knows of one map-server.
 struct KeptMapServer {
   enum Phase: Hashable {
     /// No process; one may be started from this moment on.
@@ -78,11 +86,11 @@ struct KeptMapServer {
   private var isOutdated: Bool { wish.map { $0.maps != maps || $0.edition != edition } ?? false }
 
   /// It may have players, who are not to be sent away all at once.
-  var isToBeReplaced: Bool { phase == .running && hasServed && !isFrozen && wish?.isOwner == true && isOutdated }
+  var isToBeReplaced: Bool { phase == .running && hasServed && !isFrozen && wish?.isOwner == true && wish?.isLeaving == false && isOutdated }
 
-  /// Its players need not wait for any start. A request is repeated at most twice a second.
+  /// For one whose players need not wait for any start. A request is repeated at most twice a second.
   func canHandOver(at now: UInt64) -> Bool {
-    guard let (due, hasBegun) = replacement, wish?.hasSuccessor == true else { return false }
+    guard let (due, hasBegun) = replacement else { return false }
     return now >= (hasBegun ? due &- MapServerKeeper.replacementPause &+ Nanoseconds.milliseconds(500) : due)
   }
 

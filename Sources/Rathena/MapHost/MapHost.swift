@@ -18,6 +18,11 @@ package enum MapHostInput {
   /// Maps that are copied into instances.
   case templates(Set<LinkMapName>)
   case permits(PermitTable?)
+  case joins([ShardJoin])
+  /// The heir of this shard asks for its records, so its map-server must stop.
+  case handOver(ShardID)
+  /// The records for one of `MapServerLinks.awaitedJoins`.
+  case inherit(ShardJoin, [MapRecordChange])
   /// A map-server that the shell has started has opened its char-link.
   case mapServer(PlainConnectionID, ShardID, ProcessNumber)
   case playLink(PlainConnectionID, ShardID, ProcessNumber)
@@ -61,7 +66,9 @@ package enum MapHostEvent: Sendable {
   case mapServer(ShardID, HostLinkEvent)
   case mapState(ShardID, MapStateEvent)
   case reloaded(ShardID, ReloadAnswer)
-  /// The shard's records at its marker. The shell keeps them for the bridge.
+  /// `MapServerLinks.awaitedJoins` has changed.
+  case awaitsJoins
+  /// The shard's records at its marker, or at its end in a join. The shell keeps them for the bridge.
   case marked(ShardID, cut: UInt64, records: MapRecords)
   /// `seats` now includes shards of a host that may have failed.
   case mayInherit
@@ -118,7 +125,7 @@ package struct MapHost {
   ) -> [ShardID: MapServerSeat] {
     standbys.seats(
       beside: links.seats.mapValues { MapServerSeat(isOwner: true, isHeld: !$0.mayAct) }, count: count,
-      mayLoad: mayLoad, hasStandby: hasStandby, mesh)
+      except: Set(links.joins.map(\.shard) + [.bridge]), mayLoad: mayLoad, hasStandby: hasStandby, mesh)
   }
 
   package mutating func handle(_ input: MapHostInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
@@ -134,6 +141,12 @@ package struct MapHost {
     case .dialect(let dialect): links.use(dialect)
     case .clientPackets(let table, let fromClients): players.use(table, fromClients: fromClients)
     case .permits(let permits): links.permits = permits
+    case .joins(let joins): links.use(joins, &effects)
+    case .handOver(let shard):
+      guard links.joins.contains(where: { $0.shard == shard }), links.seats[shard] != nil else { return }
+      links.handOver(shard)
+      if links.serves(shard) { effects.actions.append(.stop(shard)) }
+    case .inherit(let join, let records): links.inherit(records, by: join, mesh, &effects)
     case .templates(let templates): links.use(templates: templates)
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
     case .playLink(let id, let shard, let process): players.addPlayLink(id, shard, process, &effects)
@@ -188,6 +201,7 @@ package struct MapHost {
 
   /// Called when no message between local roles is left.
   package mutating func settle(in mesh: any MeshView, into effects: inout RathenaEffects) {
+    links.advanceJoins(mesh, &effects)
     if links.takeWishToSendMore() {
       effects.schedule(TimerKind.moreSaves.rawValue, for: .mapHost, at: mesh.now.monotonic)
     }
@@ -345,7 +359,8 @@ package struct MapHost {
       return effects.send(.prepare(shard), toPeer: next)
     }
     successors[shard] = nil
-    evacuate(shard, epoch, &effects)
+    // The bridge is not told, because it would let nobody in while the map-server plays on for open dialogues.
+    effects.actions.append(.stop(shard))
   }
 
   /// Stops the map-server, which saves its players.

@@ -17,7 +17,8 @@ package struct MapServerKeeperSettings: Sendable {
 /// Decides about the map-servers of a host: which are started, frozen, continued and stopped, and when one is started
 /// anew.
 ///
-/// A pure value. There is never more than one process for a shard: the next one is asked for when the one before has ended.
+/// A pure value. A shard's next process is asked for when the one before has ended, except for the successor of an
+/// outdated one (`MapServerSlot`). The caller keeps a successor from the bridge until its predecessor has ended.
 package struct MapServerKeeper {
   /// As many char-links as a bridge takes from all hosts together.
   package static let limit = 1_024
@@ -46,7 +47,7 @@ package struct MapServerKeeper {
   package static let replacementPause = Nanoseconds.seconds(30)
 
   private let settings: MapServerKeeperSettings
-  private var kept: [ShardID: KeptMapServer] = [:]
+  private var kept: [MapServerSlot: KeptMapServer] = [:]
   private var ports: MapServerPorts
   package private(set) var lastProcess: ProcessNumber
   /// How long the last one took to load everything, in nanoseconds; 0 before the first.
@@ -72,24 +73,24 @@ package struct MapServerKeeper {
     case .started(let server): started(server, now, into: &effects)
     case .notStarted(let server, let obstacle): notStarted(server, obstacle, now)
     case .exited(let server, let exit):
-      guard let entry = kept[server.shard], entry.server == server, entry.hasProcess else { return }
-      kept[server.shard]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
+      guard let entry = kept[slot(of: server)], entry.server == server, entry.hasProcess else { return }
+      kept[slot(of: server)]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
     // These two come often, and nothing else follows from them.
     case .news(.heard, let server):
-      guard kept[server.shard]?.server == server else { return }
-      kept[server.shard]?.quietSince = now.monotonic
-      if case .ended(let exit, _) = kept[server.shard]?.phase {
-        kept[server.shard]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
+      guard kept[slot(of: server)]?.server == server else { return }
+      kept[slot(of: server)]?.quietSince = now.monotonic
+      if case .ended(let exit, _) = kept[slot(of: server)]?.phase {
+        kept[slot(of: server)]?.phase = .ended(exit, until: now.monotonic &+ MapServerKeeper.lastWordsLimit)
       }
       return
     case .news(.printed, let server):
-      if kept[server.shard]?.server == server { kept[server.shard]?.printedAt = now.monotonic }
+      if kept[slot(of: server)]?.server == server { kept[slot(of: server)]?.printedAt = now.monotonic }
       return
     case .news(.waited(let span), let server):
-      if kept[server.shard]?.server == server { kept[server.shard]?.excuse(for: span, at: now.monotonic) }
+      if kept[slot(of: server)]?.server == server { kept[slot(of: server)]?.excuse(for: span, at: now.monotonic) }
       return
     case .stall(let span):
-      for shard in kept.keys { kept[shard]?.excuse(for: span, at: now.monotonic) }
+      for slot in kept.keys { kept[slot]?.excuse(for: span, at: now.monotonic) }
       return
     case .news(let news, let server): take(news, of: server, now)
     case .stopAll: isStopping = true
@@ -104,14 +105,25 @@ package struct MapServerKeeper {
   // MARK: What is there
 
   /// The process that runs for a shard, or is being started or stopped.
-  package func server(of shard: ShardID) -> MapServer? { kept[shard].flatMap { $0.hasProcess ? $0.server : nil } }
+  package func server(of shard: ShardID) -> MapServer? {
+    kept[MapServerSlot(shard: shard)].flatMap { $0.hasProcess ? $0.server : nil }
+  }
 
-  /// Whether the process that the shard has now has served players.
-  package func hasServed(_ shard: ShardID) -> Bool { kept[shard].map { $0.hasProcess && $0.hasServed } ?? false }
+  /// Whether this process runs, and has served players.
+  package func hasServed(_ server: MapServer) -> Bool { entry(of: server)?.hasServed ?? false }
 
-  /// Whether the shard's process is a standby that is still loading, and for which nobody waits.
-  package func loadsAtLeisure(_ shard: ShardID) -> Bool {
-    kept[shard].map { $0.isLoading && $0.wish?.isOwner == false && $0.wish?.isAwaited == false } ?? false
+  /// Whether this process is a standby or a successor that is still loading, and for which nobody waits.
+  package func loadsAtLeisure(_ server: MapServer) -> Bool {
+    entry(of: server).map { $0.isLoading && $0.wish?.isOwner == false && $0.wish?.isAwaited == false } ?? false
+  }
+
+  private func entry(of server: MapServer) -> KeptMapServer? {
+    kept[slot(of: server)].flatMap { $0.server == server && $0.hasProcess ? $0 : nil }
+  }
+
+  private func slot(of server: MapServer) -> MapServerSlot {
+    let first = MapServerSlot(shard: server.shard)
+    return kept[first.other]?.server == server ? first.other : first
   }
 
   package var loadingCount: Int { kept.values.count(where: \.isLoading) }
@@ -119,7 +131,9 @@ package struct MapServerKeeper {
   private var urgentCount: Int { kept.values.count { $0.isLoading && $0.isUrgent } }
 
   /// Processes that are wished for as standbys.
-  package var standbyCount: Int { kept.values.count { $0.hasProcess && $0.wish?.isOwner == false } }
+  package var standbyCount: Int { 
+    kept.count { !$0.key.isSuccessor && $0.value.hasProcess && $0.value.wish?.isOwner == false }
+  }
 
   package struct Report: Hashable, Sendable {
     package enum State: Hashable, Sendable {
@@ -134,10 +148,10 @@ package struct MapServerKeeper {
     package var failures: Int
   }
 
-  /// Sorted by shard.
+  /// Sorted by shard, and without successors.
   package func reports(now: Now) -> [Report] {
-    sortedShards.compactMap { shard in
-      guard let entry = kept[shard] else { return nil }
+    sortedSlots.compactMap { slot in
+      guard !slot.isSuccessor, let entry = kept[slot] else { return nil }
       let state: Report.State =
         switch entry.phase {
         case .none(let from): .waiting(from > now.monotonic ? from - now.monotonic : 0)
@@ -159,38 +173,41 @@ package struct MapServerKeeper {
     let refused = wishes.count - served.count
     if refused > 0, refused != refusedWishes { effects.events.append(.tooMany(refused)) }
     refusedWishes = refused
-    for shard in kept.keys { kept[shard]?.wish = nil }
+    for slot in kept.keys { kept[slot]?.wish = nil }
     for wish in served {
-      if kept[wish.shard] == nil {
-        kept[wish.shard] = KeptMapServer(wish, from: now.monotonic)
-      } else {
-        kept[wish.shard]?.wish = wish
-        // The pause after a failed start was about other files.
-        if let entry = kept[wish.shard], !entry.hasProcess, !entry.isLoaded, entry.edition != wish.edition {
-          kept[wish.shard]?.phase = .none(from: now.monotonic)
-          kept[wish.shard]?.edition = wish.edition
-        }
-      }
+      let slot = MapServerSlot(shard: wish.shard)
+      take(wish, for: slot, now)
+      if kept[slot.other] != nil { take(wish.ofSuccessor, for: slot.other, now) }
     }
   }
 
+  private mutating func take(_ wish: MapServerWish, for slot: MapServerSlot, _ now: Now) {
+    var entry: KeptMapServer = kept[slot] ?? KeptMapServer(wish, from: now.monotonic)
+    entry.wish = wish
+    // The pause after a failed start was about other files.
+    if !entry.hasProcess, !entry.isLoaded, entry.edition != wish.edition {
+      (entry.phase, entry.edition) = (.none(from: now.monotonic), wish.edition)
+    }
+    kept[slot] = entry
+  }
+
   private mutating func started(_ server: MapServer, _ now: Now, into effects: inout MapServerKeeperEffects) {
-    guard var entry = kept[server.shard], entry.server == server, entry.phase == .starting else { return }
+    guard var entry = kept[slot(of: server)], entry.server == server, entry.phase == .starting else { return }
     entry.phase = .running
     entry.startedAt = now.monotonic
     entry.quietSince = now.monotonic
-    kept[server.shard] = entry
+    kept[slot(of: server)] = entry
     effects.events.append(.started(server))
   }
 
   private mutating func notStarted(_ server: MapServer, _ obstacle: MapServerObstacle, _ now: Now) {
-    guard let entry = kept[server.shard], entry.server == server, entry.phase == .starting else { return }
+    guard let entry = kept[slot(of: server)], entry.server == server, entry.phase == .starting else { return }
     switch obstacle {
     case .portTaken:
-      ports.isTaken(server.port, for: server.shard)
-      kept[server.shard]?.phase = .none(from: now.monotonic)
+      ports.isTaken(server.port, for: slot(of: server))
+      kept[slot(of: server)]?.phase = .none(from: now.monotonic)
     case .refused:
-      kept[server.shard]?.phase = .none(from: now.monotonic &+ MapServerKeeper.refusalPause)
+      kept[slot(of: server)]?.phase = .none(from: now.monotonic &+ MapServerKeeper.refusalPause)
     }
   }
 
@@ -222,7 +239,7 @@ package struct MapServerKeeper {
   }
 
   private mutating func take(_ news: MapServerNews, of server: MapServer, _ now: Now) {
-    guard var entry = kept[server.shard], entry.server == server, entry.hasProcess else { return }
+    guard var entry = kept[slot(of: server)], entry.server == server, entry.hasProcess else { return }
     entry.quietSince = now.monotonic
     switch news {
     case .linked:
@@ -235,12 +252,12 @@ package struct MapServerKeeper {
     case .moving: entry.mustStop = entry.replacement?.hasBegun ?? false ? .otherFiles : .moving
     case .heard, .printed, .waited: break
     }
-    kept[server.shard] = entry
+    kept[slot(of: server)] = entry
   }
 
   private mutating func lookForHangs(_ now: Now, into effects: inout MapServerKeeperEffects) {
-    for shard in sortedShards {
-      guard var entry = kept[shard], let server = entry.server else { continue }
+    for slot in sortedSlots {
+      guard var entry = kept[slot], let server = entry.server else { continue }
       if let moment = entry.hangsAt, moment <= now.monotonic {
         let reason = entry.isLinked ? MapServerStop.silent : .notLinked
         effects.events.append(.stopping(server, reason))
@@ -248,39 +265,42 @@ package struct MapServerKeeper {
         entry.phase = .killed
         entry.stop = reason
       }
-      kept[shard] = entry
+      kept[slot] = entry
     }
   }
 
   // MARK: What follows
 
   /// Owners first, then those with more players, then by the shards' ids.
-  private var sortedShards: [ShardID] {
+  private var sortedSlots: [MapServerSlot] {
     kept.sorted { left, right in
       let isOwner = (left.value.wish?.isOwner ?? false, right.value.wish?.isOwner ?? false)
       let players = (left.value.wish?.players ?? 0, right.value.wish?.players ?? 0)
-      return isOwner.0 != isOwner.1 ? isOwner.0 : (players.1, left.key) < (players.0, right.key)
+      guard left.key.shard != right.key.shard || isOwner.0 != isOwner.1 else { return right.key.isSuccessor }
+      return isOwner.0 != isOwner.1 ? isOwner.0 : (players.1, left.key.shard) < (players.0, right.key.shard)
     }.map(\.key)
   }
 
   private mutating func settle(_ now: Now, into effects: inout MapServerKeeperEffects) {
-    kept = kept.filter { $0.value.wish != nil || $0.value.hasProcess }
-    let shards = sortedShards
-    for shard in shards { steer(shard, now, into: &effects) }
+    kept = kept.filter { $0.value.wish?.isLeaving == false || $0.value.hasProcess }
+    for slot in sortedSlots { steer(slot, now, into: &effects) }
+    promoteSuccessors()
     if isStopping {
       if !hasSaidStopped, !kept.values.contains(where: \.hasProcess) {
         hasSaidStopped = true
         effects.events.append(.allStopped)
       }
     } else {
-      start(shards, now, into: &effects)
-      replace(shards, now, into: &effects)
+      addSuccessor(now)
+      let slots: [MapServerSlot] = sortedSlots
+      start(slots, now, into: &effects)
+      replace(slots, now, into: &effects)
     }
     arm(now, into: &effects)
   }
 
-  private mutating func steer(_ shard: ShardID, _ now: Now, into effects: inout MapServerKeeperEffects) {
-    guard var entry = kept[shard], let server = entry.server else { return }
+  private mutating func steer(_ slot: MapServerSlot, _ now: Now, into effects: inout MapServerKeeperEffects) {
+    guard var entry = kept[slot], let server = entry.server else { return }
     switch entry.phase {
     case .running:
       if let reason = isStopping ? .nodeEnds : entry.reasonToStop {
@@ -312,25 +332,47 @@ package struct MapServerKeeper {
       self.end(&entry, server, exit, now, into: &effects)
     case .none, .starting, .ending, .killed, .ended: return
     }
-    kept[shard] = entry
+    kept[slot] = entry
   }
 
-  private mutating func start(_ shards: [ShardID], _ now: Now, into effects: inout MapServerKeeperEffects) {
+  private mutating func promoteSuccessors() {
+    for slot in kept.keys.filter(\.isSuccessor) where kept[slot.other]?.hasProcess != true {
+      guard var successor = kept.removeValue(forKey: slot), successor.hasProcess else { continue }
+      successor.wish = kept[slot.other]?.wish
+      kept[slot.other] = successor
+      ports.exchange(slot)
+    }
+  }
+
+  /// One at a time, because each takes memory and a processor from the game.
+  private mutating func addSuccessor(_ now: Now) {
+    guard !kept.keys.contains(where: \.isSuccessor) else { return }
+    for slot in sortedSlots {
+      guard let entry = kept[slot], entry.isToBeReplaced, let wish = entry.wish, wish.mayLoadSuccessor else { continue }
+      return take(wish.ofSuccessor, for: slot.other, now)
+    }
+  }
+
+  private func hasLoadedSuccessor(_ slot: MapServerSlot) -> Bool {
+    kept[slot]?.wish?.hasSuccessor == true || kept[slot.other].map { $0.phase == .running && $0.isLoaded } ?? false
+  }
+
+  private mutating func start(_ slots: [MapServerSlot], _ now: Now, into effects: inout MapServerKeeperEffects) {
     var loading = loadingCount
     var urgent = urgentCount
-    for shard in shards {
-      guard let entry = kept[shard], let wish = entry.wish, case .none(let from) = entry.phase,
+    for slot in slots {
+      guard let entry = kept[slot], let wish = entry.wish, !wish.isLeaving, case .none(let from) = entry.phase,
         from <= now.monotonic, (entry.isUrgent ? urgent : loading) < settings.loadingAtOnce
       else { continue }
       ports.forget(beyond: MapServerKeeper.limit) { kept[$0] != nil }
-      guard let port = ports.port(for: shard) else {
-        effects.events.append(.noPort(shard))
-        kept[shard]?.phase = .none(from: now.monotonic &+ MapServerKeeper.refusalPause)
+      guard let port = ports.port(for: slot) else {
+        effects.events.append(.noPort(slot.shard))
+        kept[slot]?.phase = .none(from: now.monotonic &+ MapServerKeeper.refusalPause)
         continue
       }
       lastProcess = ProcessNumber(lastProcess.rawValue &+ 1)
-      let server = MapServer(shard: shard, process: lastProcess, port: port)
-      kept[shard]?.begin(server, wish)
+      let server = MapServer(shard: slot.shard, process: lastProcess, port: port)
+      kept[slot]?.begin(server, wish)
       effects.actions.append(.start(server, wish))
       loading += 1
       if entry.isUrgent { urgent += 1 }
@@ -338,22 +380,22 @@ package struct MapServerKeeper {
   }
 
   /// Those that play with old files, one after the other. While one here cannot load the new ones, nobody has to play with them.
-  private mutating func replace(_ shards: [ShardID], _ now: Now, into effects: inout MapServerKeeperEffects) {
-    for shard in shards {
-      guard let entry = kept[shard] else { continue }
+  private mutating func replace(_ slots: [MapServerSlot], _ now: Now, into effects: inout MapServerKeeperEffects) {
+    for slot in slots {
+      guard let entry = kept[slot] else { continue }
       let planned = entry.replacement ?? (at: now.monotonic &+ MapServerKeeper.noticeTime, hasBegun: false)
-      kept[shard]?.replacement = entry.isToBeReplaced ? planned : nil
+      kept[slot]?.replacement = entry.isToBeReplaced ? planned : nil
     }
     let isBusy = kept.values.contains { entry in
       !entry.isLoaded || entry.phase != .running
         || entry.replacement.map { $0.hasBegun && now.monotonic < $0.at } ?? false
     }
     let isSaving = kept.values.contains { $0.hasServed && $0.hasProcess && $0.phase != .running }
-    let first = shards.first { kept[$0]?.replacement != nil && kept[$0]?.wish?.hasSuccessor == true }
+    let first = slots.first { kept[$0]?.replacement != nil && hasLoadedSuccessor($0) }
     let ready = first.flatMap { !isSaving && kept[$0]?.canHandOver(at: now.monotonic) == true ? $0 : nil }
-    let due = isBusy ? nil : shards.first { kept[$0]?.replacement.map { $0.at <= now.monotonic } ?? false }
-    guard let shard = ready ?? due, let server = kept[shard]?.server else { return }
-    kept[shard]?.replacement = (now.monotonic &+ MapServerKeeper.replacementPause, true)
+    let due = isBusy ? nil : slots.first { kept[$0]?.replacement.map { $0.at <= now.monotonic } ?? false }
+    guard let slot = ready ?? due, let server = kept[slot]?.server else { return }
+    kept[slot]?.replacement = (now.monotonic &+ MapServerKeeper.replacementPause, true)
     effects.actions.append(.empty(server))
   }
 
@@ -378,5 +420,12 @@ package struct MapServerKeeper {
     let deadline = Deadline(at: first, timer: Timer(kind: 0, token: lastToken))
     armed = deadline
     effects.deadlines.append(deadline)
+  }
+}
+
+extension MapServerWish {
+  /// It loads like a standby.
+  fileprivate var ofSuccessor: MapServerWish {
+    MapServerWish(shard: shard, name: name, maps: maps, edition: edition, isOwner: false, isHeld: false)
   }
 }

@@ -18,8 +18,12 @@ package struct MapServerWish: Hashable, Sendable {
   package var players: Int = 0
   /// Another host has loaded a standby with the newest files.
   package var hasSuccessor: Bool = false
+  /// No other host loads one, and this host has the memory to load the next map-server beside an outdated one.
+  package var mayLoadSuccessor: Bool = false
   /// The shard's owner is silent, and the takeover waits for this standby.
   package var isAwaited: Bool = false
+  /// The shard has left the world. Its map-server plays on until it is stopped, and has no successor.
+  package var isLeaving: Bool = false
 
   package init(shard: ShardID, name: String, maps: [String], edition: UInt32 = 0, isOwner: Bool, isHeld: Bool) {
     self.shard = shard
@@ -43,6 +47,9 @@ package struct MapServer: Hashable, Sendable {
     self.process = process
     self.port = port
   }
+
+  /// Whether the other is an earlier start for the same shard.
+  package func succeeds(_ other: MapServer) -> Bool { other.shard == shard && other.process < process }
 }
 
 /// What its char-link says of a map-server, and what it prints.

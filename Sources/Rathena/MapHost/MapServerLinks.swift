@@ -55,6 +55,7 @@ package struct MapServerLinks {
   /// Shards that this host owns, and whose journal it is still reading.
   private var replays: [ShardID: (reign: Reign, replay: MapJournal.Replay)] = [:]
   private var outlet: BridgeOutlet = BridgeOutlet()
+  private var carried: CarriedSessions = CarriedSessions()
   /// What the latest login of a map-server has said.
   package private(set) var extensionState: ExtensionState?
   package private(set) var isBridgeThere: Bool = false
@@ -63,6 +64,15 @@ package struct MapServerLinks {
   private var dialect: LinkDialect = .stock
   var permits: PermitTable?
   private var templates: Set<LinkMapName> = []
+  private(set) var joins: [ShardJoin] = []
+  /// Map-servers of heirs that the bridge must not admit yet.
+  private var withheld: Set<PlainConnectionID> = []
+  /// The joins whose records a map-server of this host is waiting for.
+  package private(set) var awaitedJoins: [ShardJoin] = []
+  /// This host has written their marks, which the log may not show yet.
+  private var markedJoins: Set<ShardJoin> = []
+  /// Their heirs have asked this host for the records.
+  private var askedJoins: [ShardJoin] = []
   private var lastNumber: UInt32 = 0
   private var isEnding: Bool = false
   /// The outbox has more to send than fits into one turn.
@@ -82,6 +92,8 @@ package struct MapServerLinks {
     }
   }
 
+  package func hasUser(_ account: UInt32) -> Bool { entries.values.contains { $0.link.users.contains(account) } }
+
   /// Includes links that have ended.
   package var frameCounts: FrameCounts { entries.values.reduce(into: counted) { $0.add($1.link.frameCounts) } }
 
@@ -90,7 +102,7 @@ package struct MapServerLinks {
 
   /// Reigns of this host without a linked map-server.
   package var unserved: [Reign] {
-    let served = Set(entries.values.filter { $0.link.state != .gone }.map(\.link.reign.shard))
+    let served = Set(entries.values.filter { $0.link.state != .gone }.map(\.link.reign.shard) + joins.map(\.shard))
     return seats.values.map(\.reign).filter { !served.contains($0.shard) }.sorted { $0.shard < $1.shard }
   }
 
@@ -330,6 +342,7 @@ package struct MapServerLinks {
     replays[shard] = nil
     guard seats.removeValue(forKey: shard) != nil else { return }
     (unlinked[shard], states[shard]) = (nil, nil)
+    markedJoins = markedJoins.filter { $0.heir != shard }
     outlet.abandon(shard, into: &effects)
     handle(.lost(shard), mesh, &effects)
     for id in links(of: shard) {
@@ -401,6 +414,81 @@ package struct MapServerLinks {
     entries.filter { $0.value.link.reign.shard == shard }.keys.sorted()
   }
 
+  // MARK: Joins
+
+  mutating func use(_ new: [ShardJoin], _ effects: inout RathenaEffects) {
+    for join in joins where !new.contains(join) { states[join.shard]?.forgetRecords(&effects) }
+    joins = new
+    markedJoins.formIntersection(new)
+    askedJoins.removeAll { !new.contains($0) }
+  }
+
+  /// The heir asks for the records. The event `marked` has them once the shard's map-server has ended.
+  mutating func handOver(_ shard: ShardID) {
+    askedJoins += joins.filter { $0.shard == shard && !askedJoins.contains($0) }
+  }
+
+  mutating func inherit(
+    _ records: [MapRecordChange], by join: ShardJoin, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    guard awaitedJoins.contains(join), seats[join.heir]?.mayAct == true, servingProcess(of: join.heir) == nil else {
+      return
+    }
+    states[join.heir]?.join(records, of: join.shard, now: mesh.now, &effects)
+    mark(join, &effects)
+    takeEvents(of: join.heir)
+  }
+
+  private mutating func inheritFromBackup(_ join: ShardJoin, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    if let saved = restored[join.shard] {
+      states[join.heir]?.join(saved.records, of: join.shard, now: mesh.now, &effects)
+      let own: SavedGame.Shard? = restored[join.heir]
+      restored[join.heir] = SavedGame.Shard(
+        id: join.heir, authorClass: max(saved.authorClass, own?.authorClass ?? 0),
+        isDistrusted: saved.isDistrusted || own?.isDistrusted == true, records: own?.records ?? [])
+    }
+    mark(join, &effects)
+  }
+
+  private mutating func mark(_ join: ShardJoin, _ effects: inout RathenaEffects) {
+    effects.writes.append((join.heir, join.mark.key, join.mark.value))
+    markedJoins.insert(join)
+    awaitedJoins.removeAll { $0 == join }
+  }
+
+  mutating func advanceJoins(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard !withheld.isEmpty || !askedJoins.isEmpty || !awaitedJoins.isEmpty else { return }
+    for join in askedJoins {
+      // The bridge gets the shard's last saves before the records, as it does before the admission of a successor.
+      guard let seat = seats[join.shard], seat.mayAct, links(of: join.shard).isEmpty, unlinked[join.shard] == nil,
+        isBridgeThere, !outbox.handsIn(seat.reign), let records = states[join.shard]?.legacy
+      else { continue }
+      events.append(.marked(join.shard, cut: join.version, records: records))
+      askedJoins.removeAll { $0 == join }
+    }
+    var awaited: [ShardJoin] = []
+    for id in withheld.sorted() {
+      guard let shard = entries[id]?.link.reign.shard else {
+        withheld.remove(id)
+        continue
+      }
+      guard seats[shard]?.mayAct == true, let maps = entries[id]?.link.loadedMaps, !maps.isEmpty else { continue }
+      let open = joins.filter {
+        $0.heir == shard && maps.contains($0.map) && !markedJoins.contains($0) && !$0.isDone(mesh)
+      }
+      // A fresh start takes the state of all shards from its backup, if any.
+      guard open.isEmpty || erased != nil else {
+        awaited += open
+        continue
+      }
+      for join in open { inheritFromBackup(join, mesh, &effects) }
+      withheld.remove(id)
+      if isBridgeThere, let entry = entries[id] { sendLogState(of: entry, &effects) }
+    }
+    if awaited != awaitedJoins { events.append(.awaitsJoins) }
+    awaitedJoins = awaited
+  }
+
   // MARK: The bridge
 
   mutating func bridgeOpened(_ bridge: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -430,8 +518,17 @@ package struct MapServerLinks {
     handle(.bridgeOpened, id, mesh, &effects)
   }
 
-  private func describeLog(of id: PlainConnectionID, _ effects: inout RathenaEffects) {
+  /// The bridge admits no map-server before it has heard this.
+  private mutating func describeLog(of id: PlainConnectionID, _ effects: inout RathenaEffects) {
     guard isBridgeThere, let entry = entries[id], entry.extensionLink.isAnnounced else { return }
+    if entry.link.state != .serving, joins.contains(where: { $0.heir == entry.link.reign.shard }) {
+      withheld.insert(id)
+    } else {
+      sendLogState(of: entry, &effects)
+    }
+  }
+
+  private func sendLogState(of entry: Entry, _ effects: inout RathenaEffects) {
     effects.sendToBridge(.extended(stream: entry.number, isLogged: states[entry.link.reign.shard]?.isLogged ?? true))
   }
 
@@ -523,14 +620,18 @@ package struct MapServerLinks {
     if said.events.contains(.serving) { promote(id, mesh, &effects) }
     let isRestored = entries[id]?.link.state == .serving && states[shard]?.isRestored(into: process) == true
     log(said, of: reign, batch: isRestored ? batch : nil, after: sequenceBefore, mesh, &effects)
-    for message in batch?.relays ?? [] { relay(message, from: id, &effects) }
+    for message in batch?.relays ?? [] {
+      if message.route == .carry { carried.keep(message) } else { relay(message, from: id, &effects) }
+    }
     for frame in said.toBridge {
+      if let message = carried.message(before: effects.bytes(of: frame.message), dialect) { relay(message, from: id, &effects) }
       send(
         .frame(stream: number, reign.epoch, sequence: frame.sequence, effects.bytes(of: frame.message)), of: shard,
         &effects)
     }
     for message in said.toMapServer {
       counted.toMapServer[Command.of(effects.bytes(of: message)), default: 0] &+= 1
+      carried.note(answer: effects.bytes(of: message), dialect)
       write(.link(effects.bytes(of: message)), to: id, &effects)
     }
     for event in said.events { events.append(.mapServer(shard, event)) }
@@ -540,12 +641,12 @@ package struct MapServerLinks {
     if said.asksForSaves { handle(.resend(reign), mesh, &effects) }
   }
 
-  /// A relay message is never kept or repeated, so it cannot take effect twice.
+  /// No relay message but a `carry` is kept or repeated, so none can take effect twice.
   private mutating func relay(_ message: RelayMessage, from id: PlainConnectionID, _ effects: inout RathenaEffects) {
     guard let (number, shard) = entries[id].map({ ($0.number, $0.link.reign.shard) }) else { return }
     if isBridgeThere, entries[id]?.link.state == .serving {
       send(.relay(stream: number, message), of: shard, &effects)
-    } else if let receipt = message.receipt(receivers: 0) {
+    } else if let receipt = message.receiptWithoutBridge {
       write(.relay(receipt), to: id, &effects)
     }
   }

@@ -73,7 +73,8 @@ struct Standbys {
   }
 
   mutating func seats(
-    beside owned: [ShardID: MapServerSeat], count: Int, mayLoad: Bool, hasStandby: (ShardID, HostID) -> Bool?,
+    beside owned: [ShardID: MapServerSeat], count: Int, except mapless: Set<ShardID>, mayLoad: Bool,
+    hasStandby: (ShardID, HostID) -> Bool?,
     _ mesh: any MeshView
   ) -> [ShardID: MapServerSeat] {
     let (now, standby) = (mesh.now.monotonic, MapServerSeat.standby)
@@ -83,7 +84,7 @@ struct Standbys {
     let expected: [ShardID: UInt64] = prepared.filter { now < $0.value }
     for shard in expected.keys { seats[shard] = standby }
     var candidates: [(priority: Int, shard: ShardID, end: UInt64)] = []
-    for entry in mesh.placements where entry.shard != .bridge && seats[entry.shard] == nil {
+    for entry in mesh.placements where !mapless.contains(entry.shard) && seats[entry.shard] == nil {
       holders[entry.shard, default: StandbyHolder()].note(entry, hasStandby: { hasStandby(entry.shard, $0) }, mesh)
       guard let owner = entry.owner?.host, owner != mesh.ownHost, entry.members.contains(mesh.ownHost) else {
         // This host may be named owner before it can act, or its copy may be out for a moment.

@@ -30,4 +30,6 @@ package struct DoorBugs: OptionSet, Hashable, Sendable {
   package static let savesNotAwaited: DoorBugs = DoorBugs(rawValue: 1 << 12)
   /// A save counts as written although the database has rejected it.
   package static let rejectionIgnored: DoorBugs = DoorBugs(rawValue: 1 << 13)
+  /// A session that has lost its client and its map-server ends at once, without its logout events.
+  package static let logoutNotRun: DoorBugs = DoorBugs(rawValue: 1 << 14)
 }

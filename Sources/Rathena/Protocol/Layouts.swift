@@ -33,6 +33,9 @@ package struct AuthRequestFrame: Hashable, Sendable {
   package let clientAddress: UInt32
   package let isAutotrade: Bool
 
+  /// The entry of a late logout. A shop has no login id.
+  package var isLate: Bool { isAutotrade && loginID1 != 0 }
+
   package init(_ frame: Frame) throws(WireError) {
     player = PlayerKey(account: try frame.u32(at: 2), character: try frame.u32(at: 6))
     loginID1 = try frame.u32(at: 10)

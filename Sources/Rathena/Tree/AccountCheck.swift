@@ -40,6 +40,8 @@ struct AccountCheck {
       lines += tables.filter { writable.contains($0) || AccountCheck.isCreatedAtStart($0) }.map {
         grant(on: $0, to: user)
       }
+      // With CREATE, a grant may name a table that does not exist yet.
+      lines.append(grant("SELECT, INSERT, UPDATE, DELETE, CREATE", on: "p2p_receipts", to: user))
       lines += tables.filter(readOnly.contains).map { grant("SELECT", on: $0, to: user) }
       lines += logTables.map { grant("INSERT", on: $0, of: "log_db", to: user) }
       lines.append(

@@ -10,14 +10,17 @@ import KeyStore
 package enum TreeView {
   /// Creates or refreshes the view in `folder`. Returns the root from which to run the map-server, which is `root`
   /// itself for a tree without script lists. All paths are absolute.
+  ///
+  /// - Parameter isInUse: a map-server runs in the view, so its folders and links stay.
   package static func make(
-    of root: String, in folder: String, scripts: [String], interConfiguration: String = ""
+    of root: String, in folder: String, scripts: [String], interConfiguration: String = "", isInUse: Bool = false
   ) throws(Fault) -> String {
     let lists = try FileManifest(of: root).allScriptLists.filter {
       TreePath.isInside($0) && PrivateFile.exists("\(root)/\($0)")
     }
     guard !lists.isEmpty else { return root }
     let rules = try RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true)
+    if !isInUse { try removeLinks(in: folder) }
     let view = try make(of: rules, in: folder, without: lists)
     let added = (scripts + (rules.map.configuration?.managedScripts ?? [])).map { "npc: \($0)\n" }.joined()
     for list in lists {
@@ -31,13 +34,13 @@ package enum TreeView {
   package static func make(of root: String, in folder: String, without files: [String], interConfiguration: String)
     throws(Fault) -> String
   {
-    try make(
+    try removeLinks(in: folder)
+    return try make(
       of: RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true), in: folder, without: files)
   }
 
   private static func make(of rules: RuleSet, in folder: String, without files: [String]) throws(Fault) -> String {
     let root = rules.root
-    try removeLinks(in: folder)
     // Repeating the tree's path gives `../` in a configuration a place inside `folder`.
     let view = folder + root
     try link(root, as: view, except: files)
@@ -52,7 +55,12 @@ package enum TreeView {
 
   /// - Parameter replaced: paths below `original` that get no link; the folders above them are real.
   static func link(_ original: String, as view: String, except replaced: [String]) throws(Fault) {
+    // A link that an earlier view has left would lead writes into the original.
+    unlink(view)
     try PrivateFile.makeFolder(view)
+    for path in replaced.map({ "\(view)/\($0)" }) where isLink(path) && PrivateFile.folder(of: path) == view {
+      unlink(path)
+    }
     for name in try FolderWalk.names(in: original) where !replaced.contains(name) {
       let (target, path) = ("\(original)/\(name)", "\(view)/\(name)")
       let below = replaced.filter { $0.hasPrefix(name + "/") }.map { String($0.dropFirst(name.count + 1)) }
@@ -62,6 +70,11 @@ package enum TreeView {
         throw Fault.unwritable(path)
       }
     }
+  }
+
+  private static func isLink(_ path: String) -> Bool {
+    var status = stat()
+    return lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
   }
 
   /// Keeps the files that a map-server has created, such as core dumps.

@@ -24,7 +24,7 @@ package final class MariaDBConnection: DatabaseConnection {
   private static let logins = "mysql_native_password,client_ed25519,caching_sha2_password"
 
   package let dialect = Dialect.mariadb
-  private let server: MariaDBServer
+  package let server: MariaDBServer
   private let session: UnsafeMutablePointer<MYSQL>
   private var prepared: [String: UnsafeMutablePointer<MYSQL_STMT>] = [:]
 

@@ -6,11 +6,12 @@ package struct RawSession {
   package enum Ending {
     case done(columns: [[UInt8]], affectedRows: UInt64, insertID: UInt64)
     case refused(code: UInt16, message: [UInt8])
+    /// The server is stopping or has killed the connection, and has not completed the statement.
+    case dismissed(String)
     /// The statement may have run.
     case connectionLost(String)
   }
 
-  /// The server is stopping, or has killed the connection.
   private static let endingCodes: [UInt32] = [1_053, 1_927]
 
   let session: UnsafeMutablePointer<MYSQL>
@@ -27,6 +28,14 @@ package struct RawSession {
   }
 
   package var isInTransaction: Bool { session.pointee.server_status & UInt32(SERVER_STATUS_IN_TRANS) != 0 }
+
+  /// The next statement is a transaction of its own.
+  package var commitsAtOnce: Bool {
+    !isInTransaction && session.pointee.server_status & UInt32(SERVER_STATUS_AUTOCOMMIT) != 0
+  }
+
+  /// The server has `BEGIN NOT ATOMIC` and `EXECUTE IMMEDIATE`. MySQL has neither.
+  package var runsBlocks: Bool { mariadb_connection(session) != 0 && mysql_get_server_version(session) >= 100_203 }
 
   /// - Parameter take: gets the cells of the first result, row by row. `nil` is NULL.
   package func run(_ statement: [UInt8], take: (UnsafeRawBufferPointer?) -> Void) -> Ending {
@@ -63,7 +72,8 @@ package struct RawSession {
   private var failure: Ending {
     let (code, message): (UInt32, UnsafePointer<CChar>) = (mysql_errno(session), mysql_error(session))
     let isOfClient = (2_000..<3_000).contains(code) || (5_000..<6_000).contains(code)
-    return isOfClient || RawSession.endingCodes.contains(code)
+    if RawSession.endingCodes.contains(code) { return .dismissed(String(cString: message)) }
+    return isOfClient
       ? .connectionLost(String(cString: message))
       : .refused(code: UInt16(clamping: code), message: RawSession.bytes(message))
   }

@@ -11,7 +11,7 @@ package struct StreamQuality: Sendable {
 
 extension Loop {
   /// Measures the open connections that were accepted on a TCP port. Takes one system call for each.
-  package func qualityOfStreams(acceptedOn port: UInt16) -> [StreamQuality] {
+  package func qualityOfStreams(acceptedOn ports: [UInt16]) -> [StreamQuality] {
     var streams: [Stream] = []
     withUnsafeMutablePointer(to: &streams) { found in
       uv_walk(
@@ -23,7 +23,7 @@ extension Loop {
           }
         }, found)
     }
-    return streams.compactMap { $0.listener?.local?.port == port ? $0.quality : nil }
+    return streams.compactMap { ($0.listener?.local?.port).map(ports.contains) == true ? $0.quality : nil }
   }
 }
 

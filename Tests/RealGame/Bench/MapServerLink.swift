@@ -84,6 +84,8 @@ final class MapServerLink {
       events.append(.batch(batch))
       (batch, linkBytes) = (Batch(), [])
     case .restored(let applied, let dropped, _): events.append(.restored(applied: Int(applied), dropped: Int(dropped)))
+    // A battle pauses for a member who reconnects.
+    case .report(let text) where text.starts(with: "Waiting: ".utf8) && text.contains("battleground team".utf8): break
     case .report(let text): events.append(.problem("the extension reports: " + String(decoding: text, as: UTF8.self)))
     case .miss(let call):
       let words = [call.command, call.npc, call.target].map { String(decoding: $0, as: UTF8.self) }

@@ -36,6 +36,8 @@ final class GameClient {
   var ignoresOthers: Bool = false
   /// While this is set, a loading screen does not end.
   var loadsSlowly: Bool = false { didSet { if oldValue, !loadsSlowly, isLoading { send(GamePacket(0x007d)) } } }
+  /// As behind a proxy with a list of ports.
+  var reachesOnlyLoginHost: Bool = false
   var recordsMapOutput: ((UnsafeRawBufferPointer) -> Void)?
 
   private let server: GameServer
@@ -163,7 +165,8 @@ final class GameClient {
   }
 
   private func connect(to address: LinkAddress, unframed: Int = 0) throws {
-    isOnMapServer = false
+    (isOnMapServer, connection) = (false, nil)
+    guard !reachesOnlyLoginHost || address.ipv4 == server.login.ipv4 else { return }
     connection = try GameConnection(to: address, from: source, packets: server.packets, unframed: unframed)
   }
 

@@ -49,9 +49,8 @@ struct QueryCrashTests {
       collect()
       _ = try rows(of: "query_ballots", confirmed: votes)
       let claimed = try rows(of: "query_prizes", confirmed: prizes)
-      // A crash between the write and the payment loses the prize, as on a single map-server.
-      guard (claimed - crashes...claimed).contains(paid) else { throw LabError("\(claimed) prizes paid \(paid) zeny") }
-      Report.note("\(votes.count) confirmed votes; \(paid) of \(claimed) prizes paid; \(crashes) crashes")
+      guard paid == claimed else { throw LabError("\(claimed) prizes paid \(paid) zeny") }
+      Report.note("\(votes.count) confirmed votes; \(paid) prizes; \(crashes) crashes")
       try game.mesh.pinTowns()
     }
   }

@@ -76,6 +76,8 @@ struct QueryTests {
     """,
     "sql_log": #"query_logsql "SELECT COUNT(*) > 0 FROM loginlog", .@has; return .@has;"#,
   ]
+  /// In seconds.
+  private static let longFreeze: Double = 45
   private static var towns: [Stage.Character] { [Stage.Place.prontera, .geffen, .payon].map { .init(place: $0) } }
 
   let game: Game
@@ -116,21 +118,18 @@ struct QueryTests {
     }
     test("query.ping") { try measurePing(beside: $0[1]) }
     test("query.locked", lockedTable)
-    test("query.silent", expecting: [.sqlUnanswered], tolerating: [.bridgeLost], silentDatabase)
-    if game.options.isFull { test("query.proxy-frozen", expecting: [.sqlOverdue], frozenProxy) }
-    test("query.proxy-lost", expecting: [.sqlProxyLost, .sqlHomeLost], lostProxy)
-    test("query.proxy-restart", tolerating: [.sqlProxyLost]) { players in
+    test("query.silent", tolerating: [.bridgeLost], silentDatabase)
+    if game.options.isFull { test("query.proxy-frozen", frozenProxy) }
+    test("query.proxy-lost", lostProxy)
+    test("query.proxy-restart") { players in
       for process in mesh.hosts.flatMap({ $0.machine.processes(named: "mesh-sql") }) { kill(process, SIGKILL) }
-      for player in players { try expect("sql_log", wanted: "1", player.insist("sql_log")) }
+      for player in players { try expect("sql_log", wanted: "1", player.ask("sql_log")) }
     }
   }
 
   /// No map-server may be replaced meanwhile.
-  private func test(
-    _ name: String, expecting expected: [KnownLine] = [], tolerating lines: [KnownLine] = [],
-    _ body: ([GameClient]) throws -> Void
-  ) {
-    game.test(name, expecting: expected, tolerating: lines) {
+  private func test(_ name: String, tolerating lines: [KnownLine] = [], _ body: ([GameClient]) throws -> Void) {
+    game.test(name, tolerating: lines) {
       defer { for stage in game.stages { stage.dismissAll() } }
       func processes() throws -> String { "\(try ShardLayout.townNames.map(mesh.mapServer))" }
       let before = try processes()
@@ -171,8 +170,7 @@ struct QueryTests {
     } while LabClock.now < end
     try expect("early answers", wanted: "", players.flatMap { $0.takeAll { $0.text(after: "locked=") } }.joined())
     holder()
-    for player in players { _ = try player.hear("locked=") }
-    try expect("the rows", wanted: "3", value("SELECT COUNT(*) FROM query_locked WHERE n = 1"))
+    try expectWrites(1, by: players, marker: "locked=")
   }
 
   /// Home's proxy ends while a script on each host waits for its write.
@@ -184,9 +182,7 @@ struct QueryTests {
     for other in others { try expect("another table", wanted: "1", other.ask("sql_log")) }
     for process in mesh.home.machine.processes(named: "mesh-sql") { kill(process, SIGKILL) }
     unlock()
-    for player in players { try expect("sql_log", wanted: "1", player.insist("sql_log")) }
-    let rest = players.flatMap { $0.takeAll { $0.text(after: "lost=") } }
-    try expect("the rest of the scripts", wanted: "", rest.joined())
+    try expectWrites(3, by: players, marker: "lost=")
   }
 
   private func frozenProxy(_ players: [GameClient]) throws {
@@ -196,16 +192,15 @@ struct QueryTests {
     kill(proxy, SIGSTOP)
     defer { kill(proxy, SIGCONT) }
     writer.say("@parity frozen sql_write 4")
-    try game.loop.wait(for: "the script's end", upTo: 120, every: 1) { (try? writer.ask("zeny")) != nil }
+    try game.loop.run(for: QueryTests.longFreeze)
     kill(proxy, SIGCONT)
-    _ = try writer.insist("sql_log")
-    try expect("the rest of the script", wanted: "", writer.takeAll { $0.text(after: "frozen=") }.joined())
-    try expect("a repeated write", wanted: "0", value("SELECT COUNT(*) > 1 FROM query_locked WHERE n = 4"))
+    try expectWrites(4, by: [writer], marker: "frozen=")
   }
 
   private func silentDatabase(_ players: [GameClient]) throws {
     let (writer, other) = (players[1], try game.meshed.newPlayer(.init(place: .geffen)))
     for player in players + [other] { try player.ask("sql_login") }
+    try mesh.home.awaitEndOfWaitReport()
     let database = mesh.home.machine.processes(named: "mariadbd")
     func signal(_ number: Int32) { for process in database { kill(process, number) } }
     signal(SIGSTOP)
@@ -213,15 +208,17 @@ struct QueryTests {
     writer.say("@parity silent sql_write 2")
     try game.loop.wait(for: "the operator to be told", upTo: 120, every: 1) {
       for player in [players[0], other] { try player.ask("zeny") }
-      return (try mesh.hosts[1].ask(.status) as StatusReply).warnings.contains {
-        $0.code == ErrorCode.sqlFailed.rawValue
-      }
+      return try mesh.home.reportsWaitingScripts()
     }
     signal(SIGCONT)
     try mesh.settle()
-    _ = try writer.insist("sql_log")
-    try expect("the rest of the script", wanted: "", writer.takeAll { $0.text(after: "silent=") }.joined())
-    try expect("the rows", wanted: "1", value("SELECT COUNT(*) FROM query_locked WHERE n = 2"))
+    try expectWrites(2, by: [writer], marker: "silent=")
+  }
+
+  /// Each player's script has come to its end, and has written `number` once.
+  private func expectWrites(_ number: Int, by players: [GameClient], marker: String) throws {
+    for player in players { try expect("the rest of the script", wanted: "written", player.hear(marker)) }
+    try expect("the rows", wanted: "\(players.count)", value("SELECT COUNT(*) FROM query_locked WHERE n = \(number)"))
   }
 
   private func value(_ query: String) throws -> String { try mesh.rathena.query(query).joined() }

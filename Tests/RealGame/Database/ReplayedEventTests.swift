@@ -1,8 +1,7 @@
 import Control
-import Glibc
 import MeshLab
 
-/// A map-server dies in the middle of `OnAgitEnd`, and its successor ends the war again. A lost command is not replayed.
+/// A map-server dies in the middle of `OnAgitEnd`, or of a command's event. Its successor finishes the script.
 struct ReplayedEventTests {
   static let content: SceneContent = SceneContent(
     script: """
@@ -65,7 +64,7 @@ struct ReplayedEventTests {
     verbs: [
       "replay_war": #"agitstart3; $replay_ends = 0; $replay_kind = atoi(getarg(0));"#,
       "replay_timer": #"initnpctimer "ReplayWar";"#,
-      "replay_command": #"donpcevent "ReplayWar::OnCommand"; return 1;"#,
+      "replay_command": #"donpcevent "ReplayWar::OnCommand"; Zeny += 1;"#,
       "replay_ends": "return $replay_ends;",
     ],
     files: [
@@ -83,13 +82,13 @@ struct ReplayedEventTests {
   func play() {
     let once = ["1", "during", "before", "after 1"]
     test("replay.timer", leaving: once) { try endByTimer(kind: 1, $0) }
-    // The crash rolls the second transaction back.
+    // The crash comes inside the second transaction.
     test("replay.transaction", leaving: ["0", "transaction 1", "transaction 2"]) { try endByTimer(kind: 3, $0) }
-    // The successor must draw the numbers that the database has.
+    // The successor must go on with the numbers that the database has.
     let drawn = ["1", "during", "early", "late"]
     test("replay.draw-first", leaving: drawn) { try endByTimer(kind: 4, $0) }
     test("replay.write-first", leaving: drawn) { try endByTimer(kind: 5, $0) }
-    // Another shard takes over the clock events of NPCs without a map, and runs the minute again.
+    // The shard that runs the clock events of NPCs without a map fails.
     test("replay.clock", leaving: once) { player in
       try player.ask("replay_war 2")
       let leader = (try mesh.home.ask(.service(CallsRequest())) as CallsReply).leader
@@ -103,11 +102,13 @@ struct ReplayedEventTests {
         player.say("@parity lost replay_command")
         return "geffen"
       }
+      try mesh.pinTowns()
       _ = try player.insist("replay_ends")
       try player.ask("replay_command")
-      try mesh.pinTowns()
       let found = try rows("SELECT n FROM replay_counter")
       guard found == ["2"] else { throw LabError("two commands have counted to \(found)") }
+      let earned: Int = try game.meshed.number(player, "zeny") - Stage.startingZeny
+      guard earned == 2 else { throw LabError("two commands have paid \(earned) zeny") }
     }
   }
 
@@ -135,15 +136,10 @@ struct ReplayedEventTests {
 
   private func crashAtGate(_ start: () throws -> String) throws {
     _ = try rows("UPDATE replay_counter SET n = 0; TRUNCATE replay_notes; TRUNCATE replay_gate")
-    let unlock = try mesh.rathena.lock("replay_gate WRITE")
-    defer { unlock() }
-    let process = try mesh.mapServer(of: start())
-    try game.loop.wait(for: "the event to reach the locked table", upTo: 150, every: 0.1) {
-      try !rows(
-        "SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting%' AND info LIKE '%replay_gate%'"
-      ).isEmpty
+    var shard: String = ""
+    try mesh.rathena.whileQueryWaits(for: "replay_gate", upTo: 150, after: { shard = try start() }) {
+      try mesh.killMapServer(of: shard)
     }
-    kill(process, SIGKILL)
   }
 
   private func rows(_ query: String) throws -> [String] { try mesh.rathena.query(query).map(String.init) }

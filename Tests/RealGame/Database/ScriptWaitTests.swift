@@ -101,11 +101,7 @@ struct ScriptWaitTests {
     test("wait.crossing", heldCrossing)
     test("wait.npc", oneRunPerNPC)
     test("wait.events", events)
-    test("wait.blocking") { player, _ in
-      try expect("the result of a nested event", player.ask("wait_nested"), "1")
-      try player.use(item: ScriptWaitTests.voucher)
-      try expectEarnings(of: player, 1)
-    }
+    test("wait.nested", nestedScripts)
     // Without the flag for a last query, a round trip would lie between any two.
     test("wait.overlap") { player, _ in
       try player.ask("wait_stamps")
@@ -145,11 +141,24 @@ struct ScriptWaitTests {
     try player.awaitMap { try waiting(after: { player.say("@parity left wait_leave") }) { try other.ask("zeny") } }
     try expectEarnings(of: player, 1)
     try stage.warp(player, to: .geffen)
-    // `areawarp` cannot be postponed, so the shard finishes the script first.
+    // `areawarp` takes effect after the script.
     player.say("@parity done wait_late 0.3")
     _ = try other.hear("late=")
     try player.awaitMap { other.say("@parity swept wait_sweep") }
     try expectEarnings(of: player, 2)
+  }
+
+  /// The other player is served while an event's caller, and then an item's script, waits.
+  private func nestedScripts(_ player: GameClient, _ other: GameClient) throws {
+    try waiting(after: { player.say("@parity nested wait_nested") }) {
+      // The NPC of the verbs is the caller, so its other runs wait.
+      other.say("served=")
+      _ = try other.hear("served=")
+    }
+    try expect("the result of a nested event", player.hear("nested="), "1")
+    try waiting(after: { try player.use(item: ScriptWaitTests.voucher) }) { try other.ask("zeny") }
+    try expectEarnings(of: player, 1)
+    try expect("the vouchers", player.ask("count \(ScriptWaitTests.voucher)"), "0")
   }
 
   /// One rival clicks during the wait, and one continues a dialogue.
@@ -176,7 +185,7 @@ struct ScriptWaitTests {
     try expect("the killed monsters", kinds.sorted(), Array(ScriptWaitTests.prey))
   }
 
-  /// The loops spend most of their time waiting. A move loses no round, and a crash repeats none.
+  /// The loops spend most of their time waiting. Neither a move nor a crash loses or repeats a round.
   private func loops(_ player: GameClient, _ other: GameClient) throws {
     func rounds() throws -> [[Int]] {
       try ["timer", "sleep"].map { kind in
@@ -192,7 +201,7 @@ struct ScriptWaitTests {
     try mesh.settle()
     for list in try rounds() { try expect("the rounds after a move", list, Array(1...list.count)) }
     try waiting(for: "wait_notes", after: {}) { try mesh.killMapServer(of: "geffen") }
-    for list in try rounds() { try expect("the rounds after a crash", list, Set(list).sorted()) }
+    for list in try rounds() { try expect("the rounds after a crash", list, Array(1...list.count)) }
     try mesh.pinTowns()
   }
 
@@ -207,17 +216,10 @@ struct ScriptWaitTests {
     }
   }
 
-  /// Runs `body` while the script that `start` has caused waits for the table.
-  private func waiting(for table: String = "wait_gate", after start: () -> Void, _ body: () throws -> Void) throws {
-    let unlock = try mesh.rathena.lock("\(table) WRITE")
-    defer { unlock() }
-    start()
-    try game.loop.wait(for: "a query of \(table)", every: 0.1) {
-      try !mesh.rathena.query(
-        "SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting%' AND info LIKE '%\(table)%'"
-      ).isEmpty
-    }
-    try body()
+  private func waiting(for table: String = "wait_gate", after start: () throws -> Void, _ body: () throws -> Void)
+    throws
+  {
+    try mesh.rathena.whileQueryWaits(for: table, after: start, body)
   }
 
   private func notes(_ kind: String) throws -> [Int] {

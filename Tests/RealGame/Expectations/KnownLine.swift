@@ -93,17 +93,7 @@ extension KnownLine {
 
 extension KnownLine {
   private static let endedScript: String = #"\[Error\]: athena-mesh: Ended a script of '\w+', whose SQL "#
-  private static let needsResult: String = "a script must not go on without its query's result"
 
-  static let sqlUnanswered: Self = Self(
-    endedScript + "may have run: the database has not answered in time", because: needsResult)
-  /// The map-server's own limit, which is reached first if the map-server or the proxy was frozen.
-  static let sqlOverdue: Self = Self(endedScript + "may have run: no answer came in time", because: needsResult)
-  static let sqlProxyLost: Self = Self(
-    endedScript + "(may have run: the node's SQL proxy has closed the connection"
-      + "|did not run: the node's SQL proxy cannot be reached)", because: needsResult)
-  static let sqlHomeLost: Self = Self(
-    endedScript + "may have run: the connection to home was lost", because: needsResult)
   static let sqlWithoutCallSite: Self = Self(
     endedScript + "did not run: the statement matches no call site of this shard",
     because: "the scene's script builds a statement that the operator has not approved")

@@ -36,6 +36,17 @@ struct BuildCache {
     }
   }
 
+  static func with(_ mod: SourceMod, _ options: RunOptions) throws -> BuildCache {
+    try withOwnCache(named: mod.name, options) { options in
+      let cache = try BuildCache(options)
+      _ = try cache.build { root in
+        try mod.apply(to: root)
+        try cache.installExtension(in: root)
+      }
+      return cache
+    }
+  }
+
   /// With the extension of a commit at which it had only headers and hooks. It needs none of that commit's programs.
   static func ofExtension(at commit: String, _ options: RunOptions) throws -> BuildCache {
     try withOwnCache(named: commit, options) { options in

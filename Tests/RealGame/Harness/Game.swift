@@ -37,7 +37,8 @@ final class Game {
     }
     let ports = [Rathena.loginPort, Rathena.charPort, Rathena.mapPort].map { $0...$0 } + [7_000...7_002]
     func cache() throws -> BuildCache {
-      try plan.startsReleased ? BuildCache.ofPreviousRelease(options) : BuildCache(options)
+      if let mod = plan.mod { return try BuildCache.with(mod, options) }
+      return try plan.startsReleased ? BuildCache.ofPreviousRelease(options) : BuildCache(options)
     }
     let sources: GameTree.Sources = plan.buildsExtension ? .copied : .built(try cache())
     let home = try install(on: network.addMachine("home", forwarding: ports), sources: sources, loop: loop)

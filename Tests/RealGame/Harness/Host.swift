@@ -96,6 +96,15 @@ final class Host {
     try ControlClient(socket: nodeFolder + "/data/control.sock", timeout: .seconds(20)).ask(request)
   }
 
+  /// Whether `status` says that scripts have been waiting for long.
+  func reportsWaitingScripts() throws -> Bool {
+    (try ask(.status) as StatusReply).warnings.contains { $0.code == ErrorCode.scriptsWait.rawValue }
+  }
+
+  func awaitEndOfWaitReport() throws {
+    try loop.wait(for: "`status` to drop an earlier wait", upTo: 30, every: 0.5) { try !reportsWaitingScripts() }
+  }
+
   /// How many frames with this command the node has exchanged with its map-servers.
   func frameCount(of command: String) throws -> UInt64 {
     let counts = (try ask(.bridge(.frames)) as BridgeFramesReply).commands?.first { $0.command == command }

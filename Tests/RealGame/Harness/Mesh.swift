@@ -18,6 +18,8 @@ final class Mesh {
   private(set) var hosts: [Host]
   /// From `home enable` on, rAthena's servers and the database may run on any host.
   var hasFailover: Bool = false
+  /// A host that has dropped out gets no shard for minutes, so `pinTowns` leaves it out.
+  var distrusted: Host?
   /// With failover, the host that was home at the last look.
   var activeHome: Host? { didSet { rathena.replicatedAt = activeHome } }
   private let plan: GamePlan
@@ -112,7 +114,9 @@ final class Mesh {
 
   /// Prontera is on home. Geffen and Payon are on one other host each.
   func pinTowns() throws {
-    for (town, host) in zip(ShardLayout.townNames, hosts) { try order(["pin", town, host.name, "--yes"]) }
+    for (town, host) in zip(ShardLayout.townNames, hosts) where host !== distrusted {
+      try order(["pin", town, host.name, "--yes"])
+    }
     try settle()
   }
 
@@ -225,6 +229,10 @@ final class Mesh {
 
   func players() throws -> [PlayerReport] {
     (try home.ask(.bridge(.players(on: nil, after: 0))) as PlayersReply).players
+  }
+  func door(of player: GameClient) throws -> Host? {
+    let name: String? = try players().first { $0.account == player.account }?.door?.name
+    return hosts.first { $0.name == name }
   }
   func playerCount(atDoorOf host: Host) throws -> Int { try players().count { $0.door?.name == host.name } }
 

@@ -191,6 +191,20 @@ final class Rathena {
     return { [self] in _ = try? query("KILL \(holder)") }
   }
 
+  /// Locks the table, and runs `body` while the query that `start` has caused waits for it.
+  func whileQueryWaits(
+    for table: String, upTo seconds: Double? = nil, after start: () throws -> Void, _ body: () throws -> Void
+  ) throws {
+    let unlock: () -> Void = try lock("\(table) WRITE")
+    defer { unlock() }
+    try start()
+    try loop.wait(for: "a query of \(table)", upTo: seconds, every: 0.1) {
+      try !query("SELECT 1 FROM information_schema.processlist WHERE state LIKE 'Waiting%' AND info LIKE '%\(table)%'")
+        .isEmpty
+    }
+    try body()
+  }
+
   private func client(_ statements: String, in name: String) -> [String] {
     [
       "mariadb", "--no-defaults", "--batch", "--skip-column-names", "--socket=\(database.folder)/socket",

@@ -9,6 +9,7 @@ struct RunOptions: ParsableArguments {
   @Option(help: "A folder in which the previous release is unpacked, under the name of its commit.")
   var earlierReleases: String?
   @Option(help: "A built rAthena tree. Nothing in it changes.") var tree: String
+  @Option(help: "A folder in which OpenKore is built. Nothing in it changes.") var openkore: String?
   @Option(help: "A folder for the tree's build with the extension, which later runs reuse.") var cache: String
   @Flag(name: .customLong("full"), help: "Add the long runs.") var isFull: Bool = false
   @Option(help: "Decides keys, salts, samples and random play.") var seed: UInt64 = 1
@@ -56,6 +57,7 @@ struct RunOptions: ParsableArguments {
   var arguments: [String] {
     ["--release", release, "--tree", tree, "--cache", cache, "--seed", "\(seed)"] + (isFull ? ["--full"] : [])
       + (earlierReleases.map { ["--earlier-releases", $0] } ?? []) + (keep ? ["--keep"] : [])
+      + (openkore.map { ["--openkore", $0] } ?? [])
       + (only.isEmpty ? [] : ["--only"] + only)
   }
 }

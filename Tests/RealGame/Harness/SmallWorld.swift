@@ -7,9 +7,11 @@ struct SmallWorld {
     "mob_db": monsters, "item_combos": [], "item_enchant": [], "item_packages": [],
     "item_reform": [], "laphine_synthesis": [], "laphine_upgrade": [], "map_drops": [],
   ]
-  /// The classic items, and what the roulette, the WoE controller, airships, pets and refining use.
+  /// The classic items, and what the roulette, the WoE controller, airships, pets and refining use. In older trees,
+  /// the catalogs 12581 and 12591 would leave the game one shard.
   private static let items: [ClosedRange<Int>] = [
-    501...7_999, 12_000...12_899, 14_001...14_001, 22_777...22_777, 25_290...25_464, 1_000_325...1_000_371,
+    501...7_999, 12_000...12_580, 12_582...12_590, 12_592...12_899, 14_001...14_001, 22_777...22_777, 25_290...25_464,
+    1_000_325...1_000_371,
   ]
   /// The classic monsters, and those into which a Drops evolves.
   private static let monsters: [ClosedRange<Int>] = [1_001...1_950, 3_495...3_495, 3_790...3_790]

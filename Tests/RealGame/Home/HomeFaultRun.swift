@@ -66,8 +66,7 @@ final class HomeFaultRun {
   static func playLarge(_ game: Game) throws {
     let run = try HomeFaultRun(game, pause: slowPace)
     let rows = try OldRows(addingTo: game.mesh.rathena)
-    // The cut lasts longer than a script waits, and the cut-off home's map-servers are paused meanwhile.
-    try run.round("enable", endedScripts: [.sqlHomeLost, .sqlOverdue]) { crowd in
+    try run.round("enable") { crowd in
       try run.enableWhileWatched()
       try run.suffer(.cut, crowd, beforeRepair: rows.check)
     }
@@ -104,9 +103,9 @@ final class HomeFaultRun {
 
   private func playServers() throws {
     game.test("upgrade", expecting: [.bridgeLost], HomeUpgradeTest(game: game).play)
-    if game.wants("restart") { try round("restart", endedScripts: []) { _ in try restartOnlyHome() } }
+    if game.wants("restart") { try round("restart") { _ in try restartOnlyHome() } }
     game.test("obstacles", expectAllObstacles)
-    try round("enable", endedScripts: []) { _ in try enableWhileWatched() }
+    try round("enable") { _ in try enableWhileWatched() }
     game.test("gate") {
       let (gated, direct) = try homes.writeTimes()
       Report.write("figure: a write takes \(gated.shown) ms through the gate, and \(direct.shown) ms without it")
@@ -124,12 +123,12 @@ final class HomeFaultRun {
   }
 
   private func playMoves() throws {
-    try round("enable", endedScripts: []) { _ in try homes.enable() }
-    if game.wants("move") || game.wants("deploy") || game.wants("keyless-backup") {
-      try round("move", endedScripts: []) { _ in try moveWhileWatched() }
+    try round("enable") { _ in try homes.enable() }
+    if game.wants("move") || game.wants("deploy") || game.wants("backup-elsewhere") {
+      try round("move") { _ in try moveWhileWatched() }
     }
     game.test("deploy") { try deployElsewhere() }
-    game.test("keyless-backup") { try backUpElsewhere() }
+    game.test("backup-elsewhere") { try backUpElsewhere() }
     // At the new home, because a host gives its role away after three failures in a minute.
     game.test(
       "crashed-login", tolerating: KnownLine.lostLinks, ServerFaultTests(game: game, homes: homes).crashLoginServer)
@@ -269,27 +268,27 @@ final class HomeFaultRun {
     let script = "function\tscript\tHomeDeployed\t{ return 1; }\n"
     try Files.append(script, to: home.nodeFolder + "/home-rathena/npc/home-deployed.txt")
     try Files.append("\nnpc: npc/home-deployed.txt\n", to: home.nodeFolder + "/home-rathena/npc/scripts_custom.conf")
-    try home.control(["deploy", "--yes"] + homes.key)
+    try home.control(["deploy", "--yes"] + mesh.passphrase)
     try game.loop.wait(for: "the script in the first home's tree", upTo: 120, every: 1) {
       Files.text(mesh.rathena.tree.root + "/npc/home-deployed.txt") == script
     }
     try mesh.settle()
   }
 
-  /// The new home has neither the operator key nor the option file of the first home's schedule.
+  /// The new home has the operator key, but not the option file of the first home's schedule.
   private func backUpElsewhere() throws {
     let home = mesh.home
-    func isWarned() throws -> Bool {
-      (try home.ask(.status) as StatusReply).warnings.contains {
-        $0.isOne(of: [.operatorKeyUnsaved]) && $0.sentence.contains("new backups lack it")
-      }
+    let backup: BackupReply = try home.control(json: [
+      "backup", "--client-options", home.machine.folder + "/missing.cnf",
+    ])
+    guard backup.hasOperatorKey else { throw LabError("the operator key has not reached \(home.name)") }
+    var copies: [String] = []
+    try game.loop.wait(for: "two copies of the backup", upTo: 120, every: 0.5) {
+      let status: BackupStatusReply = try home.ask(.service(BackupStatusRequest()))
+      copies = (status.copies ?? []).filter { $0.at == status.lastBackup?.at }.compactMap(\.path)
+      return copies.count == 2
     }
-    let folder: String = home.machine.folder + "/keyless"
-    let backup: BackupReply = try home.control(json: ["backup", folder, "--client-options", folder + "/missing.cnf"])
-    guard !backup.hasOperatorKey else { throw LabError("the operator key has reached \(home.name)") }
-    try game.loop.wait(for: "a warning about the operator key", upTo: 30, every: 0.5) { try isWarned() }
-    try home.control(["backup", "key-saved"])
-    try game.loop.wait(for: "the end of that warning", upTo: 30, every: 0.5) { try !isWarned() }
+    for copy in copies { try home.control(["backup", "verify", copy]) }
   }
 
   private func destroyFirstHome(_ crowd: Crowd) throws {
@@ -332,8 +331,7 @@ final class HomeFaultRun {
   }
 
   /// Lets everybody play during `body`, and then counts everything.
-  private func round(_ name: String, endedScripts: [KnownLine] = [.sqlHomeLost], _ body: (Crowd) throws -> Void) throws
-  {
+  private func round(_ name: String, _ body: (Crowd) throws -> Void) throws {
     var server = game.meshed.server
     (server.doors, server.failuresBeforeLogin) = (homes.doors, 2)
     let crowd = try Crowd(economy, server: server, pause: pause, chance: &chance)
@@ -354,8 +352,7 @@ final class HomeFaultRun {
     if let failure { throw LabError("\(name), seed \(game.options.seed): \(failure)") }
     let problems = try audit() + lostWrites()
     let difference = mesh.activeHome == nil ? nil : try homes.databaseDifference()
-    let symptoms: [KnownLine] = HomeFaultRun.symptoms + endedScripts
-    game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: symptoms)
+    game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: HomeFaultRun.symptoms)
   }
 
   private func audit() throws -> [String] {

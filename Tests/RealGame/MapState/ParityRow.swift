@@ -115,11 +115,11 @@ struct ParityResult {
   let single: ParityValue
   let mesh: ParityValue
 
-  func record(in game: Game) {
+  func record(in game: Game, tolerating lines: [KnownLine] = []) {
     let text = "\(title): the single map-server gives `\(single)`, the mesh `\(mesh)`"
     Report.note("\(name): \(text)")
     // The tree lacks what the row needs, or has other rules.
     if case .failure(let reason) = single { return game.skip(name, because: "on the single map-server: \(reason)") }
-    game.record(name, problems: single.matches(mesh) ? [] : [text])
+    game.record(name, problems: single.matches(mesh) ? [] : [text], tolerating: lines)
   }
 }

@@ -6,8 +6,12 @@ import MeshLab
 struct DeployTests {
   private static let path: String = "npc/criers.txt"
   private static let (beast, loot, ware): (Int, Int, Int) = (31_870, 39_870, 39_871)
+  private static let (stone, prize): (Int, Int) = (39_872, 39_873)
   static let content: SceneContent = SceneContent(
     verbs: [
+      "load": "getitem \(stone), 100;",
+      "trade": "delitem \(stone), 100; getitem \(prize), 1; return countitem(\(prize)) + \" \" + Weight;",
+      "weight": #"return Weight + " " + getvariableofnpc(.weight, "Scales");"#,
       // What the deploys change, and then what `tamper` changes.
       "deployed": """
       return getiteminfo(\(loot), ITEMINFO_MAXCHANCE) + " " + getbattleflag("zeny_penalty") + " "
@@ -20,9 +24,12 @@ struct DeployTests {
       setiteminfo \(loot), ITEMINFO_WEIGHT, 70;
       addmonsterdrop \(beast), 909, 500;
       """,
-    ], items: [SceneContent.item(loot)], monsters: [SceneContent.monster(beast, ", Drops: [\(drop(rate: 100))]")],
+    ], items: [SceneContent.item(loot), item(stone, weight: 20), item(prize, weight: 10)],
+    monsters: [SceneContent.monster(beast, ", Drops: [\(drop(rate: 100))]")],
     files: [
-      path: script(0), "conf/import/map_conf.txt": "\nnpc: \(path)\n",
+      path: script(0), "conf/import/map_conf.txt": "\nnpc: \(path)\nnpc: npc/scales.txt\n",
+      "npc/scales.txt":
+        "-\tscript\tScales\t-1,{\nOnInit:\n\t.weight = getiteminfo(\(stone), ITEMINFO_WEIGHT);\n\tend;\n}\n",
     ])
 
   private let game: Game
@@ -42,6 +49,14 @@ struct DeployTests {
   }
 
   private static func drop(rate: Int) -> String { "{Item: Parity_\(loot), Rate: \(rate)}" }
+
+  private static func item(_ id: Int, weight: Int) -> String {
+    SceneContent.item(id).dropLast() + ", Weight: \(weight)}"
+  }
+
+  private func edit(_ path: String, _ old: String, into new: String) throws {
+    try mesh.rathena.tree.replace(path, with: mesh.rathena.tree.text(of: path).replacing(old, with: new))
+  }
 
   /// The deploys whose output the manual shows.
   func playExamples() {
@@ -80,31 +95,38 @@ struct DeployTests {
     defer { game.meshed.dismissAll() }
     let tree: GameTree = mesh.rathena.tree
     let settings: String = "conf/import/battle_conf.txt"
-    func edit(_ path: String, _ old: String, into new: String) throws {
-      try tree.replace(path, with: tree.text(of: path).replacing(old, with: new))
-    }
     game.test("deploy.drop-rate") {
       try players[0].ask("tamper")
       try tree.append("\nitem_rate_common: 300\n", to: settings)
-      try expectReload(of: "a drop setting", giving: "300 3 0, 55 70 2")
+      try expectReplacement(for: "a drop setting", giving: "300 3 0, 55 70 2")
       try edit("db/import/mob_db.yml", DeployTests.drop(rate: 100), into: DeployTests.drop(rate: 200))
-      try expectReload(of: "a monster's drop", giving: "600 3 0, 55 70 2")
+      try expectReplacement(for: "a monster's drop", giving: "600 3 0, 55 70 2")
     }
     game.test("deploy.battle-setting") {
       try tree.append("\nzeny_penalty: 7\n", to: settings)
-      try expectReload(of: "a battle setting", giving: "600 7 0, 55 70 2")
+      try expectReplacement(for: "a battle setting", giving: "600 7 0, 55 70 2")
     }
     game.test("deploy.new-item") {
       let (known, ware): (String, Int) = (SceneContent.item(DeployTests.loot), DeployTests.ware)
       try edit("db/import/item_db.yml", known, into: "\(known)\n  - \(SceneContent.item(ware))")
-      for town in ShardLayout.townNames {
-        let announcement: String = "mapannounce \"\(town)\", \"we sell \" + getitemname(\(ware)), 0;"
-        try tree.append(
-          "\(town),147,100,4\tscript\tSeller#\(town)\t100,{\n\tend;\nOnInit:\n\t\(announcement)\n\tend;\n}\n",
-          to: DeployTests.path)
-      }
-      try expectReload(of: "a new item", giving: "600 7 1, 55 70 2")
-      for player in players { try player.hear("we sell Parity \(ware)") }
+      try tree.append("prontera,147,100,4\tshop\tSeller\t100,\(ware):5\n", to: DeployTests.path)
+      try expectReplacement(for: "a new item", giving: "600 7 1, 55 70 2")
+    }
+    game.test("deploy.item-weight") {
+      let (player, stone): (GameClient, Int) = (players[0], DeployTests.stone)
+      try player.ask("load")
+      try edit("db/import/item_db.yml", DeployTests.item(stone, weight: 20), into: DeployTests.item(stone, weight: 50))
+      try expectReplacement(for: "another weight", giving: "600 7 1, 55 70 2")
+      let found: [String] = [try player.insist("weight"), try player.ask("trade")]
+      guard found == ["5000 50", "1 10"] else { throw LabError("the weights and the prize are \(found)") }
+    }
+    game.test("deploy.motd") {
+      try mesh.settle()
+      let before: [pid_t] = try servers()
+      try tree.replace("conf/motd.txt", with: "A deployed greeting\n")
+      _ = try mesh.deploy(["--no-trial"]).demand("mesh-ctl deploy")
+      try game.meshed.newPlayer(.init(place: .prontera)).hear("A deployed greeting")
+      guard try servers() == before else { throw LabError("a serving map-server was replaced") }
     }
     game.test("deploy.databases-after-takeover") {
       try mesh.settle()
@@ -116,19 +138,32 @@ struct DeployTests {
     }
   }
 
-  /// No player may see a loading screen.
-  private func expectReload(of change: String, giving state: String) throws {
+  /// Each player sees one loading screen, and no map-server stops before a successor is running.
+  private func expectReplacement(for change: String, giving state: String) throws {
     try mesh.settle()
     for player in players { _ = try player.insist("zeny") }
-    let (before, loads): ([pid_t], [Int]) = (try servers(), players.map { $0.loads })
-    let start: Double = LabClock.now
+    let (shard, before, loads) = (try mesh.shard(of: players[0].map), try servers(), players.map { $0.loads })
+    func processes() -> Set<pid_t> {
+      Set(mesh.hosts.flatMap { $0.machine.processes(named: "map-server", with: "/map-servers/\(shard)/") })
+    }
+    let old: Set<pid_t> = processes()
+    var (answeredAt, pause, hasOverlapped, isDeploying): (Double, Double, Bool, Bool) = (LabClock.now, 0, false, true)
+    defer { isDeploying = false }
+    game.loop.repeating(every: 0.1) {
+      if !players[0].takeAll({ $0.id == 0x007f ? $0 : nil }).isEmpty {
+        (answeredAt, pause) = (LabClock.now, max(pause, LabClock.now - answeredAt))
+      }
+      players[0].send(GamePacket(0x0360, .u32(0)))
+      if !hasOverlapped { hasOverlapped = !processes().isSubset(of: old) && kill(before[0], 0) == 0 }
+      return isDeploying
+    }
     _ = try mesh.deploy(["--no-trial"]).demand("mesh-ctl deploy")
     try expect(state)
-    let what: String = "`deploy --no-trial` until three towns have \(change)"
-    Figure.note([Figure(what: what, measured: LabClock.now - start, unit: "s")])
-    try mesh.settle()
-    guard try servers() == before else { throw LabError("a serving map-server was replaced") }
-    guard players.map({ $0.loads }) == loads else { throw LabError("a player has seen a loading screen") }
+    Figure.note([Figure(what: "a player's longest wait in a deploy of \(change)", measured: pause, unit: "s")])
+    guard hasOverlapped else { throw LabError("the map-server has stopped before its successor was there") }
+    guard Set(try servers()).isDisjoint(with: before) else { throw LabError("a map-server was not replaced") }
+    let screens: [Int] = zip(players, loads).map { $0.loads - $1 }
+    guard screens.allSatisfy({ $0 == 1 }) else { throw LabError("the players have seen \(screens) loading screens") }
   }
 
   private func expect(_ state: String) throws {

@@ -1,3 +1,4 @@
+import Glibc
 import MeshLab
 
 /// Deploys that edit the file of NPCs who have taken items and not yet given the reward.
@@ -35,20 +36,31 @@ struct DialogueDeployTests {
     game.test("dialogue-deploy.reload") {
       let (steady, quick, slow) = (try customer(of: "Steady"), try customer(of: "Edited"), try customer(of: "Edited"))
       let loads = steady.client.loads
-      try deploy(edition: 1, options: [], whileAnswering: quick, after: "the reload waits for dialogues")
+      try mesh.rathena.tree.replace(DialogueDeployTests.path, with: DialogueDeployTests.script(1))
+      _ = try mesh.deploy(["--no-trial", "--no-wait"]).demand("mesh-ctl deploy")
+      try mesh.wait(for: "the reload") { hasPrinted("the reload waits for dialogues") }
+      try answer(quick)
       try expectReward(quick)
-      try expectReward(steady, answers: 2)
-      guard steady.client.loads == loads else { throw LabError("the deploy has replaced the map-server") }
       try mesh.wait(for: "the report about the ended dialogue") {
         mesh.hosts.contains { Files.text($0.nodeLog).contains("Ended a dialogue of \(slow.client.name) with") }
       }
+      try expectReward(steady, answers: 2)
+      guard steady.client.loads == loads else { throw LabError("the deploy has replaced the map-server") }
       let window = try slow.glance()
       guard window.hasSuffix("-> b6") else { throw LabError("the ended dialogue shows \(window)") }
     }
     game.test("dialogue-deploy.replace") {
       let (steady, quick) = (try customer(of: "Steady"), try customer(of: "Edited"))
       let loads = [steady, quick].map(\.client.loads)
-      try deploy(edition: 2, options: ["--replace"], whileAnswering: quick, after: "the stop waits for scripts")
+      let (shard, note): (String, String) = (try mesh.shard(of: "prontera"), "the stop waits for scripts")
+      let old: pid_t = try mesh.mapServer(of: shard)
+      try mesh.rathena.tree.replace(DialogueDeployTests.path, with: DialogueDeployTests.script(2))
+      _ = try mesh.deploy(["--replace", "--no-trial", "--no-wait"]).demand("mesh-ctl deploy")
+      try mesh.wait(for: "the stop") { hasPrinted(note) }
+      let start: Double = LabClock.now
+      try game.meshed.newPlayer(.init(place: .prontera)).ask("zeny")
+      guard kill(old, 0) == 0, LabClock.now < start + 10 else { throw LabError("a login has waited for the dialogue") }
+      try answer(quick)
       try mesh.wait(for: "the players' return") { zip([steady, quick], loads).allSatisfy { $0.client.loads > $1 } }
       try expectReward(quick)
       try expectReward(steady, answers: 2)
@@ -63,20 +75,14 @@ struct DialogueDeployTests {
     return talker
   }
 
-  /// The player chooses only when a map-server has printed that it waits.
-  private func deploy(edition: Int, options: [String], whileAnswering talker: Talker, after note: String) throws {
-    let consoles = mesh.hosts.flatMap(\.consoles)
+  private func hasPrinted(_ note: String) -> Bool {
+    mesh.hosts.flatMap(\.consoles).contains { Files.text($0).suffix(2_000).contains(note) }
+  }
+
+  private func answer(_ talker: Talker) throws {
     let npc = try talker.client.see("the trader") { $0.unit(named: "Edited Trader") }.id
-    var isDeploying = true
-    defer { isDeploying = false }
-    game.loop.repeating(every: 0.5) {
-      guard consoles.contains(where: { Files.text($0).suffix(2_000).contains(note) }) else { return isDeploying }
-      talker.client.send(GamePacket(0x00b8, .u32(npc), .u8(2)))
-      talker.client.send(GamePacket(0x0146, .u32(npc)))
-      return false
-    }
-    try mesh.rathena.tree.replace(DialogueDeployTests.path, with: DialogueDeployTests.script(edition))
-    _ = try mesh.deploy(options + ["--no-trial"]).demand("mesh-ctl deploy")
+    talker.client.send(GamePacket(0x00b8, .u32(npc), .u8(2)))
+    talker.client.send(GamePacket(0x0146, .u32(npc)))
   }
 
   private func expectReward(_ talker: Talker, answers: Int = 0) throws {

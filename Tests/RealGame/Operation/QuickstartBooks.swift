@@ -52,13 +52,7 @@ struct QuickstartBooks {
       try mesh.rathena.tree.append("function\tscript\tEdited\t{ return 1; }\n", to: GameTree.scriptPath)
       _ = try mesh.deploy().demand("deploy")
     }
-    try step("backup") {
-      for words in [
-        [first.machine.folder + "/backups"], ["schedule", "04:30", first.machine.folder + "/backups"], ["key-saved"],
-      ] {
-        try first.control(["backup"] + words)
-      }
-    }
+    try step("backup") { try first.control(["backup"]) }
     try step("restart", tolerating: KnownLine.lostLinks) { try first.control(["rathena", "start", "--restart"]) }
     try playFailover(from: first)
     try step("setup-undo", tolerating: KnownLine.lostLinks, endsMesh: true) {

@@ -2,19 +2,27 @@ import Control
 import Glibc
 import MeshLab
 
-/// A script deletes the rows of maps and NPCs that its map-server does not know. A shard knows all maps, but at its start
-/// only its own NPCs.
+/// A script deletes the rows of maps and NPCs that its map-server does not know. A shard knows all maps, but before its first
+/// write only its own NPCs. The function's name is computed, so only the rehearsal can find that question.
 struct RehearsalTests {
   private static let script: String = """
+    function\tscript\tKnows\t{
+    return getnpcid(0, getarg(0)) != 0;
+    }
     prontera,150,150,4\tscript\tJanitor\t83,{
     end;
     OnInit:
     query_sql "CREATE TABLE IF NOT EXISTS camps (map VARCHAR(11))";
     query_sql "CREATE TABLE IF NOT EXISTS starts (time INT)";
-    query_sql "INSERT INTO starts VALUES (" + gettimetick(2) + ")";
     query_sql "CREATE TABLE IF NOT EXISTS guards (npc VARCHAR(24))";
     for (.@row = query_sql("SELECT npc FROM guards", .@npc$) - 1; .@row >= 0; .@row--)
-      if (!getnpcid(0, .@npc$[.@row])) query_sql "DELETE FROM guards WHERE npc = '" + .@npc$[.@row] + "'";
+      if (!callfunc("Knows" + .@nothing$, .@npc$[.@row])) query_sql "DELETE FROM guards WHERE npc = '" + .@npc$[.@row] + "'";
+    query_sql "CREATE TABLE IF NOT EXISTS watched (npc VARCHAR(24), is_known INT)";
+    if (query_sql("SELECT npc FROM watched WHERE is_known IS NULL", .@npc$))
+      query_sql "INSERT INTO watched VALUES ('', " + callfunc("Knows" + .@nothing$, .@npc$) + ")";
+    query_sql "INSERT INTO starts VALUES (" + gettimetick(2) + ")";
+    query_sql "CREATE TABLE IF NOT EXISTS draws (number INT)";
+    query_sql "INSERT INTO draws VALUES (" + rand(1000000) + ")";
     end;
     OnInterIfInitOnce:
     sleep 500;
@@ -54,6 +62,7 @@ struct RehearsalTests {
       try expectRefusedDeploy()
       try expectRows(starts: 2)
     }
+    game.test("other-values") { try checkOtherValues() }
     TrialTests(game: game).play()
     // Each map-server loads for so long that it drops its first link.
     game.test("slow-load") {
@@ -66,14 +75,28 @@ struct RehearsalTests {
     }
   }
 
+  /// The script's random number differs between any two map-servers, so it is no reason to join shards.
+  private func checkOtherValues() throws {
+    func plan() throws -> String { try withNewProgram { try mesh.home.run(["deploy", "--dry-run"]).errors } }
+    let harmless: String = try plan()
+    try mesh.rathena.query("INSERT INTO watched VALUES ('Guard', NULL)")
+    let harmful: String = try plan()
+    try mesh.rathena.query("DELETE FROM watched")
+    guard harmless.contains("rehearsing"), !harmless.contains("  join "), harmful.contains("  join "),
+      harmful.contains("would run: INSERT INTO watched VALUES ('', 0)")
+    else { throw LabError("the plans are \(harmless) and \(harmful)") }
+  }
+
+  private func expectRefusedDeploy() throws { try withNewProgram { try expectRefusal(of: ["deploy"]) } }
+
   /// A deploy rehearses only if the program or the maps have changed.
-  private func expectRefusedDeploy() throws {
+  private func withNewProgram<Value>(_ body: () throws -> Value) throws -> Value {
     let (root, kept) = (mesh.rathena.tree.root, mesh.home.directory + "/map-server")
     try Command.demand(["mv", root + "/map-server", kept], folder: root)
     defer { rename(kept, root + "/map-server") }
     try Command.demand(["cp", kept, root], folder: root)
     try mesh.rathena.tree.append("\n", to: "map-server")
-    try expectRefusal(of: ["deploy"])
+    return try body()
   }
 
   /// Runs the command while the database names an NPC that the script's shard lacks.
@@ -96,7 +119,7 @@ struct RehearsalTests {
     func expectTrial(of command: String, passes: Bool, isForked: Bool) throws {
       try tree.replace(edited, with: deployed + "-\tscript\tEdit\t-1,{\nOnInit:\n\(command);\nend;\n}\n")
       let output = try mesh.home.run(["deploy", "--dry-run"])
-      guard (output.status == 0) == passes, output.errors.contains("a whole start") != isForked else {
+      guard (output.status == 0) == passes, output.errors.contains("with a whole start") != isForked else {
         throw LabError("the trial of `\(command)` has gone wrong: \(output.errors)")
       }
       if isForked { try requireFork("trial") }

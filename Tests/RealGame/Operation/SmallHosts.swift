@@ -71,7 +71,7 @@ struct SmallHosts {
     step("drop-rate") {
       rate = 200
       try mesh.rathena.tree.append("\nitem_rate_common: \(rate)\n", to: "conf/import/battle_conf.txt")
-      try deploy("a drop rate", keeping: players)
+      try deploy("a drop rate", keeping: [])
     }
     step("no-standby") {
       try timed("a shard without a standby is back") {

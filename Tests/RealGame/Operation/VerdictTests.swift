@@ -90,10 +90,13 @@ struct VerdictTests {
 
   private func awaitHealthz(_ wanted: String) throws {
     let (machine, address) = (mesh.home.machine, "http://\(VerdictTests.dashboard)/healthz")
-    let words = machine.command(
-      ["curl", "--silent", "--noproxy", "*", "--write-out", "%{http_code}", address], in: machine.folder)
     try game.loop.wait(for: "/healthz to say \(wanted)", every: 0.3) {
-      try Command.run(words, folder: machine.folder).output == wanted
+      let token: String = Files.text(mesh.home.nodeFolder + "/data/dashboard/token").filter { !$0.isWhitespace }
+      let words: [String] = [
+        "curl", "--silent", "--noproxy", "*", "--oauth2-bearer", token, "--write-out", "%{http_code}",
+      ]
+      return try Command.run(machine.command(words + [address], in: machine.folder), folder: machine.folder).output
+        == wanted
     }
   }
 }

@@ -40,7 +40,7 @@ struct FieldTests {
   }
 
   private func fields(of type: String, in header: String) -> [String] {
-    MemberList(header: Array(header.utf8)).members(of: type)?.map(\.name) ?? []
+    MemberList(header: Array(header.utf8)).members(of: type)?.flatMap(\.paths) ?? []
   }
 
   private func header(_ name: String) -> String { Files.text("\(game.options.tree)/src/map/\(name).hpp") }

@@ -14,9 +14,13 @@ final class ShardCast {
   let number: Int
   /// The same on both servers.
   let seed: UInt64
+  /// Whether `--full` was given.
+  let isFull: Bool
   private var players: [GameClient] = []
 
-  init(_ stage: Stage, number: Int, seed: UInt64 = 0) { (self.stage, self.number, self.seed) = (stage, number, seed) }
+  init(_ stage: Stage, number: Int, seed: UInt64 = 0, isFull: Bool = false) {
+    (self.stage, self.number, self.seed, self.isFull) = (stage, number, seed, isFull)
+  }
 
   /// `nil` on the single map-server.
   var mesh: Mesh? { stage.mesh }
@@ -33,6 +37,18 @@ final class ShardCast {
         statements: { "UPDATE `char` SET name = '\(fullName)'\(columns) WHERE char_id = \($0); \(statements($0))" }))
     players.append(player)
     return player
+  }
+
+  /// A player whose door is not home's, and who therefore stays connected while home's node is away.
+  func playerAwayFromHome(_ name: String, at place: Place, items: [Int: Int] = [:]) throws -> GameClient {
+    for attempt in 1...20 {
+      let candidate: GameClient = try player("\(name)\(attempt)x", at: place, items: items)
+      guard let mesh else { return candidate }
+      try stage.loop.wait(for: "the door of \(candidate.name)", every: 0.1) { try mesh.door(of: candidate) != nil }
+      if try mesh.door(of: candidate) !== mesh.home { return candidate }
+      stage.dismiss(candidate)
+    }
+    throw LabError("home's door gets all players on \(place.map)")
   }
 
   /// The master of a guild with the row's number, which has learnt these guild skills.

@@ -55,7 +55,7 @@ final class ShardRun {
     let begun = rows.map { row, meshRow in
       number += 1
       let sides = zip([row, meshRow], game.stages).map { row, stage in
-        let cast = ShardCast(stage, number: number, seed: game.options.seed)
+        let cast = ShardCast(stage, number: number, seed: game.options.seed, isFull: game.options.isFull)
         return (cast: cast, observation: Result { try row.begin(cast) })
       }
       return (row: row, sides: sides)
@@ -66,7 +66,7 @@ final class ShardRun {
         return ParityValue { .text(try side.observation.get()()) }
       }
       ParityResult(name: "\(scene.name).\(row.name)", title: row.title, single: values[0], mesh: values[1]).record(
-        in: game)
+        in: game, tolerating: row.tolerated)
     }
   }
 }

@@ -17,14 +17,18 @@ struct ShardRow {
   let title: String
   /// The row waits for a long timer, so it begins with its scene and is observed at the end.
   let isSlow: Bool
+  /// What the servers may correctly report about the row's disturbance.
+  let tolerated: [KnownLine]
   let begin: (ShardCast) throws -> Observation
 
-  init(_ name: String, _ title: String, play: @escaping (ShardCast) throws -> String) {
-    (self.name, self.title, isSlow) = (name, title, false)
+  init(
+    _ name: String, _ title: String, tolerating lines: [KnownLine] = [], play: @escaping (ShardCast) throws -> String
+  ) {
+    (self.name, self.title, isSlow, tolerated) = (name, title, false, lines)
     begin = { cast in { try play(cast) } }
   }
 
   init(slow name: String, _ title: String, begin: @escaping (ShardCast) throws -> Observation) {
-    (self.name, self.title, isSlow, self.begin) = (name, title, true, begin)
+    (self.name, self.title, isSlow, tolerated, self.begin) = (name, title, true, [], begin)
   }
 }

@@ -8,7 +8,8 @@ import WorldData
 struct SmokeGame {
   static var plan: GamePlan {
     GamePlan(
-      shards: "shard prontera: prontera\nauto 1\n", contents: [Economy.content, Saboteur.content], hasSingle: false)
+      shards: "shard prontera: prontera\nauto 1\n", contents: [Economy.content, Saboteur.content, SmokeRounds.content],
+      hasSingle: false)
   }
 
   private static let playerCount: Int = 20
@@ -54,6 +55,16 @@ struct SmokeGame {
     if game.wants("frozen-home") || game.wants("home-node") { try spreadShards(to: unharmed) }
     if game.wants("frozen-home") { try playFrozenHome("frozen-home") }
     if game.wants("home-node") { try playKilledHomeNode("home-node") }
+    if game.wants("restart") { try playRestart("restart") }
+  }
+
+  private func playRestart(_ name: String) throws {
+    try rounds.play(name, tolerating: SmokeGame.changeOfHome) { _ in
+      try Host.stopNodes(of: Array(mesh.hosts.dropFirst()))
+      try Host.stopNodes(of: [mesh.home])
+      for host in mesh.hosts { try host.startNode() }
+      try mesh.settle()
+    }
   }
 
   /// Afterwards, home serves the first shard and not the second.

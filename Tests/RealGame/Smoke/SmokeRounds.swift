@@ -4,6 +4,19 @@ import Wire
 /// Plays each step of the smoke game as one test: the players log in, play through the step and leave, and everything is
 /// counted.
 final class SmokeRounds {
+  /// Only the login and logout events carry the number of visits, so it falls behind when one of them is lost.
+  static let content: SceneContent = SceneContent(
+    script: """
+      -\tscript\tVisits\t-1,{
+      OnPCLoginEvent:
+        logins++;
+        @visits = visits + 1;
+        end;
+      OnPCLogoutEvent:
+        if (@visits) visits = @visits;
+      }
+      """)
+
   /// Each of these must succeed just before a disturbance, and again after it. A warp always leads to another shard.
   private static let essentials: [Couple.Action] = [.trade, .sendMail, .collectMail, .warp]
   /// Seconds between a couple's actions.
@@ -15,6 +28,7 @@ final class SmokeRounds {
   private let economy: Economy
   private let server: GameServer
   private var chance: Chance
+  private var reported: Set<Substring> = []
 
   init(_ game: Game, economy: Economy, doors: LoginDoors) throws {
     var server = game.meshed.server
@@ -38,7 +52,7 @@ final class SmokeRounds {
       try playThrough(name, disturb)
       let count = try economy.count(expecting: expected)
       problems = count.differences(from: expected)
-      problems += try inspect()
+      problems += try lostVisits() + inspect()
       // Each step is blamed only for its own damage.
       expected = count.total
     } catch {
@@ -46,6 +60,16 @@ final class SmokeRounds {
       throw LabError("the game cannot go on after `\(name)`")
     }
     game.record(name, problems: problems, expecting: lines, tolerating: tolerated)
+  }
+
+  private func lostVisits() throws -> [String] {
+    let query: String = """
+      SELECT char_id, SUM(IF(`key` = 'logins', value, -value)) AS lost FROM char_reg_num JOIN `char` USING (char_id)
+      WHERE `key` IN ('logins', 'visits') AND NOT online GROUP BY char_id HAVING lost
+      """
+    let rows: Set<Substring> = Set(try game.mesh.rathena.query(query))
+    defer { reported.formUnion(rows) }
+    return rows.subtracting(reported).sorted().map { "character and lost logout events: \($0)" }
   }
 
   /// Waits until every couple has played on, and the crowd has traded, mailed and crossed shards.

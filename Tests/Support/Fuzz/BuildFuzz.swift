@@ -9,6 +9,8 @@ enum BuildFuzz {
     "#include <a>\n/* x */\n#if !defined(A) && (B + 1 > 0)\n#define A \\\n 0x10 // y\n#else\n#undef A\n#endif\n",
     "# 1 \"a\"\nvoid g() { int n = 2; p.packetType = a ? n : 3; p->length += 4; clif_send(&p, (int)sizeof(p)); "
       + "(*(uint16*)(wdata + (0))) = static_cast<int>(n); WFIFOSET(fd, packet_db[n].len); }",
+    "struct s { std::map<int, t_tick> d; }; TIMER_FUNC(f) { if (DIFF_TICK(sd->a, tick) > 0) sd->b[1] = (int)n; "
+      + "auto& e = sd->c; e.d.at(1) = x ? gettick() + 1 : 0; sd->a = add_timer(tick, f, sd->id, 0); }",
     "int t[] = {1, -1}; void g() { if ((rdata_pos) < 4) n += 1; RFIFOSKIP(fd, n); } "
       + "void f() { if (cmd == 1) { g(); } switch (cmd) { case 2: case 3: g(); default: ; } }",
   ]
@@ -37,7 +39,9 @@ enum BuildFuzz {
     let bytes = [UInt8](input)
     keep((try? LengthOverrides(bytes)) == nil ? 0 : 1)
     keep((try? CarriedFields(bytes))?.lines.count ?? 0)
-    keep(MemberList(header: Array("struct a {".utf8) + bytes + [0x0a, 0x7d]).members(of: "a")?.count ?? 0)
+    let header: [UInt8] = Array("struct map_session_data { t_tick a; int *b; s c; ".utf8) + bytes + [0x0a, 0x7d]
+    let files: [String: [UInt8]] = ["src/map/pc.hpp": header, "src/map/mod.hpp": bytes]
+    keep((try? ForkFields(files: files, answers: CarriedFields([])))?.source?.count ?? 0)
     let command = CompileCommand(makefile: String(decoding: bytes, as: UTF8.self), root: "/")
     var macros = MacroReader(options: command?.options ?? [])
     macros.read(bytes) { _ in Array(bytes.prefix(32)) }

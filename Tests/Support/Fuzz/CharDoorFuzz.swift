@@ -61,6 +61,7 @@ private struct EmptyMesh: MeshView {
   func hosts(withRole role: Roles) -> [MeshHost] { [] }
   func isAdmitted(_ host: HostID) -> Bool { false }
   func isAlive(_ host: HostID) -> Bool { host == ownHost }
+  func generation(of host: HostID) -> UInt64? { nil }
   func endpoint(of host: HostID) -> Endpoint? { nil }
   func roundTrip(to host: HostID) -> UInt64? { nil }
   func isLinked(to host: HostID) -> Bool { false }

@@ -59,6 +59,7 @@ package enum FuzzSeeds {
     case .customEntry: return CustomEntryFuzz.seeds
     case .keptSaves: return KeptSavesFuzz.seeds
     case .backups: return BackupsFuzz.seeds
+    case .sharedBook: return SharedBookFuzz.seeds
     case .monitoring: return MonitoringFuzz.seeds
     case .mapState: return MapStateFuzz.seeds
     case .sqlProxy: return SQLProxyFuzz.seeds

@@ -11,6 +11,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case admission
   case enrolment
   case backups
+  case sharedBook = "shared-book"
   case keptSaves = "kept-saves"
   case customEntry = "custom-entry"
   case gameFiles = "game-files"
@@ -76,6 +77,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .customEntry: CustomEntryFuzz.run(bytes)
     case .keptSaves: KeptSavesFuzz.run(bytes)
     case .backups: BackupsFuzz.run(bytes)
+    case .sharedBook: SharedBookFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)
     case .homeSettings: HomeSettingsFuzz.run(bytes)
     case .hostReports: HostReportsFuzz.run(bytes)

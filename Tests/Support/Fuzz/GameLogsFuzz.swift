@@ -26,7 +26,7 @@ enum GameLogsFuzz {
     return [
       tables.bytes, TableRequest(having: [], problem: "é").bytes,
       newer.bytes, receipt.bytes, shop, report.bytes, ShopReceipt(continues: [ShardID(rawValue: 1): true]).bytes,
-      MapregChanges(rows, onlyUpdates: true).bytes,
+      MapregChanges(rows).bytes,
       upload.bytes, LogReceipt(.collecting).bytes, SizedFrames.framed(delivery.bytes), bucket,
       answer.bytes, StampRecord(StampReading()).bytes, StampRequest.resetTables(["a": ["b"]]).bytes,
     ]

@@ -12,7 +12,7 @@ enum MapStateFuzz {
     ]
     let entry = JournalEntry(epoch: Epoch(1), number: 1, marker: .commit(oldest: 1, crashes: 0), changes: [boss])
     return [
-      messages.flatMap { $0.encoded() }, entry.value, boss.value ?? [],
+      messages.flatMap { $0.encoded() }, entry.value, boss.value ?? [], Array("Waiting: é".utf8),
       entry.value.withUnsafeBytes { SaveDifference.between([1, 1], $0) },
     ]
   }
@@ -26,6 +26,7 @@ enum MapStateFuzz {
       if cut == nil { break }
     }
     _ = try? BossRecord(bytes)
+    if let wait = WaitReport(bytes) { precondition(WaitReport(wait.bytes) == wait) }
     recoverJournal([UInt8](bytes))
     let old = [UInt8](bytes.reversed().dropFirst(3))
     _ = try? SaveDifference.apply(bytes, to: old)

@@ -29,8 +29,7 @@ enum MonitoringFuzz {
       precondition(hooks.allSatisfy { !$0.target.contains(where: \.isNewline) })
     }
     let text = String(decoding: input, as: UTF8.self)
-    keep(AccessPolicy.loopback.allows(host: text, authorization: nil) ? 1 : 0)
-    keep(AccessPolicy.token("secret").allows(host: nil, authorization: text) ? 1 : 0)
+    keep(AccessPolicy(token: "secret").allows(authorization: text) ? 1 : 0)
   }
 
   private static func decoded(_ bytes: [UInt8]) -> LoadHistory? {

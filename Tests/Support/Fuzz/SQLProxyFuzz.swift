@@ -32,8 +32,11 @@ enum SQLProxyFuzz {
     marked.mark = RunMark()
     marked.mark?.restoredTime = 1
     marked.mark?.needsReceipt = true
+    var ticketed: HomeRequest = marked
+    ticketed.mark?.isTicket = true
     return [
-      SizedFrames.framed(ToHome.run(marked).bytes),
+      SizedFrames.framed(ToHome.run(marked).bytes), SizedFrames.framed(ToHome.run(ticketed).bytes),
+      Array("SELECT ROW_COUNT(), row_count /* ( */ () + row_count(".utf8),
       sql, packet([22] + sql) + packet(execution), packet([3] + "SET NAMES gbk".utf8),
       SizedFrames.framed(query + sql) + SizedFrames.framed([3, 1, 0, 0, 0]),
       SizedFrames.framed(ToHome.run(HomeRequest(SQLStatement(sql))).bytes), FromHome(id: 1, .done(result)).bytes,
@@ -53,6 +56,7 @@ enum SQLProxyFuzz {
   static func run(_ bytes: UnsafeRawBufferPointer) {
     let message = [UInt8](bytes)
     keep(StatementOutline(SQLStatement(message)).tables.joined())
+    keep(String(decoding: SQLStatement(message).withRowCount(-1).bytes(characterSet: "binary"), as: UTF8.self))
     let text = TrialText(message)
     for part in [text.query, text.asTemporary, text.withoutLocks] { keep(String(decoding: part ?? [], as: UTF8.self)) }
     if let answer = try? FromHome(message) { precondition((try? FromHome(answer.bytes)) == answer) }

@@ -39,6 +39,7 @@ struct FakeMesh: MeshView {
   }
   func isAdmitted(_ host: HostID) -> Bool { hosts[host] != nil }
   func isAlive(_ host: HostID) -> Bool { !dead.contains(host) }
+  func generation(of host: HostID) -> UInt64? { isAlive(host) ? 1 : nil }
   func endpoint(of host: HostID) -> Endpoint? {
     endpoints[host] ?? Endpoint(ipv4: 0x0a00_0000 | UInt32(host.rawValue), port: 7_000)
   }

@@ -235,12 +235,13 @@ enum Made {
 
   static func mapList(_ maps: [String]) -> [UInt8] { written(40_000) { $0.mapListFrame(maps.map(map)) } }
 
-  static func authRequest(_ player: PlayerKey, loginID1: UInt32 = 77, autotrade: Bool = false) -> [UInt8] {
+  /// A shop has no login id.
+  static func authRequest(_ player: PlayerKey, loginID1: UInt32? = nil, autotrade: Bool = false) -> [UInt8] {
     written(20) {
       $0.command(Command.authRequest)
       $0.u32(player.account)
       $0.u32(player.character)
-      $0.u32(loginID1)
+      $0.u32(loginID1 ?? (autotrade ? 0 : 77))
       $0.u8(1)
       $0.u32(0x0100_007f)
       $0.u8(autotrade ? 1 : 0)

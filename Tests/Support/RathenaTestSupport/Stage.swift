@@ -58,6 +58,9 @@ extension Rig {
     if let asked = upstream[sent...].last(where: { $0.command == Command.changeServer }) { down(Made.changeAnswer(asked)) }
   }
 
+  /// The players whose logout the bridge has taken over.
+  var ended: [PlayerKey] { multiplexer.lateLogouts }
+
   func row(_ player: PlayerKey) -> PresenceRow? { multiplexer.presence.row(account: player.account) }
 }
 

@@ -10,6 +10,7 @@ namespace mesh {
 class Addresses;
 class ChangedData;
 class ClockEvents;
+class DialogueProgress;
 class Dialogues;
 class DoorChanges;
 class FollowingAnswers;
@@ -24,7 +25,6 @@ struct Modules : ModuleList {
   explicit Modules(std::function<void(Frame&)> deliver) {
     add_guards();
     add_script_state();
-    add_scheduler();
     add_monsters();
     add_players();
     add_world();
@@ -35,6 +35,7 @@ struct Modules : ModuleList {
     add_battlegrounds();
     add_commands();
     add_dialogues();
+    add_scheduler();
     add_sales();
     add_forwarding();
     add_variables();
@@ -51,7 +52,6 @@ struct Modules : ModuleList {
 
   void add_guards();
   void add_script_state();
-  void add_scheduler();
   void add_monsters();
   void add_players();
   void add_world();
@@ -62,6 +62,7 @@ struct Modules : ModuleList {
   void add_battlegrounds();
   void add_commands();
   void add_dialogues();
+  void add_scheduler();
   void add_sales();
   void add_forwarding();
   void add_variables();
@@ -83,6 +84,7 @@ struct Modules : ModuleList {
   ClockEvents* clock_ = nullptr;
   ScriptParts* scripts_ = nullptr;
   RunScheduler* scheduler_ = nullptr;
+  Module* runs_ = nullptr;
   Ties* ties_ = nullptr;
   Module* monsters_ = nullptr;
   std::vector<int32>* renumbered_monsters_ = nullptr;
@@ -91,6 +93,7 @@ struct Modules : ModuleList {
   WarpOutput* output_ = nullptr;
   DoorChanges* doors_ = nullptr;
   Dialogues* dialogues_ = nullptr;
+  DialogueProgress* progress_ = nullptr;
   std::function<void(const std::function<void()>&)> around_file_reload_;
 };
 

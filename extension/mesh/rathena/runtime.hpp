@@ -15,6 +15,8 @@
 #include "modules.hpp"
 #include "players/addresses.hpp"
 #include "players/following_answers.hpp"
+#include "runs/script_runs.hpp"
+#include "runs/start_up.hpp"
 
 namespace mesh {
 
@@ -34,6 +36,10 @@ class Runtime : private Link::Listener {
 
   void configure() {
     for (auto& module : modules_) module->configure();
+  }
+
+  void before_start_up() {
+    for (auto& module : modules_) module->before_start_up();
   }
 
   /// Replaces rAthena's loop, so that the extension acts only between a round of timers and a round of packets.
@@ -140,20 +146,32 @@ class Runtime : private Link::Listener {
       SpareSockets::offer_to([&] { connect_(INVALID_TIMER, now, 0, 0); });
     }
     if (context.stage == Stage::standby) return connect_interval;
-    if (!can_checkpoint() || (!questions_.all_answered() && now < start_up_deadline_)) return checkpoint_interval;
-    if (!are_modules_prepared(now)) return checkpoint_interval;
+    if (!can_checkpoint() || !has_shared_values(now) || !finish_start_up()) return checkpoint_interval;
+    if (!questions_.all_answered() && now < start_up_deadline_) return checkpoint_interval;
+    const auto is_prepared = [this](auto& module) { return module->prepare(*restoration_); };
+    if (context.relay.has_hello() && !std::all_of(modules_.begin(), modules_.end(), is_prepared)) {
+      return checkpoint_interval;
+    }
     if (!questions_.all_answered()) report("Restored the state before the castles arrived from the char-server");
     finish_restore();
     return 1;
   }
 
-  bool are_modules_prepared(t_tick now) {
+  bool has_shared_values(t_tick now) const {
+    if (context.relay.has_hello()) return context.shared_values.is_loaded();
     // A trial never says `hello`. A bridge says it before it answers a question.
-    if (!context.relay.has_hello()) {
-      return questions_.all_answered() && (questions_.has_castles() || now >= start_up_deadline_);
-    }
-    return std::all_of(modules_.begin(), modules_.end(),
-                       [this](auto& module) { return module->prepare(*restoration_); });
+    return questions_.all_answered() && (questions_.has_castles() || now >= start_up_deadline_);
+  }
+
+  /// Continues the start-up events that are suspended. Returns whether all have run.
+  bool finish_start_up() {
+    if (!context.start_up.is_known()) context.start_up.learn();
+    if (context.suspended_runs.is_empty()) return true;
+    postpone_timers();
+    while (context.suspended_runs.resume()) context.script_runs.end_stopped();
+    // They may ask for guilds.
+    start_up_deadline_ = gettick_nocache() + longest_start_up;
+    return context.suspended_runs.is_empty();
   }
 
   /// Moves all timers by the time spent frozen.

@@ -241,6 +241,7 @@ package struct StockCharServer: Part {
     }
     var before = characters[character.player.character]
     before?.stamp = character.stamp
+    before?.isLoggedIn = character.isLoggedIn
     store(character)
     if before != character { effects.steps.append(.record(character.record)) }
   }

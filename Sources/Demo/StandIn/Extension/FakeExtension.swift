@@ -6,12 +6,13 @@ struct FakeExtension {
   private static let checkpointPause: UInt64 = Nanoseconds.milliseconds(100)
 
   var field: FakeField = FakeField()
+  var sessions: FakeSessions = FakeSessions()
   var answers: FollowingAnswers = FollowingAnswers()
   /// Accounts whose characters have changed in value since the last checkpoint.
   private(set) var changed: Set<UInt32> = []
   private(set) var nextCheckpoint: UInt64 = .max
 
-  private var committed: FakeField = FakeField()
+  private var committed: (field: FakeField, sessions: FakeSessions) = (FakeField(), FakeSessions())
   private var cutter: ExtensionCutter = ExtensionCutter()
   private var isPlaying: Bool = false
   /// `restore` has come on this link.
@@ -20,13 +21,12 @@ struct FakeExtension {
   private(set) var replacesAll: Bool = false
   private var counts: (applied: UInt32, dropped: UInt32) = (0, 0)
   private var pending: [UInt8] = []
-  private var doorChanges: [(character: UInt32, atOnce: Bool)] = []
+  private var requests: [RelayMessage] = []
 
-  /// The characters that the bridge has asked to cross to this map-server.
-  mutating func takeDoorChanges() -> [(character: UInt32, atOnce: Bool)] {
-    defer { doorChanges = [] }
-    return doorChanges
-  }
+  /// The bridge's requests for a change of doors or a late logout.
+  mutating func takeRequests() -> [RelayMessage] { exchange(&requests, with: []) }
+
+  mutating func send(_ message: RelayMessage) { pending += ExtensionMessage.relay(message).encoded() }
 
   mutating func noteChange(of accounts: [UInt32], now: UInt64) {
     changed.formUnion(accounts)
@@ -37,7 +37,7 @@ struct FakeExtension {
   mutating func announce(_ request: UInt16, of character: UInt32) {
     var message: RelayMessage = RelayMessage(.answer, body: written(2) { $0.u16(Command.mirrored(request)) })
     message.actor = character
-    pending += ExtensionMessage.relay(message).encoded()
+    send(message)
   }
 
   /// The login frame with the announcement.
@@ -58,16 +58,18 @@ struct FakeExtension {
       switch message {
       case .link(let frame): stock += frame
       case .change(let record) where !isPlaying:
-        if field.restore(record) { counts.applied += 1 } else { counts.dropped += 1 }
+        if sessions.restore(record) || field.restore(record) { counts.applied += 1 } else { counts.dropped += 1 }
       case .restore:
         if !isPlaying {
-          committed = field
+          committed = (field, sessions)
           pending += ExtensionMessage.restored(applied: counts.applied, dropped: counts.dropped, microseconds: 0)
             .encoded()
         }
         (replacesAll, isPlaying, maySendRecords) = (isPlaying, true, true)
-      case .relay(let message) where message.topic == RelayTopic.doorChange.rawValue:
-        doorChanges.append((message.actor, message.body == [1]))
+      case .relay(let message) where [.doorChange, .lateLogout].contains(RelayTopic(rawValue: message.topic)):
+        requests.append(message)
+      case .relay(let message) where [.session, .carriedAgain].contains(RelayTopic(rawValue: message.topic)):
+        sessions.receive(carry: message)
       case .relay(let message) where message.topic == RelayTopic.answer.rawValue:
         guard let frame = KeptAnswer.frame(in: message), !frame.isEmpty else { throw .invalid }
         let number: UInt64 = message.body.withUnsafeBytes { UInt64(littleEndian: $0.loadUnaligned(as: UInt64.self)) }
@@ -84,10 +86,11 @@ struct FakeExtension {
   mutating func commit(_ stock: [UInt8]) -> [UInt8] {
     var bytes = pending + DirectLinks.messages(carrying: stock)
     if maySendRecords {
-      for change in field.changes(since: replacesAll ? FakeField() : committed) {
+      if replacesAll { committed = (FakeField(), FakeSessions()) }
+      for change in field.changes(since: committed.field) + sessions.changes(since: committed.sessions) {
         bytes += ExtensionMessage.change(change).encoded()
       }
-      (committed, changed) = (field, [])
+      (committed, changed) = ((field, sessions), [])
     }
     bytes += ExtensionMessage.commit(replacesAll: replacesAll).encoded()
     (pending, replacesAll, nextCheckpoint) = ([], false, .max)

@@ -50,25 +50,38 @@ extension StockMapServer {
     guard players[ids.account] == nil else {
       return close(connection, code: ClientPacket.Refusal.stillOnline, into: &effects)
     }
-    let loginID1 = try packet.u32(at: 10)
-    let sex = try packet.u8(at: 22)
+    clients[connection]?.account = ids.account
+    try askForEntry(of: DoorPlayer(key: ids, loginID1: packet.u32(at: 10)), sex: packet.u8(at: 22), connection, now, into: &effects)
+    effects.send(connection, 6) {
+      $0.u16(ClientPacket.account)
+      $0.u32(ids.account)
+    }
+  }
+
+  /// The extension's part in a late logout.
+  mutating func enterLate(_ request: RelayMessage, _ now: UInt64, into effects: inout PartEffects) {
+    guard link == .online, players[request.account] == nil, request.body.count == 5 else { return }
+    let loginID1: UInt32 = request.body.withUnsafeBytes { UInt32(littleEndian: $0.loadUnaligned(as: UInt32.self)) }
+    let ids: PlayerKey = PlayerKey(account: request.account, character: request.actor)
+    askForEntry(of: DoorPlayer(key: ids, loginID1: loginID1), sex: request.body[4], nil, now, into: &effects)
+  }
+
+  private mutating func askForEntry(
+    of player: DoorPlayer, sex: UInt8, _ connection: ConnectionID?, _ now: UInt64, into effects: inout PartEffects
+  ) {
+    let ids: PlayerKey = player.key
     let place = Place(map: settings.maps.first ?? StockCharServer.towns[0], x: 0, y: 0)
     players[ids.account] = MapPlayer(
-      character: GameCharacter(player: ids, name: "", place: place), loginID1: loginID1, sex: sex, since: now,
-      connection: connection, mailbox: Mailbox(enteredAt: now))
-    clients[connection]?.account = ids.account
+      character: GameCharacter(player: ids, name: "", place: place), loginID1: player.loginID1, sex: sex, since: now,
+      connection: connection, mailbox: Mailbox(enteredAt: now), isLate: connection == nil)
     effects.send(charServer, 20) {
       $0.command(Command.authRequest)
       $0.u32(ids.account)
       $0.u32(ids.character)
-      $0.u32(loginID1)
+      $0.u32(player.loginID1)
       $0.u8(sex)
       $0.u32(UInt32(0x7f00_0001).byteSwapped)
-      $0.u8(0)
-    }
-    effects.send(connection, 6) {
-      $0.u16(ClientPacket.account)
-      $0.u32(ids.account)
+      $0.u8(connection == nil ? 1 : 0)
     }
   }
 
@@ -80,7 +93,7 @@ extension StockMapServer {
     case ClientPacket.loaded:
       players[account]?.isChangingMap = false
       players[account]?.waitsForMap = true
-      showWorldWhenReady(account, into: &effects)
+      showWorldWhenReady(account, now, into: &effects)
     case ClientPacket.askTick where !player.isChangingMap:
       effects.send(connection, 6) {
         $0.u16(ClientPacket.tick)
@@ -257,6 +270,7 @@ extension StockMapServer {
     save(player, .crossing, into: &effects)
     players[player.account]?.state = .crossing(place, address)
     players[player.account]?.since = now
+    if player.hasSession { meshExtension.send(FakeSessions.carry(of: player)) }
     askToCross(player, place, address, into: &effects)
   }
 
@@ -273,8 +287,11 @@ extension StockMapServer {
   }
 
   /// When the client has loaded the map, and the char-server has told what he owns.
-  mutating func showWorldWhenReady(_ account: UInt32, into effects: inout PartEffects) {
-    guard let player = players[account], player.waitsForMap, player.missingStorage.isEmpty else { return }
+  mutating func showWorldWhenReady(_ account: UInt32, _ now: UInt64, into effects: inout PartEffects) {
+    guard let player = players[account], player.missingStorage.isEmpty else { return }
+    if player.isLate { return leave(account, now, into: &effects) }
+    guard player.waitsForMap else { return }
+    if !player.hasSession { runLoginEvent(of: player, now, into: &effects) }
     players[account]?.waitsForMap = false
     showOwned(account, isLogin: !player.hasStatusChanges, into: &effects)
     guard !player.hasStatusChanges else { return }
@@ -285,6 +302,15 @@ extension StockMapServer {
       $0.u32(ids.account)
       $0.u32(ids.character)
     }
+  }
+
+  private mutating func runLoginEvent(of player: MapPlayer, _ now: UInt64, into effects: inout PartEffects) {
+    players[player.account]?.hasSession = true
+    meshExtension.sessions.begin(player)
+    meshExtension.noteChange(of: [player.account], now: now)
+    guard settings.stampsSaves else { return }
+    if player.character.isLoggedIn { effects.report("login without a logout", ["account": .number(player.account)]) }
+    players[player.account]?.character.isLoggedIn = true
   }
 
   /// Zeny and inventory, and at a login the status.
@@ -331,11 +357,14 @@ extension StockMapServer {
   mutating func leave(_ account: UInt32, _ now: UInt64, into effects: inout PartEffects) {
     // Stock says nothing of one who goes before his variables have come.
     if players[account]?.missingRegistry.isEmpty == false { players[account] = nil }
-    guard let player = players[account], player.state == .playing, player.staysUntil <= now,
+    guard var player = players[account], player.state == .playing, player.staysUntil <= now,
       !player.mailbox.awaitsAnswer(at: now)
     else { return }
-    players[account]?.state = .saving
-    players[account]?.since = now
+    // The logout event.
+    if player.hasSession { player.character.isLoggedIn = false }
+    meshExtension.sessions.end(account)
+    (player.state, player.since) = (.saving, now)
+    players[account] = player
     save(player, .final, into: &effects)
     effects.report("left", ["account": .number(account)])
   }
@@ -377,7 +406,7 @@ extension StockMapServer {
       case .playing: break
       }
     }
-    for account in players.filter({ $0.value.connection == nil }).keys.sorted() {
+    for account in players.filter({ $0.value.connection == nil && (!$0.value.isLate || $0.value.missingStorage.isEmpty) }).keys.sorted() {
       leave(account, now, into: &effects)
     }
   }

@@ -23,10 +23,10 @@ extension StockMapServer {
     case Command.authRefused: refused(try frame.u32(at: 2), into: &effects)
     case Command.registry: try learnRegistry(frame, into: &effects)
     case Command.bonusScripts: try runBonusScript(frame)
-    case Command.storage: try learnStorage(frame, into: &effects)
+    case Command.storage: try learnStorage(frame, now, into: &effects)
     case Command.inbox, Command.attachment, Command.mailSent: try receiveMail(frame, now, into: &effects)
     case Command.guildLeft: try askForBoundItems(frame, into: &effects)
-    case Command.changeServerAnswer: try crossed(ChangeServerFrame(frame), into: &effects)
+    case Command.changeServerAnswer: try crossed(ChangeServerFrame(frame), now, into: &effects)
     case Command.characterSelectAnswer: try sentBack(frame, now, into: &effects)
     case Command.nameAnswer:
       let character = try frame.u32(at: 2)
@@ -116,17 +116,20 @@ extension StockMapServer {
     }
     let account = accepted.player.account
     meshExtension.answers.forgetWaiting(of: account)
-    guard var player = players[account], player.state == .entering, let connection = player.connection else { return }
+    guard var player = players[account], player.state == .entering else { return }
     player.character = try GameCharacter(accepted.status)
     player.loginID2 = accepted.loginID2
     player.group = accepted.group
     player.state = .playing
     player.since = now
+    player.hasSession = meshExtension.sessions.claim(by: player, isChangingServers: accepted.isChangingServers)
+    guard player.hasSession || !player.isLate else { return failEntry(of: player, code: nil, into: &effects) }
     let lastMap = player.character.place.map
     if !settings.maps.contains(lastMap) || settings.noSaveMaps.contains(lastMap) {
       player.character.place = player.character.savePoint
     }
-    guard settings.maps.contains(player.character.place.map) else {
+    // The extension knows the map of a late logout's session, but the saved place stays the same.
+    guard player.isLate || settings.maps.contains(player.character.place.map) else {
       effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, accepted.player) }
       return refused(account, into: &effects)
     }
@@ -143,6 +146,7 @@ extension StockMapServer {
       $0.u32(accepted.player.character)
       for _ in 0..<3 { $0.u8(1) }
     }
+    guard let connection = player.connection else { return }
     let place = player.character.place
     effects.send(connection, 4 + 13 + 4) {
       $0.u16(0x0b18)
@@ -194,7 +198,7 @@ extension StockMapServer {
     }
   }
 
-  private mutating func learnStorage(_ frame: Frame, into effects: inout PartEffects) throws(WireError) {
+  private mutating func learnStorage(_ frame: Frame, _ now: UInt64, into effects: inout PartEffects) throws(WireError) {
     let account = try frame.u32(at: 5)
     let kind = try frame.u8(at: 4)
     guard players[account]?.missingStorage.remove(kind) != nil else {
@@ -212,7 +216,7 @@ extension StockMapServer {
     } else if kind == StorageKind.cart.rawValue {
       players[account]?.character.cartItems = try StorageKind.content(of: frame, at: 10).items
     }
-    showWorldWhenReady(account, into: &effects)
+    showWorldWhenReady(account, now, into: &effects)
   }
 
   /// Understands one script command: `savepoint "map",x,y;`.
@@ -322,10 +326,12 @@ extension StockMapServer {
     }
   }
 
-  private mutating func crossed(_ answer: ChangeServerFrame, into effects: inout PartEffects) {
+  private mutating func crossed(_ answer: ChangeServerFrame, _ now: UInt64, into effects: inout PartEffects) {
     let account = answer.player.account
     guard let player = players[account], case .crossing(let place, _) = player.state else { return }
     players[account] = nil
+    meshExtension.sessions.end(account)
+    meshExtension.noteChange(of: [], now: now)
     guard answer.loginID1 != 0 else {
       effects.send(charServer, 10) { $0.characterFrame(Command.characterOffline, answer.player) }
       if let connection = player.connection { close(connection, code: 0, into: &effects) }

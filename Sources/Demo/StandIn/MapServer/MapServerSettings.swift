@@ -17,7 +17,7 @@ extension StockMapServer {
     /// For so long who has fought cannot leave the game.
     package var preventLogoutMilliseconds: UInt64 = 10_000
 
-    /// Whether saves carry a `GameCharacter.stamp`, and entries report it.
+    /// Whether saves carry `GameCharacter.stamp` and `isLoggedIn`, and entries report them.
     package var stampsSaves: Bool = false
 
     package init() {}

@@ -95,8 +95,12 @@ package struct StockMapServer: Part {
         if let answer { meshExtension.answers.hold(answer) }
         giveKeptAnswers(now, into: &stock)
       }
-      for change in meshExtension.takeDoorChanges() {
-        crossInPlace(change.character, atOnce: change.atOnce, now, into: &stock)
+      for request in meshExtension.takeRequests() {
+        if request.topic == RelayTopic.lateLogout.rawValue {
+          enterLate(request, now, into: &stock)
+        } else {
+          crossInPlace(request.actor, atOnce: request.body == [1], now, into: &stock)
+        }
       }
     default: handleAsStock(input, now, into: &stock)
     }
@@ -254,6 +258,10 @@ struct MapPlayer {
   /// Loads of the cart for a shop. Their answers change nothing.
   var shopLoads: Int = 0
   var hasUnsavedCounter = false
+  /// The login event has run, here or on an earlier map-server.
+  var hasSession: Bool = false
+  /// The character enters without a client, only to log out.
+  var isLate: Bool = false
   /// Asked for once, on his first map.
   var hasStatusChanges = false
   /// His client has not loaded the map yet.

@@ -9,13 +9,15 @@ extension EventName {
   static let mapStateRestored: EventName = EventName(rawValue: "map-state.restored")
   static let mapStateDropped: EventName = EventName(rawValue: "map-state.dropped")
   static let mapStateLog: EventName = EventName(rawValue: "map-state.log")
+  static let mapStateJoined: EventName = EventName(rawValue: "map-state.joined")
   static let gameLimit: EventName = EventName(rawValue: "map-state.limit")
   static let extensionFault: EventName = EventName(rawValue: "extension.fault")
 }
 
 extension Announcement {
-  init(_ event: MapStateEvent, shard: String, own: HostID) {
-    let (name, level, text): (EventName, Logger.Level, String) =
+  /// `ScriptWaitService` announces a wait, once.
+  init?(_ event: MapStateEvent, shard: String, own: HostID) {
+    let message: (name: EventName, level: Logger.Level, text: String)? =
       switch event {
       case .restored(let restore):
         (
@@ -35,6 +37,7 @@ extension Announcement {
         )
       case .limit(let limit):
         (.gameLimit, .warning, "\(shard) is \(limit.isBeyond ? "beyond" : "near") a limit: \(limit.subject)")
+      case .waiting: nil
       case .refused(let state):
         (
           .extensionFault, .error,
@@ -50,6 +53,13 @@ extension Announcement {
           "\(Plural.of(dropped, "record")) of \(shard) not kept: a shard's map state is limited to "
             + "\(MapJournal.recordLimit) records and \(MapJournal.bytesLimit >> 20) MiB"
         )
+      case .joined(_, let records, dropped: 0):
+        (.mapStateJoined, .notice, "\(shard) has taken over \(Plural.of(records, "record")) of a joined shard")
+      case .joined:
+        (
+          .mapStateDropped, .warning,
+          "\(shard) has lost the battleground teams of a joined shard, whose ids it uses too"
+        )
       case .logged(true): (.mapStateLog, .notice, "the log of \(shard) takes its map state again")
       case .logged(false):
         (
@@ -58,13 +68,15 @@ extension Announcement {
             + "Check this host's disk"
         )
       }
+    guard let (name, level, text) = message else { return nil }
     let code: ErrorCode? =
       switch event {
       case .refused(let state): state == .absent ? .extensionMissing : .extensionVersion
       case .limit(let limit): limit.isBeyond ? .beyondLimit : .nearLimit
       case .reduced, .full, .logged(false): .mapStateLost
       case .restored(let restore): restore.dropped > 0 ? .mapStateLost : nil
-      case .report, .fault, .logged(true): nil
+      case .joined(_, _, let dropped): dropped > 0 ? .mapStateLost : nil
+      case .report, .waiting, .fault, .logged(true): nil
       }
     self.init(name: name, level: level, subject: own, text: text, code: code)
   }

@@ -65,7 +65,7 @@ struct RathenaAnnouncer {
     case .bridge(.drilled): nil
     // Told by `FirewallDesk`.
     case .bridge(.firewall): nil
-    case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave),
+    case .mapHost(.reloaded), .mapHost(.mayInherit), .mapHost(.awaitsJoins), .mapHost(.notADoor), .bridge(.missingRole), .bridge(.refusedSave),
       .bridge(.request), .bridge(.databaseCheck), .bridge(.cut), .mapHost(.marked), .bridge(.requestSucceeded),
       .reply:
       nil
@@ -159,6 +159,10 @@ struct RathenaAnnouncer {
         name: .charServerLost, level: .warning, health: .degraded, subject: own,
         text: "the char-server does not answer; the bridge reconnects")
     case .outdated, .serving, .fenced, .kickWithoutServer, .takenOver: nil
+    case .logoutLost(let account):
+      Announcement(
+        name: .playerLost, level: .warning, subject: own,
+        text: "account \(account) is offline without its logout events: the map-server of its shard did not run them")
     case .mapsLeftOut(let count):
       count == 0
         ? nil

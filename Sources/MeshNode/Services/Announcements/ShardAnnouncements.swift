@@ -26,7 +26,6 @@ extension EventName {
   static let worldActivated = EventName(rawValue: "world.activated")
   static let worldWaits = EventName(rawValue: "world.waits")
   static let worldRefused = EventName(rawValue: "world.refused")
-  static let worldEnding = EventName(rawValue: "world.ending")
   static let worldHealing = EventName(rawValue: "world.healing")
 }
 
@@ -138,14 +137,6 @@ struct ShardAnnouncer {
       Announcement(
         name: .worldRefused, level: .warning, health: .degraded, subject: host,
         text: "a world from \(names(host)) was refused: \(refusal.cause)")
-    case .ending(let mark, let seconds):
-      Announcement(
-        name: .worldEnding, level: .warning, health: .degraded, subject: own,
-        text: "world \(mark.version) ends in \(Figures.coarse(Double(seconds)))", code: .worldEnding)
-    case .ended(let mark):
-      Announcement(
-        name: .worldEnding, level: .error, health: .degraded, subject: own,
-        text: "world \(mark.version) has ended; it stays in use until a newer one comes", code: .worldEnding)
     case .healing(let maps):
       Announcement(
         name: .worldHealing, level: .warning, health: .degraded, subject: own,

@@ -1,122 +1,130 @@
 import Configuration
 import Control
 import EventLoop
+import Gossip
 import KeyStore
 import Logging
 import NodeCore
 import NodeRuntime
+import SecureChannel
+import SharedBook
 import Wire
 
-/// Starts `mesh-ctl backup` every day, remembers how backups have ended, and warns of an operator key without one.
+/// At home, starts `mesh-ctl backup` every day. On every class 0 host, reports how backups have ended.
 final class BackupService: Service {
+  /// Seconds for which a new home lets the game start before it makes up for a missed backup.
+  private static let settling: UInt64 = 600
+
   unowned let shell: Shell
-  private let file: BookFile<BackupBook>
-  private var book: BackupBook = BackupBook()
-  private var clock: DrillClock = DrillClock()
+  private let shared: BookService
+  private var secondsAsHome: UInt64 = 0
   private var child: Child?
 
-  init(_ shell: Shell) {
-    self.shell = shell
-    file = BookFile(shell.loop, path: shell.settings.node.dataDirectory + "/backups.json", unwritten: .stateNotWritten)
-  }
+  init(_ shell: Shell, shared: BookService) { (self.shell, self.shared) = (shell, shared) }
 
+  private var book: BackupBook { BackupBook(shared.book) }
   private var now: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
   private var isHome: Bool {
     shell.rathena?.duties.bridge != nil && !settings.operatorTree.isEmpty && shell.rathena?.homeRole != .replica
   }
 
-  private var isOperatorKeySaved: Bool? {
-    let folder = settings.nodeFolder
-    return PrivateFile.exists(folder.operatorKey) ? PrivateFile.exists(folder.operatorKeySaved) : nil
-  }
-
-  /// Completes the sentence "the operator key …".
-  private var operatorKeyProblem: String? {
-    if let isOperatorKeySaved { return isOperatorKeySaved ? nil : "has no backup" }
-    // A single home lacks the key only if the operator keeps it elsewhere.
-    guard isHome, settings.home.isEnabled, !PrivateFile.exists(settings.nodeFolder.operatorKeySaved) else { return nil }
-    return "is not on this home, so new backups lack it"
-  }
-
   func start() {
-    do throws(Fault) {
-      book = try file.load() ?? book
-    } catch {
-      announce("failed", .error, "the backup schedule is lost; set it again: \(error.sentence)")
+    let path: String = settings.node.dataDirectory + "/backups.json"
+    guard PrivateFile.exists(path) else { return }
+    guard let file = try? Files.read(path, atMost: 1 << 20), let entries = BackupBook.entries(ofStored: file, at: now)
+    else {
+      return announce("failed", .error, "\(path) cannot be read; check `mesh-ctl backup status`, and delete the file")
+    }
+    shared.change { book in
+      for entry in entries where book.entries(under: entry.key).allSatisfy({ $0.stamp < entry.stamp }) {
+        book.merge(entry)
+      }
     }
   }
 
   func tick(_ count: UInt64) {
-    file.flush()
-    guard clock.isDue(book.schedule.map { UInt16($0.minute) }, at: DrillClock.localMinute),
-      let schedule = book.schedule,
-      isHome, child == nil
-    else { return }
-    run(schedule)
+    secondsAsHome = isHome ? secondsAsHome + 1 : 0
+    guard isHome, child == nil, count % 5 == 0 else { return }
+    let book: BackupBook = book
+    guard book.hasPlan else {
+      let entry = Book.Entry(key: BookKey.backupSchedule, stamp: 0, value: BackupBook.value(of: .standard, at: now))
+      return shared.change { $0.merge(entry) }
+    }
+    guard let schedule = book.schedule else { return }
+    let late = UInt64((Int(DrillClock.localMinute) - schedule.minute + 1_440) % 1_440) * 60 + now.seconds % 60
+    if secondsAsHome >= min(late, BackupService.settling),
+      book.isDue(since: Timestamp(seconds: now.seconds - late), at: now)
+    {
+      run()
+    }
   }
 
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     switch request {
     case let request as BackupScheduleRequest:
-      guard isHome || request.schedule == nil else {
-        let view = BridgeView(host: hostName(identity.host), role: .none, bridge: shell.roles.bridge.map(hostName))
-        throw Fault(.backupFailed, ["reason": "this host is not home"], notes: view.homeAdvice(nil))
-      }
-      book.set(request.schedule, at: now)
-      file.store(book)
-    case let request as BackupResultRequest: note(request.result)
+      try requireOperatorsHost()
+      shared.set(BookKey.backupSchedule, to: BackupBook.value(of: request.schedule, at: now))
+    case let request as BackupResultRequest: note(request.result, isDaily: request.daily == true)
+    case is WithdrawKeyRequest:
+      try requireOperatorsHost()
+      shared.set(BookKey.operatorKey, to: [])
+      shared.whenFiled { [unowned self] in connection.send($0?.line() ?? reply.line()) }
+      return .later
     case is BackupStatusRequest: break
     default: return nil
     }
-    var reply = BackupStatusReply()
-    (reply.schedule, reply.lastAttempt, reply.lastBackup) = (book.schedule, book.lastAttempt, book.lastBackup)
-    reply.isOperatorKeySaved = isOperatorKeySaved
     return .line(reply.line())
   }
 
-  var warnings: [Warning] {
-    guard isHome || shell.rathena?.homeRole != nil else { return [] }
-    let faults: [Fault?] = [
-      operatorKeyProblem.map { Fault(.operatorKeyUnsaved, ["problem": $0]) },
-      (isHome ? book.problem(at: now) : nil).map { Fault(.dailyBackupFailed, ["problem": $0]) }, file.fault,
-    ]
-    return faults.compactMap(\.self).map { Warning($0, subject: hostName(identity.host)) }
+  private var reply: BackupStatusReply {
+    let book: BackupBook = book
+    var reply = BackupStatusReply()
+    reply.schedule = (book.hasPlan || !isHome ? book.schedule : .standard)?.resolved(in: settings.backupFolder)
+    (reply.lastAttempt, reply.lastBackup) = (book.results.lastAttempt, book.results.lastBackup)
+    reply.copies = book.copies
+    reply.hasOperatorKey = PrivateFile.exists(settings.nodeFolder.operatorKey)
+    return reply
   }
 
-  /// A replica's schedule is a copy of the earlier home's.
-  func homeRoleChanged(from before: HomeRole) { if before == .replica { start() } }
+  var warnings: [Warning] {
+    let book: BackupBook = book
+    let canBeCopied: Bool = memberViews.contains {
+      $0.host.description != book.results.dailyBackup?.host?.id && sharesBook($0.host) && $0.status != .revoked
+    }
+    let uptime: UInt64 = loop.now.monotonic &- shell.life.startedAt.monotonic
+    let problem: String? = book.problem(
+      at: now, canBeCopied: canBeCopied, hasJustStarted: uptime < Nanoseconds.seconds(2 * BackupService.settling))
+    return problem.map { [Warning(.dailyBackupFailed, ["problem": $0])] } ?? []
+  }
 
   func stop() { child.take()?.close() }
 
-  private func run(_ schedule: BackupSchedule) {
-    let options = shell.options
-    let values: [(String, String?)] =
-      [
-        ("dir", options.folder), ("config", options.configuration), ("keep", "\(schedule.keep)"),
-        ("client-options", schedule.options),
-      ] + options.assignments.map { ("set", $0) }
-    let words = values.compactMap { name, value in value.map { "--\(name)=\($0)" } }
-    var plan = ChildPlan(
-      ProgramFolder.path + "/mesh-ctl",
-      ["backup", "run", schedule.folder, "--quiet", "--no-input"] + words + (schedule.logs ? [] : ["--no-logs"]))
+  private func run() {
+    let options: RunOptions = shell.options
+    let words: [String] = NodeSetup.options(
+      directory: options.folder, configuration: options.configuration, options.assignments)
+    var plan = ChildPlan(ProgramFolder.path + "/mesh-ctl", ["backup", "run", "--quiet", "--no-input"] + words)
     plan.output = .null
-    let earlier = book.lastAttempt
+    let earlier: BackupResult? = book.results.dailyAttempt
     do throws(UVError) {
       child = try loop.spawn(plan) { [weak self] _, exit in
         guard let self else { return }
         child = nil
         // Normally the command has told its result itself.
-        guard book.lastAttempt == earlier else { return }
-        note(BackupResult(at: now, path: nil, problem: "mesh-ctl has ended (\(exit)); see the node's log"))
+        guard book.results.dailyAttempt == earlier else { return }
+        note(
+          BackupResult(at: now, path: nil, problem: "mesh-ctl has ended (\(exit)); see the node's log"), isDaily: true)
       }
     } catch {
-      note(BackupResult(at: now, path: nil, problem: "cannot start \(plan.executable): \(error.message)"))
+      note(
+        BackupResult(at: now, path: nil, problem: "cannot start \(plan.executable): \(error.message)"), isDaily: true)
     }
   }
 
-  private func note(_ result: BackupResult) {
-    book.note(result)
-    file.store(book)
+  private func note(_ result: BackupResult, isDaily: Bool) {
+    var result: BackupResult = result
+    result.host = hostName(identity.host)
+    shared.set(BookKey.backupResults, to: book.value(noting: result, isDaily: isDaily))
     switch (result.path, result.problem) {
     case (let path?, nil): announce("made", .notice, "made the backup \(path)")
     case (let path?, let problem?): announce("incomplete", .warning, "the backup \(path) \(problem)")
@@ -129,5 +137,11 @@ final class BackupService: Service {
       Announcement(
         name: EventName(rawValue: "backup." + name), level: level, subject: identity.host,
         text: text.printable(limit: 1_000)))
+  }
+}
+
+extension Settings {
+  var backupFolder: String {
+    ((try? PrivateFile.whole(node.dataDirectory)) ?? node.dataDirectory) + "/" + NodeFolder.backups
   }
 }

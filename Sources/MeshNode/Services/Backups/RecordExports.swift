@@ -5,7 +5,7 @@ import RathenaMapHost
 import RathenaProtocol
 import Wire
 
-/// Keeps the records that this host's shards had at the last cut, and gives them to the bridge.
+/// Keeps the records that this host's shards had at the last cut or at their join, and gives them to the bridge.
 final class RecordExports: Service {
   static let topic: UInt8 = 26
   /// Seconds. Other hosts' shards may be downloaded first.
@@ -13,8 +13,8 @@ final class RecordExports: Service {
 
   unowned let shell: Shell
   private let encoding: Lane
-  /// The bridge's last question, if its list was not ready.
-  private var openQuestion: RecordPiece?
+  /// The bridge's last questions, if their lists were not ready.
+  private var openQuestions: [ShardID: RecordPiece] = [:]
   private var lists: [ShardID: (cut: UInt64, bytes: [UInt8], until: UInt64)] = [:]
   private var second: UInt64 = 0
 
@@ -31,18 +31,21 @@ final class RecordExports: Service {
       encoding.run({ RecordList.bytes(of: records.sorted) }) { [weak self] bytes in
         guard let self, let bytes else { return }
         lists[shard] = (cut, bytes, second + RecordExports.lifetime)
-        answerQuestion()
+        answerQuestion(about: shard)
       }
     case .rathena(.reply(RecordExports.topic, let bytes)):
-      openQuestion = bytes.withUnsafeBytes { try? RecordPiece($0) }
-      answerQuestion()
+      guard let question = bytes.withUnsafeBytes({ try? RecordPiece($0) }) else { return }
+      openQuestions[question.shard] = question
+      answerQuestion(about: question.shard)
     default: break
     }
   }
 
-  private func answerQuestion() {
-    guard let question = openQuestion, let list = lists[question.shard], list.cut == question.cut else { return }
-    openQuestion = nil
+  private func answerQuestion(about shard: ShardID) {
+    guard let question = openQuestions[shard] else { return }
+    // Only a shard that is being joined can make its list now.
+    guard let list = lists[shard], list.cut == question.cut else { return gather(.rathena(.handOver(shard))) }
+    openQuestions[shard] = nil
     gather(.rathena(.request(topic: RecordExports.topic, question.answer(from: list.bytes).bytes)))
   }
 }

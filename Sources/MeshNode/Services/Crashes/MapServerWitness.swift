@@ -29,7 +29,7 @@ final class MapServerWitness {
   private let entropy: any Entropy
   private let cores: CoreFiles
   private let pruning: Lane
-  private var watched: [ShardID: Watched] = [:]
+  private var watched: [MapServer: Watched] = [:]
   private var linesOfEnded: [ConsoleEntry] = []
   private var excuses: [(shard: ShardID, at: UInt64)] = []
 
@@ -44,31 +44,33 @@ final class MapServerWitness {
   }
 
   /// Before a map-server starts.
-  func watch(_ shard: ShardID, named name: String, folder: String, _ plan: inout ChildPlan, _ output: MapServerOutput) {
+  func watch(
+    _ server: MapServer, named name: String, folder: String, _ plan: inout ChildPlan, _ output: MapServerOutput
+  ) {
     let (mark, file) = (String(entropy.u64(), radix: 16), folder + "/measures")
     plan.environment? += ["ATHENA_MESH_CRASH_MARK=" + mark, "ATHENA_MESH_MEASURES=" + file]
-    watched[shard] = Watched(
+    watched[server] = Watched(
       tap: ConsoleTap(shard: name, mark: mark), directory: plan.directory ?? folder, measuresFile: file)
     output.heard = { [weak self] bytes, stream in
       guard let self else { return }
       let time = now
-      watched[shard]?.tap.read(bytes, stream: stream, at: time)
+      watched[server]?.tap.read(bytes, stream: stream, at: time)
     }
     writeMeasures()
   }
 
-  func serves(_ shard: ShardID) { watched[shard]?.tap.isServing = true }
-  func killsOnPurpose(_ shard: ShardID) { watched[shard]?.isKilled = true }
+  func serves(_ server: MapServer) { watched[server]?.tap.isServing = true }
+  func killsOnPurpose(_ server: MapServer) { watched[server]?.isKilled = true }
 
   /// Of a map-server that has crashed and only writes its core.
-  func dump(of shard: ShardID) -> (signal: Int32, hasBegun: Bool)? {
-    guard let server = watched[shard], let signal = server.tap.fatalSignal else { return nil }
-    return (signal, cores.canCollect(from: server.directory, pattern: corePattern))
+  func dump(of server: MapServer) -> (signal: Int32, hasBegun: Bool)? {
+    guard let entry = watched[server], let signal = entry.tap.fatalSignal else { return nil }
+    return (signal, cores.canCollect(from: entry.directory, pattern: corePattern))
   }
 
   /// Returns whether the crash counts against a character or a script, and so not against the map state.
   func ended(_ server: MapServer, _ exit: MapServerExit, after stop: MapServerStop?) -> Bool {
-    guard var ended = watched.removeValue(forKey: server.shard) else { return false }
+    guard var ended = watched.removeValue(forKey: server) else { return false }
     linesOfEnded += ended.tap.takeLines(at: now)
     let hung = stop == .silent || stop == .notLinked
     // The kernel kills when memory runs out.
@@ -97,20 +99,22 @@ final class MapServerWitness {
     if fault != nil { writeMeasures() }
     defer { linesOfEnded = [] }
     let time = now
-    let lines = linesOfEnded + watched.keys.sorted().flatMap { watched[$0]?.tap.takeLines(at: time) ?? [] }
+    let lines =
+      linesOfEnded
+      + watched.keys.sorted { $0.process < $1.process }.flatMap { watched[$0]?.tap.takeLines(at: time) ?? [] }
     return lines.sorted { $0.at < $1.at }
   }
 
   /// On the loop and without a sync, because a standby may be promoted in the next turn.
   private func writeMeasures() {
     fault = nil
-    for (shard, server) in watched {
-      guard let text = measures?.file(of: server.tap.shard), text != server.written else { continue }
+    for (server, entry) in watched {
+      guard let text = measures?.file(of: entry.tap.shard), text != entry.written else { continue }
       do throws(UVError) {
-        try Self.write(text, to: server.measuresFile)
-        watched[shard]?.written = text
+        try Self.write(text, to: entry.measuresFile)
+        watched[server]?.written = text
       } catch {
-        fault = Fault(.measuresNotWritten, ["file": server.measuresFile, "reason": error.message])
+        fault = Fault(.measuresNotWritten, ["file": entry.measuresFile, "reason": error.message])
       }
     }
   }

@@ -164,7 +164,7 @@ final class DeployService: Service {
     let worlds = shell.worlds.store
     var progress = FileProgress(receives: receiver != nil)
     progress.world = worlds.state.active?.version ?? 0
-    progress.outdatedServers = UInt16(clamping: supervisor?.outdatedCount ?? 0)
+    progress.outdatedServers = UInt16(clamping: (supervisor?.outdatedCount ?? 0) + shell.roles.awaitedJoins.count)
     guard let receiver else { return progress }
     progress.release = receiver.installed
     progress.fetchedBytes = UInt64(receiver.progress.fetched)

@@ -78,7 +78,8 @@ final class HostFindings: Service {
         fix: "mesh-ctl renew \(identity.name)      (at the operator's)")
     }
     let days = (certificate.notAfter - now) / 86_400
-    let sentence = "certificate good for \(Plural.of(Int(clamping: days), "day"))"
+    let term: String = certificate.isEndless ? "until it is revoked" : "for " + Plural.of(Int(clamping: days), "day")
+    let sentence = "certificate good " + term
     if certificate.isExpiring(at: now) {
       return Finding(
         .keys, .warn, sentence, evidence: evidence, fix: "mesh-ctl renew \(identity.name)      (at the operator's)")

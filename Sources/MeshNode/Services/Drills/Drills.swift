@@ -109,7 +109,7 @@ final class DrillService: Service {
 
   private func scheduleDrill(_ minute: Int?) throws(Fault) -> ControlAnswer {
     guard book != nil else { throw Fault(.drillRefused, ["reason": Drill.Refusal.notBridge.words]) }
-    orders.change { $0.drillMinute = minute.map { UInt16($0) } }
+    orders.give(OrderBook.drill(at: minute.map { UInt16($0) }))
     return .line(drillsReply.line())
   }
 

@@ -70,7 +70,7 @@ final class SiteService: Service {
     site.subnets = tree.subnets
     site.uplink = machine.uplink.bitsPerSecond
     if shell.stewardship.stewardHost(seenBy: identity.host) == identity.host { site.drained = orders.book.drained }
-    if orders.book.drainsHere { site.drained.insert(identity.host) }
+    if orders.drainsHere { site.drained.insert(identity.host) }
     gather(.rathena(.site(site)))
     doorPorts?.tick(at: now.monotonic, shell.doorsToProbe.map(\.endpoint))
   }

@@ -182,11 +182,14 @@ final class MapServerService: Service {
       template: supervisor.templates.state, isHome: supervisor.usesDeployedTree)
     supervisor.templates.hasRoom = StandbyRoom.allowsTemplate(
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
+    let hasRoomForSuccessor: Bool = StandbyRoom.allowsSuccessor(
+      loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit,
+      template: supervisor.templates.state)
     var requirements: Settings.HostRequirements = shell.settings.hostRequirements
     requirements.adopt(world.settings)
     supervisor.templates.mayGetShards =
       identity.certificate.trustClass <= world.settings.ownersTrustClass
-      && requirements.shortfalls(of: shell.host, uplink: nil).isEmpty
+      && requirements.shortfalls(of: shell, uplink: nil).isEmpty
     supervisor.templates.hasSeveralShards = world.shards.count > 1
     var seats = shell.mapServerSeats(standbys: standbys)
     if let shard = ability.failure?.shard, seats[shard] == nil {
@@ -202,16 +205,25 @@ final class MapServerService: Service {
         (wish.isOwner, wish.isHeld, wish.players) = (seat.isOwner, seat.isHeld, seat.players)
         wish.isAwaited = seat.isAwaited
         wish.hasSuccessor = sightings.hasStandby(of: shard.id)
+        wish.mayLoadSuccessor = hasRoomForSuccessor && !wish.hasSuccessor && !sightings.expectsStandby(of: shard.id)
         lastWishes[shard.id] = wish
         return wish
       }
     }
-    supervisor.wish(wishes, of: world.tree, next: shell.worlds.store.newestWhole?.world.tree, maps: world.maps)
+    let leaving: [MapServerWish] = world.joins.compactMap { join in
+      guard let seat = seats[join.id], seat.isOwner else { return nil }
+      var wish = MapServerWish(shard: join.id, name: join.shard.text, maps: [], isOwner: true, isHeld: seat.isHeld)
+      wish.isLeaving = true
+      return wish
+    }
+    supervisor.wish(
+      wishes + leaving, of: world.tree, next: shell.worlds.store.newestWhole?.world.tree, maps: world.maps)
   }
 
   // MARK: For the shell
 
   func server(with login: UnsafeRawBufferPointer) -> MapServer? { supervisor?.identify(login) }
+  func awaitsPredecessor(_ server: MapServer) -> Bool { supervisor?.awaitsPredecessor(server) ?? false }
 
   func note(_ news: MapServerNews, of server: MapServer) {
     if case .linked = news { ability.clear(server.shard) }
@@ -228,7 +240,7 @@ final class MapServerService: Service {
 
   /// After a rollback. In an orderly stop, they would write their `$` variables over the older database.
   func killAll() {
-    for report in reports { supervisor?.kill(report.shard) }
+    supervisor?.killAll()
     wishMapServers()
   }
 
@@ -270,12 +282,15 @@ extension MapServerService: SupervisorClient {
 
   func mapServerExited(_ server: MapServer, restarts: Bool, hasCrashed: Bool) {
     gather(.rathena(.mapServerGone(server.shard, hasCrashed: hasCrashed)))
+    shell.admitSuccessors()
   }
 
   /// The supervisor repeats this until the map-server has ended.
   func mapServerIsOutdated(_ server: MapServer) {
     lookForStandbys()
-    if !sightings.expectsStandby(of: server.shard) { gather(.rathena(.empty(server.shard))) }
+    // Without a standby elsewhere, players would wait for the template.
+    let awaitsTemplate: Bool = supervisor?.templates.isLoading == true && !sightings.hasStandby(of: server.shard)
+    if !sightings.expectsStandby(of: server.shard), !awaitsTemplate { gather(.rathena(.empty(server.shard))) }
   }
 
   func mapServerShouldReload(_ shard: ShardID, _ request: ReloadRequest) { gather(.rathena(.reload(shard, request))) }

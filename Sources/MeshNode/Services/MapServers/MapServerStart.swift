@@ -3,6 +3,7 @@ import EventLoop
 import GameFiles
 import GameSQL
 import Glibc
+import Hashing
 import KeyStore
 import NodeRuntime
 import RathenaMapHost
@@ -35,10 +36,12 @@ struct MapServerStart: Sendable {
   let timeZone: GameTimeZone?
   /// Nil: the map-server connects to the tree's database itself.
   let proxy: Result<ProxyPorts, Fault>?
+  /// Another map-server runs in the shard's folder.
+  let hasPredecessor: Bool
 
   func prepare(forks: Bool) -> Outcome {
     do throws(Fault) {
-      let rathena = try check().rathena
+      let (rathena, reading) = try check()
       // A map-server that cannot listen would only say so on its console.
       guard !ServerPort.isTaken(server.port, at: 0x7f00_0001) else { return .portTaken }
       // First: whatever happens to the rest, no later process has this number.
@@ -50,11 +53,22 @@ struct MapServerStart: Sendable {
       let report: String? = forks ? folder + "/process" : nil
       unlink(folder + "/process")
       let role: MapServerSandbox.Role = report.map { .fork(place.template, report: $0) } ?? .alone
-      let (plan, status) = try launch(rathena, in: folder, as: role, hasOtherShards: !maps.elsewhere.isEmpty)
+      var (plan, status) = try launch(rathena, in: folder, as: role, hasOtherShards: !maps.elsewhere.isEmpty)
+      plan.environment?.append("ATHENA_MESH_DATA=" + MapServerStart.dataDigest(of: reading.files.rules).hex)
       return .ready(plan, status, folder: folder, report: report)
     } catch {
       return .refused(error)
     }
+  }
+
+  /// Covers the databases and settings, from which `OnInit` may compute values. The extension treats a change like an
+  /// edit of the scripts.
+  private static func dataDigest(of rules: TreeListing?) -> Digest {
+    let files: [TreeListing.File] = (rules?.files ?? []).filter { file in
+      ["conf/", "db/", "sql-files/"].contains(where: file.path.hasPrefix)
+        && ReloadableDatabase(path: file.path)?.isText != true
+    }
+    return Digest(ofFile: Array(files.map { "\($0.path) \($0.check)\n" }.joined().utf8))
   }
 
   /// Throws unless the tree is the world's, and has the wished maps.
@@ -80,12 +94,14 @@ struct MapServerStart: Sendable {
     let configuration = try write(rathena, access, to: folder)
     let view = try TreeView.make(
       of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
-      interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
+      interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "",
+      isInUse: hasPredecessor)
     var (plan, status) = try sandbox.plan(
       root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments, role: role)
     plan.environment = announcingExtension(in: plan.environment, hasOtherShards) + (access?.environment ?? [])
     if let root = tree.deployedRoot { plan.environment?.append("ATHENA_MESH_DEPLOYED=" + root) }
     if place.hasPrivateDatabase { plan.environment?.append("ATHENA_MESH_PRIVATE_DATABASE=1") }
+    if isOperators { plan.environment?.append("ATHENA_MESH_TRUSTED=1") }
     if let timeZone {
       plan.environment?.removeAll { $0.hasPrefix("TZ=") }
       plan.environment?.append(try HomeFiles.variable(for: timeZone, in: configuration.folder))

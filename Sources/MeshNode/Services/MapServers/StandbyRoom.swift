@@ -18,8 +18,19 @@ package enum StandbyRoom {
 
   /// Whether a new template fits. The forks of an earlier one keep that one's memory.
   package static func allowsTemplate(loading: Int, memoryRatio ratio: Double?, limit: UInt64?) -> Bool {
+    fits(StandbyRoom.template + UInt64(loading) * StandbyRoom.each, memoryRatio: ratio, limit: limit)
+  }
+
+  /// Whether a map-server's successor fits beside it. Unlike a standby, it needs the memory only for seconds.
+  package static func allowsSuccessor(
+    loading: Int, memoryRatio ratio: Double?, limit: UInt64?, template: TemplateState
+  ) -> Bool {
+    let servers: UInt64 = UInt64(loading + 1) * (template == .impossible ? StandbyRoom.each : StandbyRoom.eachForked)
+    return fits(servers + (template == .missing ? StandbyRoom.template : 0), memoryRatio: ratio, limit: limit)
+  }
+
+  private static func fits(_ needed: UInt64, memoryRatio ratio: Double?, limit: UInt64?) -> Bool {
     guard let ratio, let limit else { return false }
-    let needed: UInt64 = StandbyRoom.template + UInt64(loading) * StandbyRoom.each
     return Double(limit) * (1 - ratio) - Double(needed) >= Double(limit) / 8
   }
 

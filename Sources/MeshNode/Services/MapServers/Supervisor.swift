@@ -16,6 +16,7 @@ package protocol SupervisorClient: AnyObject {
   /// A process has begun; its char-link follows within seconds.
   func mapServerStarted(_ server: MapServer)
   /// It has ended. `restarts`: another one of the shard will be started here; otherwise there will be none.
+  /// Not called for a successor that was still waiting.
   func mapServerExited(_ server: MapServer, restarts: Bool, hasCrashed: Bool)
   /// There are other files: players are to leave it, then `stop`.
   func mapServerIsOutdated(_ server: MapServer)
@@ -26,7 +27,7 @@ package protocol SupervisorClient: AnyObject {
   func rathenaTreeRead(_ tree: WorldTree)
 }
 
-/// Runs stock map-servers, one process for a shard: carries out what `MapServerKeeper` decides.
+/// Runs this host's map-servers: carries out what `MapServerKeeper` decides.
 package final class Supervisor {
   /// Of its timers; none of NodeCore's rooms, nor the shell's own.
   package static let room: UInt8 = ShellTimer.supervisorRoom
@@ -87,7 +88,7 @@ package final class Supervisor {
   /// Of the next change of the world's tree.
   var reloadPlan: ReloadPlan?
   private var reloads: ScriptReloads = ScriptReloads()
-  private var running: [ShardID: Running] = [:]
+  private var running: [MapServer: Running] = [:]
   private var logins: [MapServer: MapServerLogin] = [:]
   private var names: [ShardID: String] = [:]
   private var ends: [ShardID: String] = [:]
@@ -127,7 +128,7 @@ package final class Supervisor {
     template?.tell = { [weak self] in self?.client?.supervisorDid($0) }
     template?.printed = { [weak self] in self?.templatePrinted() }
     // They would each load the game, on a host that may have just run out of memory.
-    template?.wasKilled = { [weak self] in for server in self?.awaitingForks ?? [] { self?.kill(server.shard) } }
+    template?.wasKilled = { [weak self] in for server in self?.awaitingForks ?? [] { self?.kill(server) } }
     checkTreeAndBuild()
     lookAtOwnFiles()
     preparing.run({ sandbox.status() }) { [weak self] status in
@@ -153,11 +154,12 @@ package final class Supervisor {
     worldMaps = maps
     sql?.own(Set(wishes.filter(\.isOwner).map(\.shard)))
     if tree != wantedTree {
-      edition &+= 1
-      // A battle setting may stand in `conf/import`.
+      // The operator may have put a reloaded text into `conf/import`.
       if !reloadFiles(for: tree) || reloadPlan?.databases.isEmpty == false { adoptOwnFiles() }
+      edition &+= 1
     }
-    for shard in reloads.expire(now: loop.now) { client?.supervisorDid(.reloaded(shard: name(shard), isDone: false)) }
+    if let late = reloads.expire(now: loop.now) { client?.supervisorDid(.reloaded(shard: name(late), isDone: false)) }
+    askForNextReload()
     wantedTree = tree
     nextTree = next
     for wish in wishes { names[wish.shard] = wish.name }
@@ -166,7 +168,7 @@ package final class Supervisor {
     handle(.wishes(current))
     templates.keepCurrent(with: templateSource, hasMapServers: !keeper.reports(now: loop.now).isEmpty)
     adjustPriorities()
-    let known = Set(wishes.map(\.shard)).union(running.keys)
+    let known = Set(wishes.map(\.shard)).union(running.keys.map(\.shard))
     names = names.filter { known.contains($0.key) || keeper.server(of: $0.key) != nil }
     refusals = refusals.filter { names[$0.key] != nil }
     ends = ends.filter { names[$0.key] != nil }
@@ -181,13 +183,21 @@ package final class Supervisor {
   /// Only map-servers with players reload. Standbys are replaced, because they run no scripts.
   /// Returns false if a reload cannot bring map-servers to the new tree.
   private func reloadFiles(for new: WorldTree?) -> Bool {
-    guard let plan = reloadPlan, !plan.isEmpty, let new,
+    guard let plan = reloadPlan, plan.isQuick, let new,
       let old = wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to, old.profile == new.profile
     else { return false }
-    for shard in running.keys where keeper.hasServed(shard) && !reloads.isPending(shard) {
-      client?.mapServerShouldReload(shard, reloads.begin(plan, of: shard, now: loop.now))
+    for server in running.values where keeper.hasServed(server.server) && isCurrent(server) {
+      reloads.begin(plan, of: server.server.shard, now: loop.now)
     }
     return true
+  }
+
+  private func askForNextReload() {
+    if let (shard, request) = reloads.takeRequest(now: loop.now) { client?.mapServerShouldReload(shard, request) }
+  }
+
+  private func isCurrent(_ running: Running) -> Bool {
+    !reloads.isPending(running.server.shard) && running.edition == reloads.edition(edition, of: running.server.shard)
   }
 
   /// Call this when all map-servers are about to be replaced. Their successors start with the current program and
@@ -201,6 +211,7 @@ package final class Supervisor {
 
   func note(_ answer: ReloadAnswer, of shard: ShardID) {
     if reloads.take(answer, of: shard) { client?.supervisorDid(.reloaded(shard: name(shard), isDone: answer.isDone)) }
+    askForNextReload()
   }
 
   /// Whose 2af8 this is: the first frame of a connection, whole. `nil`: a stranger, or a process that has been given up.
@@ -217,13 +228,20 @@ package final class Supervisor {
     }?.server
   }
 
+  func awaitsPredecessor(_ server: MapServer) -> Bool { running.keys.contains(where: server.succeeds) }
+
+  /// The shard's map-server, and not its successor.
+  private func current(of shard: ShardID) -> MapServer? {
+    running.keys.first { $0.shard == shard && !awaitsPredecessor($0) }
+  }
+
   package func note(_ news: MapServerNews, of server: MapServer) {
-    if case .linked = news, running[server.shard]?.server == server, running[server.shard]?.isLoading == true {
-      running[server.shard]?.isLoading = false
+    if case .linked = news, running[server]?.isLoading == true {
+      running[server]?.isLoading = false
       sql?.loaded(server)
       endIfTreeDiffers([server], on: preparing)
     }
-    if case .serving = news, running[server.shard]?.server == server { witness?.serves(server.shard) }
+    if case .serving = news, running[server] != nil { witness?.serves(server) }
     handle(.news(news, of: server))
     if case .linked = news { adjustPriorities() }
   }
@@ -237,7 +255,7 @@ package final class Supervisor {
       for server in awaitingForks { handle(.news(.waited(wait), of: server)) }
     }
     for server in running.values.filter({ $0.exit == nil }).map(\.server) {
-      guard let wait = running[server.shard]?.share.takeWait(at: loop.now.monotonic), wait > 0 else { continue }
+      guard let wait = running[server]?.share.takeWait(at: loop.now.monotonic), wait > 0 else { continue }
       handle(.news(.waited(wait), of: server))
     }
   }
@@ -245,8 +263,10 @@ package final class Supervisor {
   func stalled(by span: UInt64) { handle(.stall(span)) }
 
   private func adjustPriorities() {
-    template?.adjustPriority(isAwaited: awaitingForks.contains { !keeper.loadsAtLeisure($0.shard) })
-    for shard in running.keys where running[shard]?.exit == nil { running[shard]?.share.yield(keeper.loadsAtLeisure(shard)) }
+    template?.adjustPriority(isAwaited: awaitingForks.contains { !keeper.loadsAtLeisure($0) })
+    for server in running.keys where running[server]?.exit == nil {
+      running[server]?.share.yield(keeper.loadsAtLeisure(server))
+    }
   }
 
   /// The tree was the world's when these map-servers started. After an edit, they may have loaded what is not deployed.
@@ -256,7 +276,7 @@ package final class Supervisor {
     lane.run({ [tree] in try? tree.read().files }) { [weak self] files in
       guard let self, let difference = (files ?? nil)?.mismatch(withActive: wantedTree, next: nextTree) else { return }
       let fault = Fault(.worldTree, ["reason": difference.sentence], at: "\(tree.root)/\(difference.path)")
-      for server in servers where running[server.shard]?.server == server { end(server, because: fault) }
+      for server in servers where running[server] != nil { end(server, because: fault) }
       if loadingTemplate != nil { template?.discard() }
     }
   }
@@ -264,22 +284,21 @@ package final class Supervisor {
   private func end(_ server: MapServer, because fault: Fault) {
     if !refusals.values.contains(fault) { client?.supervisorDid(.refused(shard: name(server.shard), fault)) }
     refusals[server.shard] = fault
-    kill(server.shard)
+    kill(server)
   }
 
   package func due(_ timer: Wire.Timer, now: Now) {
+    let server: MapServer? = running.keys.first {
+      $0.shard.rawValue == timer.subject && Supervisor.token($0) == timer.token
+    }
     if timer.kind == Supervisor.outputTimer {
-      let shard = ShardID(rawValue: timer.subject)
-      if let running = running[shard], running.exit != nil, timer.token == Supervisor.token(running.server) {
-        running.output.cut()
-      }
+      if let server, running[server]?.exit != nil { running[server]?.output.cut() }
     } else if timer.kind == Supervisor.hangTimer {
-      let shard = ShardID(rawValue: timer.subject)
-      if running[shard].map({ Supervisor.token($0.server) }) == timer.token { kill(shard) }
+      if let server { kill(server) }
     } else if timer.kind == Supervisor.dumpTimer {
-      if let server = running[ShardID(rawValue: timer.subject)]?.server { reportEnd(server) }
+      if let server { reportEnd(server) }
     } else if timer.kind == Supervisor.readTimer {
-      running[ShardID(rawValue: timer.subject)]?.output.resume()
+      if let server { running[server]?.output.resume() }
       if timer.subject == MapServerTemplate.shard.rawValue { template?.resumeReading() }
     } else {
       handle(.deadline(Wire.Timer(kind: timer.kind, subject: timer.subject, token: timer.token)))
@@ -312,10 +331,10 @@ package final class Supervisor {
       case .start(let server, let wish): prepare(server, wish)
       // The extension answers by naming what it hangs in, and ends the process itself.
       case .signal(let server, .kill) where wanted.findsHanging(server):
-        running[server.shard]?.process.signal(SIGURG)
+        running[server]?.process.signal(SIGURG)
         schedule(Supervisor.hangTimer, of: server, after: Nanoseconds.milliseconds(1_500))
       // It may have ended just now; that is told next.
-      case .signal(let server, let signal): running[server.shard]?.process.signal(signal.number)
+      case .signal(let server, let signal): running[server]?.process.signal(signal.number)
       case .empty(let server): client?.mapServerIsOutdated(server)
       }
     }
@@ -331,7 +350,7 @@ package final class Supervisor {
       if reason == .notLinked, awaitingForks.contains(server) { template?.discard() }
       client?.supervisorDid(.stopping(shard: name(server.shard), server, reason))
     case .exited(let server, let exit, let stop, let restart):
-      let ended: Running? = running.removeValue(forKey: server.shard)
+      let ended: Running? = running.removeValue(forKey: server)
       let lines = ended?.output.lastLines ?? []
       if let ended, ended.isLoading, ended.process.isForked, case .signal = exit,
         stop == .notLinked || exit.isCrash(after: stop)
@@ -340,12 +359,13 @@ package final class Supervisor {
       }
       logins[server] = nil
       sql?.dismiss(server)
-      reloads.processEnded(of: server.shard)
       let event = SupervisorEvent.exited(
         shard: name(server.shard), server, exit, stop: stop, restart: restart, lastLines: lines)
       ends[server.shard] = event.sentence
       client?.supervisorDid(event)
       let hasSuspect = witness?.ended(server, exit, after: stop) ?? false
+      guard !awaitsPredecessor(server) else { return }
+      reloads.remove(server.shard)
       client?.mapServerExited(server, restarts: restart != nil, hasCrashed: exit.isCrash(after: stop) && !hasSuspect)
     case .tooMany(let count): client?.supervisorDid(.tooMany(count))
     case .noPort(let shard): client?.supervisorDid(.noPort(shard: name(shard)))
@@ -364,7 +384,7 @@ package final class Supervisor {
     MapServerStart(
       server: server, wish: wish, login: MapServerLogin(entropy), place: place, tree: tree, sandbox: sandbox,
       wantedTree: wantedTree, nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone,
-      proxy: sql?.ports)
+      proxy: sql?.ports, hasPredecessor: awaitsPredecessor(server))
   }
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
@@ -392,6 +412,8 @@ package final class Supervisor {
         handle(.started(server))
         adjustPriorities()
       } catch {
+        sql?.dismiss(server)
+        _ = witness?.ended(server, .code(0), after: nil)
         refuse(
           server,
           Fault(
@@ -423,7 +445,7 @@ package final class Supervisor {
   ) throws(UVError) {
     let output = MapServerOutput(folder + "/output", writing)
     var plan = plan
-    witness?.watch(server.shard, named: name(server.shard), folder: folder, &plan, output)
+    witness?.watch(server, named: name(server.shard), folder: folder, &plan, output)
     sql?.admit(server, token: login.password)
     let process = try MapServerProcess(
       plan, report: report, output: output, on: loop, forked: { [weak self] in self?.forked(server) },
@@ -435,7 +457,7 @@ package final class Supervisor {
     }
     output.missed = { [weak self] path in self?.tolerates(missing: path, in: server) ?? false }
     output.closed = { [weak self] in self?.reportEnd(server) }
-    running[server.shard] = Running(
+    running[server] = Running(
       server: server, process: process, output: output, sandbox: sandbox, edition: edition,
       share: ProcessShare(process: process.processID))
     logins[server] = login
@@ -443,20 +465,20 @@ package final class Supervisor {
 
   /// Ends a loading map-server that cannot open one of the game's files, because it would serve without those NPCs.
   private func tolerates(missing path: String, in server: MapServer) -> Bool {
-    guard !keeper.hasServed(server.shard), running[server.shard]?.server == server else { return false }
+    guard !keeper.hasServed(server), running[server] != nil else { return false }
     guard tree.latest?.compared.files.contains(where: { $0.path == path }) == true else { return true }
     let fault = Fault(
       .mapServerRefused, ["reason": "it cannot open \(path.printable(limit: 255)), which is one of the game's files"],
       notes: ["If the sandbox hides the file, add it to supervisor.sandbox_read."])
     end(server, because: fault)
     // The file may be newer than the template's sandbox.
-    if running[server.shard]?.process.isForked == true { template?.discard() }
+    if running[server]?.process.isForked == true { template?.discard() }
     return false
   }
 
   private func ended(_ server: MapServer, _ exit: ChildExit) {
-    guard running[server.shard]?.server == server else { return }
-    running[server.shard]?.exit = MapServerExit(exit)
+    guard running[server] != nil else { return }
+    running[server]?.exit = MapServerExit(exit)
     schedule(Supervisor.outputTimer, of: server, after: Supervisor.outputLimit)
     reportEnd(server)
   }
@@ -471,23 +493,27 @@ package final class Supervisor {
 
   /// When it has ended and everything that it has said is here.
   private func reportEnd(_ server: MapServer) {
-    guard let running = running[server.shard], running.server == server, running.output.openPipes == 0 else { return }
+    guard let running = running[server], running.output.openPipes == 0 else { return }
     if let exit = running.exit { return handle(.exited(server, exit)) }
     // Players do not wait for a core.
-    guard let dump = witness?.dump(of: server.shard) else { return }
+    guard let dump = witness?.dump(of: server) else { return }
     if dump.hasBegun { return ended(server, .signal(dump.signal)) }
     schedule(Supervisor.dumpTimer, of: server, after: Nanoseconds.milliseconds(20))
   }
 
   /// Its shard moves.
   package func stop(_ shard: ShardID) {
-    if let server = running[shard]?.server { note(.moving, of: server) }
+    if let server = current(of: shard) { note(.moving, of: server) }
   }
 
   /// As a crash would.
-  package func kill(_ shard: ShardID) {
-    witness?.killsOnPurpose(shard)
-    if let server = running[shard], server.exit == nil { server.process.signal(SIGKILL) }
+  package func kill(_ shard: ShardID) { if let server = current(of: shard) { kill(server) } }
+
+  func killAll() { for server in running.keys { kill(server) } }
+
+  private func kill(_ server: MapServer) {
+    witness?.killsOnPurpose(server)
+    if let running = running[server], running.exit == nil { running.process.signal(SIGKILL) }
   }
 
   // MARK: Forks
@@ -506,9 +532,9 @@ package final class Supervisor {
   }
 
   private func forked(_ server: MapServer) {
-    guard running[server.shard]?.server == server, let process = running[server.shard]?.process.processID else { return }
+    guard let process = running[server]?.process.processID else { return }
     sql?.started(server, as: process)
-    running[server.shard]?.share = ProcessShare(process: process)
+    running[server]?.share = ProcessShare(process: process)
     adjustPriorities()
   }
 
@@ -561,10 +587,7 @@ package final class Supervisor {
 
   /// Map-servers that serve players with older files, or may do so.
   var outdatedCount: Int {
-    running.count { shard, running in
-      keeper.hasServed(shard)
-        && (looks > 0 || reloads.isPending(shard) || running.edition != reloads.edition(edition, of: shard))
-    }
+    running.values.count { keeper.hasServed($0.server) && (looks > 0 || !isCurrent($0)) }
   }
 
   /// Why no map-server could be started from the tree as it was read last.
@@ -646,7 +669,9 @@ package final class Supervisor {
   /// Of each process that serves, since it began, in nanoseconds. To load takes a whole core for seconds, and says nothing
   /// of what the shard costs.
   package var processorTimes: [ShardID: UInt64] {
-    running.filter { keeper.hasServed($0.key) }.compactMapValues { $0.share.processorTime }
+    running.values.reduce(into: [:]) { times, running in
+      if keeper.hasServed(running.server) { times[running.server.shard] = running.share.processorTime }
+    }
   }
 
   /// Sorted by name.

@@ -38,17 +38,17 @@ final class CallSiteService: Service {
   func statement(for text: [UInt8], isLog: Bool, from host: HostID, shard: ShardID) -> Result<SQLStatement, SQLRefusal>
   {
     guard let (world, _) = activeWorld(), let bridge = shell.roles.multiplexer, bridge.isActive else {
-      return .failure(SQLRefusal("home is not the serving bridge"))
+      return .failure(SQLRefusal("home is not the serving bridge", isPassing: true))
     }
     guard let certificate = identity.roster.certificate(of: host),
       certificate.trustClass <= world.settings.ownersTrustClass,
       bridge.firewall.quarantined[host] == nil
-    else { return .failure(SQLRefusal("the host is quarantined, or its class may own no shards")) }
+    else { return .failure(SQLRefusal("the host is quarantined, or its class may own no shards", isPassing: true)) }
     let isOwner = bridge.owner(of: shard)?.host == host
     let entry = shell.directory[shard]
     let isReplica = entry.map { ($0.members + $0.replicas).contains(host) } == true
     guard shard != .bridge, isOwner || isReplica && obstacle(of: host, to: shard) == nil else {
-      return .failure(SQLRefusal("the host is neither the owner nor a standby of the shard"))
+      return .failure(SQLRefusal("the host is neither the owner nor a standby of the shard", isPassing: true))
     }
     let now = loop.now
     let isInGrace =

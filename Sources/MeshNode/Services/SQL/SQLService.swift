@@ -137,9 +137,8 @@ final class SQLService: Service {
 
   /// Before the process starts.
   func admit(_ server: MapServer, token: String) {
-    for earlier in users.keys where earlier.shard == server.shard { dismiss(earlier) }
     var user = ProxyUser(number: server.process.rawValue, shard: server.shard, token: token)
-    user.hasOwnedShard = owned.contains(server.shard)
+    user.hasOwnedShard = isOwner(server)
     users[server] = user
     process?.send(.user(user))
   }
@@ -149,11 +148,17 @@ final class SQLService: Service {
 
   func own(_ shards: Set<ShardID>) {
     owned = shards
-    for server in users.keys where shards.contains(server.shard) { change(server) { $0.hasOwnedShard = true } }
+    for server in users.keys where isOwner(server) { change(server) { $0.hasOwnedShard = true } }
   }
 
   func dismiss(_ server: MapServer) {
     if let user = users.removeValue(forKey: server) { process?.send(.userEnded(user.number)) }
+    own(owned)
+  }
+
+  /// A successor counts as a standby until its predecessor has ended.
+  private func isOwner(_ server: MapServer) -> Bool {
+    owned.contains(server.shard) && !users.keys.contains(where: server.succeeds)
   }
 
   private func change(_ server: MapServer, _ edit: (inout ProxyUser) -> Void) {

@@ -51,7 +51,7 @@ final class MachineService: Service {
     let world = activeWorld()?.world
     var wanted = settings.hostRequirements
     if let world { wanted.adopt(world.settings) }
-    return wanted.shortfalls(of: shell.host, uplink: uplink.bitsPerSecond).map { shortfall in
+    return wanted.shortfalls(of: shell, uplink: uplink.bitsPerSecond).map { shortfall in
       var shortfall = shortfall
       if let world {
         shortfall.words += " (world \(world.version))"
@@ -100,7 +100,10 @@ extension Settings.HostRequirements {
   }
 
   /// What this machine lacks; of its uptime the others judge. `uplink` is in bits per second.
-  func shortfalls(of host: HostMeasurements, uplink: UInt64?) -> [HardwareShortfall] {
+  func shortfalls(of shell: Shell, uplink: UInt64?) -> [HardwareShortfall] {
+    let needs = PlacementRules.Requirements(cores: self.cpuCores, memoryBytes: self.memoryBytes)
+      .applied(toClass: shell.identity.certificate.trustClass)
+    let (host, cpuCores, memoryBytes) = (shell.host, needs.cores, needs.memoryBytes)
     var found: [HardwareShortfall] = []
     if host.processors < Double(cpuCores) {
       let has = host.processors.rounded() == host.processors ? "\(Int(host.processors))" : "\(tenths(host.processors))"

@@ -6,25 +6,50 @@ import NodeRuntime
 import RathenaBridge
 import RathenaProtocol
 import SecureChannel
+import SharedBook
 import Wire
 import WorldData
 
-/// The orders in force. Each change goes to the disk and to the steward.
+/// The orders in force. Each change goes into the shared book and to the steward.
 final class OrderFile {
   private unowned let shell: Shell
+  private let shared: BookService
+  private var stored: StoredOrders?
   private(set) var book: OrderBook
   /// Shards that count as pinned to this host, whatever the book says.
   var neededHere: [ShardID] = [] { didSet { if neededHere != oldValue { tellSteward() } } }
 
-  init(_ shell: Shell, _ book: OrderBook) {
-    self.shell = shell
-    self.book = book
+  init(_ shell: Shell, _ shared: BookService, stored: StoredOrders?) {
+    (self.shell, self.shared, book) = (shell, shared, OrderBook(shared.book))
+    self.stored = shared.book[BookKey.imports + shell.identity.host.description] == nil ? stored : nil
   }
 
-  func change(_ body: (inout OrderBook) -> Void) {
-    body(&book)
-    shell.disk.keep(book.encoded, in: .orders)
+  var drainsHere: Bool { book.drained.contains(shell.identity.host) }
+
+  func give(_ order: OrderBook.Order) { shared.set(order.key, to: order.value) }
+
+  /// Returns whether the orders have changed with the book.
+  func review() -> Bool {
+    let fresh = OrderBook(shared.book)
+    guard fresh != book else { return false }
+    book = fresh
     tellSteward()
+    return true
+  }
+
+  /// Any order that is given later wins over these, and those of the first voter win over those of its substitutes.
+  func importStored() {
+    let voters: [HostID] = shell.stewardship.voters
+    guard let orders = stored else { return }
+    let rank: Int? = voters.firstIndex(of: shell.identity.host).map { voters.count - $0 }
+    var all: [OrderBook.Order] = orders.own + (rank == nil ? [] : orders.asSteward)
+    if !voters.isEmpty {
+      all.append((BookKey.imports + shell.identity.host.description, [1]))
+      stored = nil
+    }
+    shared.change { book in
+      for order in all { book.merge(Book.Entry(key: order.key, stamp: UInt64(rank ?? 0), value: order.value)) }
+    }
   }
 
   func tellSteward() {
@@ -39,22 +64,18 @@ final class OrderService: Service {
   unowned let shell: Shell
   private let orders: OrderFile
   private let placement: PlacementService
-  private let reporter: StewardReporter
   private let mapServers: MapServerService
   private var drains: [DrainProgress] = []
 
-  init(
-    _ shell: Shell, orders: OrderFile, placement: PlacementService, reporter: StewardReporter,
-    mapServers: MapServerService
-  ) {
+  init(_ shell: Shell, orders: OrderFile, placement: PlacementService, mapServers: MapServerService) {
     self.shell = shell
     self.orders = orders
     self.placement = placement
-    self.reporter = reporter
     self.mapServers = mapServers
   }
 
   func tick(_ count: UInt64) {
+    orders.importStored()
     tellDrains()
     // A fresh start must serve every shard, also those of which this host has no replica.
     orders.neededHere = shell.roles.duties.freshStart == nil ? [] : activeWorld()?.world.shards.map(\.id) ?? []
@@ -66,12 +87,14 @@ final class OrderService: Service {
 
   private var at: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
 
-  /// Orders about others are taken where they are carried out: whoever may use that node's socket is trusted with it.
+  /// An order about others must reach the steward's book.
   private func requireSteward() throws(Fault) {
     guard let steward = shell.stewardship.stewardHost(seenBy: identity.host) else {
-      throw Fault(.notSteward, ["steward": "the first living voter, and none is there now"])
+      throw Fault(.notSteward, ["steward": "the steward, but no voter is there now"])
     }
-    guard steward == identity.host else { throw Fault(.notSteward, ["steward": name(of: steward)]) }
+    guard steward == identity.host || sharesBook(steward) else {
+      throw Fault(.notSteward, ["steward": "the steward, \(name(of: steward))"])
+    }
   }
 
   func drainTarget(_ named: String?) throws(Fault) -> HostID {
@@ -80,20 +103,11 @@ final class OrderService: Service {
 
   func drain(_ named: String?, _ wanted: Bool, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
     let target = try drainTarget(named)
-    if target == identity.host {
-      orders.change { $0.drainsHere = wanted }
-    } else {
-      try requireSteward()
-      if wanted {
-        guard orders.book.drained.contains(target) || orders.book.drained.count < OrderBook.limit else {
-          throw Fault(.badRequest, ["reason": "\(OrderBook.limit) hosts are drained already"])
-        }
-        orders.change { $0.drained.insert(target) }
-      } else {
-        orders.change { $0.drained.remove(target) }
-      }
+    if target != identity.host { try requireSteward() }
+    guard !wanted || orders.book.drained.contains(target) || orders.book.drained.count < OrderBook.limit else {
+      throw Fault(.badRequest, ["reason": "\(OrderBook.limit) hosts are drained already"])
     }
-    reporter.reportToSteward()
+    orders.give(OrderBook.drain(target, wanted))
     guard wanted else { return .line(drainReply(target, before: nil, wanted: false).line()) }
     drains.append(DrainProgress(connection: connection, host: target, before: shell.holdings(of: target)))
     tellDrains()
@@ -107,7 +121,7 @@ final class OrderService: Service {
     guard host == nil || orders.book.pins.count < OrderBook.limit else {
       throw Fault(.badRequest, ["reason": "\(OrderBook.limit) shards are pinned already"])
     }
-    orders.change { $0.pins[id] = host }
+    orders.give(OrderBook.pin(id, to: host))
     let maps = names.shard(id).map(names.maps(of:)) ?? []
     return .line(PinReply(at: at, shard: shard, maps: maps, host: host.map(hostName)).line())
   }
@@ -162,7 +176,7 @@ final class OrderService: Service {
     let isDoorUnknown = shell.awaitsClearance(ofDoor: host)
     let isDone = isEmpty && door.moving == 0 && !isDoorUnknown
     // Its own word, which only that host takes back, or its leaving.
-    let drainsItself = !wanted && host != identity.host && shell.stewardship.isDraining(host)
+    let drainsItself = !wanted && host != identity.host && !sharesBook(host) && shell.stewardship.isDraining(host)
     var reply = DrainReply(
       at: at, host: hostName(host), draining: wanted || drainsItself, shards: now.shards, copies: now.copies,
       shardsBefore: before?.shards ?? now.shards, copiesBefore: before?.copies ?? now.copies,

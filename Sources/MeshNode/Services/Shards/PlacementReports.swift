@@ -213,7 +213,7 @@ final class PlacementService: Service {
         share: isSeen ? Double(load?.share ?? 0) / total : nil,
         load: isSeen ? (fair > 0 ? Double(load?.load ?? 0) / fair : 0) : nil, shards: owned[host]?.shards ?? 0,
         maps: owned[host]?.maps ?? 0, copies: copies[host] ?? 0,
-        draining: shell.stewardship.isDraining(host) || (host == identity.host && orders.book.drainsHere),
+        draining: shell.stewardship.isDraining(host) || (host == identity.host && orders.drainsHere),
         unfit: unfit(obstacles[host] ?? [], isUnknown: isSeen && load == nil),
         heaviest: heaviest[host].map(name(of:)))
     }

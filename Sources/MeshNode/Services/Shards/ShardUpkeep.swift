@@ -59,7 +59,7 @@ final class StewardReporter: Service {
         .measure(
           HostReport(
             weight: UInt8(clamping: publishedWeight.weight), resources: resources,
-            isDraining: orders.book.drainsHere || holdsNothing, isDiskFull: shell.store.admission == .full,
+            isDraining: orders.drainsHere || holdsNothing, isDiskFull: shell.store.admission == .full,
             world: 0,
             loads: ownedLoads.measure(shell.shards.ownedWork, mapServers: mapServers.work, monotonic: now)))))
   }

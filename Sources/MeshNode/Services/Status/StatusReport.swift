@@ -73,8 +73,9 @@ final class StatusService: Service {
 
   /// Of the connections to the map door, which listens on the second port of `network.port_range`.
   func playerConnections() -> PlayerConnections? {
-    PlayerConnections(
-      loop.qualityOfStreams(acceptedOn: settings.network.ports.first &+ 1).map {
+    let ports: [UInt16?] = [settings.network.ports.first &+ 1, settings.bridge.mapDoor?.port]
+    return PlayerConnections(
+      loop.qualityOfStreams(acceptedOn: ports.compactMap(\.self)).map {
         (Double($0.roundTripMicroseconds) / 1e6, UInt64($0.segmentsSent), UInt64($0.segmentsResent))
       })
   }

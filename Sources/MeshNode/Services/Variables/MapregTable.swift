@@ -2,7 +2,6 @@ import Configuration
 import Control
 import EventLoop
 import GameLogs
-import Logging
 import NodeRuntime
 import Wire
 
@@ -12,17 +11,18 @@ final class MapregTable {
 
   private unowned let node: VariableService
   private let loop: Loop
-  private let own: HostID
   private let helper: LogHelper
   private var pausedUntil: UInt64 = 0
   private var warnedAt: UInt64?
 
-  init(_ loop: Loop, _ helper: LogHelper, own: HostID, node: VariableService) {
-    (self.loop, self.helper, self.own, self.node) = (loop, helper, own, node)
+  init(_ loop: Loop, _ helper: LogHelper, node: VariableService) {
+    (self.loop, self.helper, self.node) = (loop, helper, node)
   }
 
   /// No answer is outstanding, and nothing has failed recently.
   var isReady: Bool { !helper.isBusy && loop.now.monotonic >= pausedUntil }
+
+  var isBusy: Bool { helper.isBusy }
 
   /// Once a second.
   func tick() { helper.tick() }
@@ -51,9 +51,6 @@ final class MapregTable {
     let now = loop.now.monotonic
     guard warnedAt.map({ now &- $0 >= Nanoseconds.seconds(600) }) ?? true else { return }
     warnedAt = now
-    node.tell(
-      Announcement(
-        name: EventName(rawValue: "variables.failed"), level: .warning, subject: own,
-        text: "`$` variables may be outdated in mapreg: \(problem.printable(limit: 300))"))
+    node.warn("`$` variables may be outdated in mapreg: \(problem.printable(limit: 300))")
   }
 }

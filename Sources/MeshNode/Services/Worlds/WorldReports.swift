@@ -53,7 +53,6 @@ extension WorldRefusal {
     case .unasked: "nobody asked for it"
     case .unknownVersion(let version): "there is no version \(version) here"
     case .notYet(let time): "its time comes on \(Timestamp(seconds: time))"
-    case .expired(let time): "it has ended on \(Timestamp(seconds: time))"
     case .incomplete(let missing): "\(Plural.of(missing, "map")) of it are not here yet"
     case .tree(let difference): "the rAthena tree of this host is another one: \(difference.sentence)"
     case .charStatus(let here, let world): "mmo_charstatus has \(here) bytes here, \(world) in the world"

@@ -33,16 +33,9 @@ final class WorldWarnings: Service {
   }
 
   func worldWarnings(_ views: [MemberView], _ reports: [HostID: PlayReport], now: Now) -> [Warning] {
-    [endingWarning(now: now), ownWorldWarning(now: now)].compactMap(\.self)
+    [ownWorldWarning(now: now)].compactMap(\.self)
       + hostsWithoutWorld(views, now: now).prefix(StatusService.warningsOfAKind)
       + driftWarnings(reports).prefix(StatusService.warningsOfAKind)
-  }
-
-  private func endingWarning(now: Now) -> Warning? {
-    guard let world = shell.worlds.store.active?.world, world.expiry <= now.wallSeconds &+ World.warningSpan else {
-      return nil
-    }
-    return Warning(.worldEnding, ["version": "\(world.version)", "time": "\(Timestamp(seconds: world.expiry))"])
   }
 
   private func ownWorldWarning(now: Now) -> Warning? {

@@ -56,7 +56,7 @@ final class MoveSession {
     case .done: return true
     case .refused(let code, _) where codes.contains(code): return false
     case .refused(_, let message): throw MoveSession.failure(message.text, in: statement)
-    case .connectionLost(let reason): throw MoveSession.failure(reason, in: statement)
+    case .dismissed(let reason), .connectionLost(let reason): throw MoveSession.failure(reason, in: statement)
     }
   }
 

@@ -10,13 +10,13 @@ enum Consequences {
     switch code {
     case .noHome: of(.homeWithoutReplica).union([.bridgeSilent, .homeWithoutReplica])
     case .homeWithoutReplica, .databaseRolledBack: of(.databaseUnwritable).union([.databaseUnwritable])
-    case .bridgeSilent: [.bridgeTroubled, .playersStalled, .sqlFailed]
+    case .bridgeSilent: [.bridgeTroubled, .playersStalled, .sqlFailed, .scriptsWait]
     case .databaseUnwritable:
-      of(.charServerDown).union([.charServerDown, .loginServerDown, .sqlFailed, .homeSQLFailed])
+      of(.charServerDown).union([.charServerDown, .loginServerDown, .sqlFailed, .scriptsWait, .homeSQLFailed])
     case .charServerDown: [.bridgeTroubled, .playersStalled]
-    case .mapsUnowned, .mapsHeld: [.nothingServed, .shardDown, .playersStalled]
+    case .mapsUnowned, .mapsHeld: [.nothingServed, .shardDown, .playersStalled, .scriptsWait]
     case .nothingServed: [.shardDown, .playersStalled]
-    case .shardDown: [.playersStalled]
+    case .shardDown: [.playersStalled, .scriptsWait]
     default: []
     }
   }
@@ -34,7 +34,7 @@ enum Consequences {
       if situation.lacksMajority { codes.formUnion([.mapsUnowned, .mapsHeld, .bridgeSilent]) }
     }
     if loss.roles.contains("bridge"), situation.livingBridge == nil || isRecent {
-      codes.formUnion([.bridgeSilent, .sqlFailed])
+      codes.formUnion([.bridgeSilent, .sqlFailed, .scriptsWait])
     }
     guard loss.canBeHome else { return codes }
     codes.formUnion([.noHome, .homeWithoutReplica, .homeHostUnfit, .shardLacksDatabase])

@@ -23,8 +23,8 @@ extension ErrorCode {
   package static let httpRefused: ErrorCode = ErrorCode(
     "M202", "HTTP request refused", "{reason}", help: "mesh-ctl dashboard --help",
     """
-    The dashboard answers only GET requests, within its limits on clients. Without a token it answers only requests \
-    addressed to localhost. With a token, send the header `Authorization: Bearer TOKEN`.
+    The dashboard answers only GET requests, within its limits on clients. With each, \
+    send the header `Authorization: Bearer TOKEN`.
     """)
 
   package static let hooksInvalid: ErrorCode = ErrorCode(

@@ -3,7 +3,7 @@ extension ErrorCode {
   static let gameWarningErrors: [ErrorCode] = [
     .bridgeSilent, .charServerDown, .loginServerDown, .nothingServed, .shardDown, .doorsClosed, .doorSilent,
     .hostWarns, .mapsLeftOut, .databaseUnchecked, .playersDoNotArrive, .treeBroken, .variablesNearLimit,
-    .variableNotShared, .nearLimit, .beyondLimit,
+    .variableNotShared, .nearLimit, .beyondLimit, .scriptsWait,
     .webServerDown,
   ]
 
@@ -137,6 +137,16 @@ extension ErrorCode {
     The mesh could not share or keep the named part of the game. Make it smaller; docs/reference/across-shards.md and \
     docs/reference/map-state.md list the limits. `status` shows the warning for an hour. `setup` and `deploy` refuse \
     a game that is beyond a limit at its start, unless you add --no-trial.
+    """)
+
+  package static let scriptsWait: ErrorCode = ErrorCode(
+    "M429", "scripts wait", "in shard {shard}, {subject}", help: "mesh-ctl explain M429",
+    """
+    A script that needs the database, another shard, a lock or the bridge waits until it gets the true answer, and then \
+    runs to its end. Nothing is lost, and the rest of the shard goes on. For the database, check that it runs, that \
+    your tree's password is right, and that no backup locks the table. For a map, a player or the bridge, `status` \
+    names the host or shard that is down. A lock is held by another script that waits. The warning appears after 5 s, \
+    and ends within 12 s after the wait.
     """)
 
   package static let webServerDown: ErrorCode = ErrorCode(

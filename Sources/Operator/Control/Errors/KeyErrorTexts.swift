@@ -84,9 +84,8 @@ extension ErrorCode {
     "M049", "no operator key here", "{directory} holds no operator key", help: "mesh-ctl explain M049",
     exit: .notPermitted,
     """
-    This command needs the operator key, which is in the keys folder of the host that created the network. Run the \
-    command there, or pass a copy with --operator-key FILE. If the command must run at home, `mesh-ctl home move` can \
-    make that host home again. If that host is lost, install the key from a backup: see docs/runbooks/home-lost.md.
+    This command needs the operator key. Every class 0 host gets it from the others within seconds, unless you have \
+    withdrawn it. Then pass your copy with --operator-key FILE. A backup has the key as the file `operator-key`.
     """)
 
   package static let fileMode = ErrorCode(

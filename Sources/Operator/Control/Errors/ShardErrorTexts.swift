@@ -90,11 +90,12 @@ extension ErrorCode {
     """)
 
   package static let notSteward = ErrorCode(
-    "M108", "run on the steward", "run this command on the steward, {steward}",
+    "M108", "not possible on this host", "this command needs {steward}",
     help: "mesh-ctl ring", exit: .refused,
     """
-    The steward, the first live voter, coordinates placement. Commands that affect other hosts must run there, so \
-    that a volunteer cannot drain someone else's machine. Any host can drain itself.
+    Commands that affect other hosts work on every class 0 host, so that a volunteer cannot drain someone else's \
+    machine. Any host can drain itself. Pins and drains work only on the steward, the first live voter, while that \
+    host runs 0.4.0 or is a volunteer's.
     """)
 
   package static let storeHasFailed = ErrorCode(

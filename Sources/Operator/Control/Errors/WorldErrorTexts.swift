@@ -2,7 +2,7 @@
 extension ErrorCode {
   static let worldErrors: [ErrorCode] = [
     .worldInput, .worldFile, .worldMapsMissing, .worldShards, .worldUntrusted, .worldRefused, .worldTree, .worldUnknown,
-    .worldEnding, .worldIncomplete,
+    .worldIncomplete,
   ]
 
   package static let worldInput = ErrorCode(
@@ -51,8 +51,7 @@ extension ErrorCode {
     somebody bring back maps or rules that the operator has withdrawn. A world that was built without --previous while \
     another one is active must not be signed as a later version: nearly every shard would move. Build it again with \
     `--previous FILE`, the file of the active version. To go back to an earlier version, sign its file again: \
-    `mesh-ctl world sign FILE` raises the version of a file that is signed already. An expired world has to be signed \
-    again too.
+    `mesh-ctl world sign FILE` raises the version of a file that is signed already.
     """)
 
   package static let worldTree = ErrorCode(
@@ -70,16 +69,6 @@ extension ErrorCode {
     exit: .badInput,
     """
     A node keeps three versions of the world. Older ones are gone; the operator may still have their files.
-    """)
-
-  package static let worldEnding = ErrorCode(
-    "M078", "world expires soon", "the active world (version {version}) ends on {time}",
-    help: "mesh-ctl deploy  # at home",
-    severity: .degraded,
-    """
-    An expired world stays active and play continues, but no further host can activate it. `mesh-ctl deploy` at \
-    home renews it, even if no file has changed. If home has no rAthena tree, \
-    run `mesh-ctl world sign` and `world publish` on the same file.
     """)
 
   package static let worldIncomplete = ErrorCode(

@@ -1,9 +1,15 @@
 package struct BackupSchedule: Codable, Hashable, Sendable {
   package static let keepRange: ClosedRange<Int> = 1...10_000
+  /// What a game has until its operator sets another one.
+  package static let standard: BackupSchedule = BackupSchedule(
+    minute: 270, folder: "", keep: 7, logs: true, options: nil)
 
   /// Of the day, by home's clock.
   package let minute: Int
-  package let folder: String
+  /// Empty: in each home's data folder.
+  package private(set) var folder: String
+  /// The folder was on a disk of its own when it was chosen.
+  package var mounted: Bool?
   /// How many backups stay in the folder.
   package let keep: Int
   /// Whether backups have the rows of log tables.
@@ -15,6 +21,12 @@ package struct BackupSchedule: Codable, Hashable, Sendable {
     (self.minute, self.folder, self.keep) = (minute, folder, keep)
     (self.logs, self.options) = (logs, options)
   }
+
+  package func resolved(in standardFolder: String) -> BackupSchedule {
+    var schedule: BackupSchedule = self
+    if folder.isEmpty { schedule.folder = standardFolder }
+    return schedule
+  }
 }
 
 package struct BackupResult: Codable, Hashable, Sendable {
@@ -23,35 +35,45 @@ package struct BackupResult: Codable, Hashable, Sendable {
   package let path: String?
   /// Why there is no backup, or what it lacks.
   package let problem: String?
+  /// On which the path is.
+  package var host: HostName?
 
   package init(at: Timestamp, path: String?, problem: String?) {
     (self.at, self.path, self.problem) = (at, path, problem?.printable(limit: 600))
   }
 }
 
-/// `mesh-ctl backup status`, `backup schedule` and `backup key-saved`
+/// `mesh-ctl backup status`, `backup schedule` and `backup withdraw-key`
 package struct BackupStatusReply: Reply, Hashable {
   package static let schemaName: String = "mesh.backup-status/1"
   package var schema: String = BackupStatusReply.schemaName
   package var schedule: BackupSchedule?
   package var lastAttempt: BackupResult?
   package var lastBackup: BackupResult?
-  /// `nil` if this host has no operator key.
-  package var isOperatorKeySaved: Bool?
+  /// Each other host's last attempt to copy a daily backup, with that backup's time.
+  package var copies: [BackupResult]?
+  package var hasOperatorKey: Bool?
 
   package init() {}
 
   package var text: String {
+    func place(_ result: BackupResult) -> String {
+      "\(result.at)  "
+        + (result.path.map { path in result.host.map { "\($0.shown):\(path)" } ?? path } ?? result.problem ?? "")
+    }
     var lines = [
-      lastBackup.map { "last backup  \($0.at)  \($0.path ?? "")" } ?? "last backup  none",
+      "last backup  " + (lastBackup.map(place) ?? "none"),
       schedule.map { "daily        at \(DrillScreen.time($0.minute)) to \($0.folder), keeping \($0.keep)" }
         ?? "daily        off",
     ]
+    lines += (copies ?? []).map { ($0.path == nil ? "copy failed  " : "copy         ") + place($0) }
+    if copies == [], schedule != nil {
+      lines.append("copy         none yet; other class 0 hosts fetch each daily backup")
+    }
     if let attempt = lastAttempt, let problem = attempt.problem {
       lines.append("problem      \(attempt.at)  \(problem)")
     }
-    let key: String? = isOperatorKeySaved.map { $0 ? "saved" : "has no backup" }
-    lines.append("operator key \(key ?? "is not on this host, so backups made here lack it")")
+    if hasOperatorKey == false { lines.append("operator key is not on this host, so backups made here lack it") }
     return lines.map { $0.printable() + "\n" }.joined()
   }
 }
@@ -153,7 +175,6 @@ package struct BackupReply: Reply, Hashable {
     }
     if !hasOperatorKey {
       lines.append("warning: to restore this backup, you need the operator key and `--operator-key FILE`")
-      lines.append("Keep a copy of `keys/operator` from your first host, or of `operator-key` from one of its backups.")
     }
     return verdict + (lines + notes).map { "  \($0.printable())\n" }.joined()
   }

@@ -46,13 +46,17 @@ package struct DeployCost: Codable, Hashable, Sendable {
   package var method: Method
   package var reason: String
   package var mapServers: Int
+  /// How many of them have no standby on another host.
+  package var withoutStandby: Int
+  /// How many shards are joined to others. Absent if none.
+  package var joinedShards: Int?
   package var players: Int
   /// Absent if unknown.
   package var isAtWar: Bool?
 
-  package init(_ method: Method, reason: String, mapServers: Int, players: Int, isAtWar: Bool?) {
+  package init(_ method: Method, reason: String, mapServers: Int, withoutStandby: Int, players: Int, isAtWar: Bool?) {
     (self.method, self.reason, self.mapServers) = (method, reason, mapServers)
-    (self.players, self.isAtWar) = (players, isAtWar)
+    (self.withoutStandby, self.players, self.isAtWar) = (withoutStandby, players, isAtWar)
   }
 
   package var text: String {
@@ -64,7 +68,20 @@ package struct DeployCost: Codable, Hashable, Sendable {
       case .replace: ("replace \(servers)", "each sees a loading screen")
       }
     let war = isAtWar.map { $0 ? "A WAR OF EMPERIUM IS RUNNING" : "none is running" } ?? "unknown"
-    return "Plan:    \(action), because \(reason)\nPlayers: \(players) online; \(effect)\nWar:     \(war)\n"
+    return "Plan:    \(action), because \(reason)\nPlayers: \(players) online; \(effect)\n"
+      + "Pause:   \(pause)\nWar:     \(war)\n"
+  }
+
+  private var pause: String {
+    switch method {
+    case .keep: "none"
+    case .reload: "under 1 s"
+    case .replace where joinedShards != nil: "a few seconds in the joined shards, while their map-servers stop in turn"
+    case .replace where withoutStandby == 0: "under 1 s, because standbys load first"
+    case .replace:
+      "under 1 s if memory lets the new map-servers load first; otherwise a whole start, for "
+        + "\(Plural.of(withoutStandby, "shard")) without a standby"
+    }
   }
 }
 

@@ -8,6 +8,6 @@ extension BridgeView {
     }
     let isCandidate = failover?.hosts.contains { $0.host.id == host.id } == true
     return ["Home is \(home.shown). Run the command there."]
-      + (isCandidate ? ["To make this host home, run `mesh-ctl home move \(host.shown)` on \(home.shown)."] : [])
+      + (isCandidate ? ["To make this host home, run `mesh-ctl home move \(host.shown)`."] : [])
   }
 }

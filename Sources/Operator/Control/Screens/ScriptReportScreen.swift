@@ -4,7 +4,6 @@ package enum ScriptReportScreen {
   package enum Caller: Hashable, Sendable {
     case worldBuild
     case setup
-    case deploy(hasFailover: Bool)
   }
 
   /// Without `isComplete`, so many places of each section are shown.
@@ -17,7 +16,7 @@ package enum ScriptReportScreen {
     ]
     lines += largestShard(report)
     let sections: [(title: String, findings: [ScriptReport.Finding])] = [
-      ("cut by the shards, so they will not work as on one server", report.cut),
+      ("cut by the shards, so they " + (caller == .setup ? "need class 0 hosts" : "may fail"), report.cut),
       ("meant for the whole server, but acting on one shard", report.serverWide),
       ("undecided, because the target or the caller is known only at run time", report.undecided),
       ("with SQL queries", report.queries),
@@ -44,12 +43,6 @@ package enum ScriptReportScreen {
       lines.append("`\(command) 'auto N'`\(addition) avoids the cuts.")
     }
     lines.append("`\(command) 'auto 1'` makes one shard with a standby: scripts then run as on one server.")
-    guard case .deploy(let hasFailover) = caller else { return lines }
-    lines.insert("A deploy keeps the shards. Change these script lines, or group the maps again.", at: 0)
-    lines.append("Shards that get other maps lose their map state.")
-    if hasFailover {
-      lines.append("On your first host, run `mesh-ctl home undo` before `setup`, and `mesh-ctl home enable` after it.")
-    }
     return lines
   }
 

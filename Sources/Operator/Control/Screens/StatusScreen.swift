@@ -107,7 +107,7 @@ package enum StatusScreen {
 
   private static func certificatePart(_ own: OwnHost, at now: Timestamp) -> String {
     now < own.certificateNotAfter
-      ? "certificate good for \(Figures.coarse(own.certificateNotAfter.seconds(since: now)))"
+      ? "certificate good \(own.certificateNotAfter.term(from: now))"
       : "certificate expired \(Figures.coarse(now.seconds(since: own.certificateNotAfter))) ago"
   }
 }

@@ -17,11 +17,6 @@ package struct WorldScreen {
     var text = "version \(active.version) is active: \(Plural.of(active.maps, "map")) in "
     text += Plural.of(active.shards, "shard")
     if active.mapsHere < active.maps { text += "; \(active.maps - active.mapsHere) damaged, being fetched again" }
-    if reply.at >= active.expiry {
-      text += "; it has ended, a newer one is needed"
-    } else if reply.isEnding(active) {
-      text += "; it ends in \(Figures.coarse(active.expiry.seconds(since: reply.at)))"
-    }
     return text
   }
 
@@ -48,7 +43,7 @@ package struct WorldScreen {
     guard !reply.versions.isEmpty else { return "no world is known here\n" }
     var table = Table(columns: [
       .init(title: "VERSION", isNumber: true), .init(title: "STATE"), .init(title: "MAPS", isNumber: true),
-      .init(title: "SHARDS", isNumber: true, dropRank: 2), .init(title: "ACTIVE FROM"), .init(title: "UNTIL"),
+      .init(title: "SHARDS", isNumber: true, dropRank: 2), .init(title: "ACTIVE FROM"),
       .init(title: "ROOT", dropRank: 1),
     ])
     table.legend = .worlds
@@ -57,7 +52,7 @@ package struct WorldScreen {
       let colour: Terminal.Colour? = version.state == .incomplete ? .yellow : nil
       table.rows.append([
         .init("\(version.version)"), .init(version.state.rawValue, colour), .init(maps), .init("\(version.shards)"),
-        .init(date(version.notBefore)), .init(date(version.expiry), reply.isEnding(version) ? .yellow : nil),
+        .init(date(version.notBefore)),
         .init(String(version.root.printable(limit: 64).prefix(16))),
       ])
     }
@@ -83,7 +78,7 @@ package struct WorldScreen {
       ("version", "\(reply.version)\(reply.signed ? "" : " (not signed by an operator known here)")"),
       ("network", reply.network.printable(limit: 31)),
       ("root", reply.root.printable(limit: 64)),
-      ("active from", reply.notBefore.description), ("until", reply.expiry.description),
+      ("active from", reply.notBefore.description),
       ("maps", "\(reply.maps), \(reply.cells) cells"), ("shards", "\(reply.shards)"),
       ("voters", reply.voters.map { $0.printable(limit: 40) }.joined(separator: " ")),
       ("size", Figures.bytes(UInt64(clamping: reply.sizeBytes))),
@@ -159,11 +154,8 @@ package struct WorldScreen {
 }
 
 extension WorldReply {
-  /// The last 14 days.
-  fileprivate func isEnding(_ version: Version) -> Bool { version.expiry.seconds(since: at) <= 14 * 86_400 }
-
   package var health: Health {
     guard let active = versions.first(where: { $0.version == active }) else { return .unhealthy }
-    return active.mapsHere < active.maps || isEnding(active) ? .degraded : .ok
+    return active.mapsHere < active.maps ? .degraded : .ok
   }
 }

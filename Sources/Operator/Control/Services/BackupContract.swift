@@ -3,14 +3,14 @@ extension ServiceContract {
   static let backups: ServiceContract = ServiceContract(
     requests: [
       BeginCutRequest.self, EndCutRequest.self, BackupStatusRequest.self, BackupScheduleRequest.self,
-      BackupResultRequest.self,
+      BackupResultRequest.self, WithdrawKeyRequest.self,
     ],
     replies: [
       ReplySchema(BackupReply.self, "backup run", "backup verify"),
-      ReplySchema(BackupStatusReply.self, "backup status", "backup schedule", "backup key-saved"),
+      ReplySchema(BackupStatusReply.self, "backup status", "backup schedule", "backup withdraw-key"),
       ReplySchema(CutReply.self), ReplySchema(CutStateReply.self),
     ],
-    errors: [.backupFailed, .backupUnusable, .restoreBlocked, .operatorKeyUnsaved, .dailyBackupFailed])
+    errors: [.backupFailed, .backupUnusable, .restoreBlocked, .dailyBackupFailed])
 }
 
 /// Holds saves until `EndCutRequest`, for a few seconds at most. Answered by `CutReply` once the database is still.
@@ -54,7 +54,7 @@ package struct BackupScheduleRequest: ServiceRequest {
 
   package func validate() throws(Fault) {
     guard let schedule else { return }
-    let paths = [schedule.folder] + (schedule.options.map { [$0] } ?? [])
+    let paths = (schedule.folder.isEmpty ? [] : [schedule.folder]) + (schedule.options.map { [$0] } ?? [])
     guard (0..<1_440).contains(schedule.minute), BackupSchedule.keepRange.contains(schedule.keep),
       paths.allSatisfy({ $0.hasPrefix("/") && $0.utf8.count < 4_096 && !$0.utf8.contains(0) })
     else { throw Fault(.badRequest, ["reason": "a schedule needs a minute of a day, a count and absolute paths"]) }
@@ -67,10 +67,20 @@ package struct BackupResultRequest: ServiceRequest {
   package static let changesSomething: Bool = true
 
   package let result: BackupResult
+  /// The backup has followed the schedule.
+  package let daily: Bool?
 
-  package init(_ result: BackupResult) { self.result = result }
+  package init(_ result: BackupResult, daily: Bool) { (self.result, self.daily) = (result, daily) }
 
   package var target: String? { result.path }
+}
+
+/// Deletes the operator key on all hosts. Answered by `BackupStatusReply`.
+package struct WithdrawKeyRequest: ServiceRequest {
+  package static let verb: String = "backup.withdraw-key"
+  package static let changesSomething: Bool = true
+
+  package init() {}
 }
 
 extension ErrorCode {
@@ -98,21 +108,11 @@ extension ErrorCode {
     and a running database server on which the game's databases are missing or empty. Remove the cause and repeat the command.
     """)
 
-  package static let operatorKeyUnsaved: ErrorCode = ErrorCode(
-    "M433", "operator key has no backup", "the operator key {problem}", help: "mesh-ctl backup key-saved --help",
-    severity: .notice,
-    """
-    Without this key you cannot deploy, add a host or restore the game. Copy `keys/operator` of the node's folder to \
-    another machine, keep its passphrase elsewhere, and run `mesh-ctl backup key-saved`. A backup to another file system \
-    also ends the warning, if it has the key. Failover of home does not copy the key, so the backups of a later home lack \
-    it. Keep the file `operator-key` from a backup of your first host, and run `mesh-ctl backup key-saved` at the new home.
-    """)
-
   package static let dailyBackupFailed: ErrorCode = ErrorCode(
     "M434", "daily backup failed", "the daily backup {problem}", help: "mesh-ctl backup status", severity: .notice,
     """
-    The node makes the daily backup only if it is running at the scheduled minute. Remove the cause and make a backup \
-    with `mesh-ctl backup FOLDER`. Under sudo, that command also creates the folder, which a new home may lack. The \
-    warning ends with the next complete backup.
+    Home repeats a failed daily backup every hour, and makes up for a missed one. If the schedule's folder is missing \
+    or its disk is not mounted, the backup goes to the node's data folder. Remove the cause, and run `mesh-ctl backup` at \
+    home. The warning ends with the next complete backup, or when another class 0 host has a copy.
     """)
 }

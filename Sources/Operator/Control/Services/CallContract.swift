@@ -9,6 +9,7 @@ extension ServiceContract {
 /// Answered by `CallsReply`.
 package struct CallsRequest: ServiceRequest {
   package static let verb: String = "bridge.calls"
+  package static let isForBridge: Bool = true
 
   package init() {}
 }

@@ -9,6 +9,7 @@ extension ServiceContract {
 /// Answered by `ClientsReply`.
 package struct ClientsRequest: ServiceRequest {
   package static let verb: String = "clients"
+  package static let isForBridge: Bool = true
 
   /// An account id or an address. `nil` asks about the whole mesh.
   package let name: String?
@@ -21,6 +22,7 @@ package struct ClientsRequest: ServiceRequest {
 /// Blocks an account id or an address. Answered by `ClientsReply`.
 package struct BlockRequest: ServiceRequest {
   package static let verb: String = "clients.block"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
   package static let allowedSeconds: ClosedRange<Int> = 1...86_400
 
@@ -42,6 +44,7 @@ package struct BlockRequest: ServiceRequest {
 /// Lifts the block of an account id or an address. Answered by `ClientsReply`.
 package struct UnblockRequest: ServiceRequest {
   package static let verb: String = "clients.unblock"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
 
   package let name: String

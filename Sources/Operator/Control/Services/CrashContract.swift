@@ -24,6 +24,7 @@ package struct CrashesRequest: ServiceRequest {
 /// Ends a measure. Answered by `CrashesReply`.
 package struct LiftRequest: ServiceRequest {
   package static let verb: String = "crashes.lift"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
 
   package let id: Int

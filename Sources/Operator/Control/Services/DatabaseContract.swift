@@ -52,8 +52,8 @@ extension ErrorCode {
     "M158", "SQL without an answer", "SQL of shard {shard}: {reason}",
     help: "mesh-ctl console --shard {shard} --errors", severity: .degraded,
     """
-    A map-server's statement was refused, or your database did not answer in time. The script has \
-    ended. The mesh never repeats a write, so look into the table if the message \
+    A map-server's statement was refused, or your database did not answer in time for C++ code or for a script that \
+    cannot wait. Look into the table if the message \
     says that the statement may have run. The statement is in `map-servers/SHARD/output` in this host's data folder. \
     Check that home and its database run, and that no backup locks the table. The warning ends after a minute without failures.
     """)

@@ -11,6 +11,7 @@ extension ServiceContract {
 /// Kills the map-server of a shard. Answered by `DrillReply`, when all players are back or a minute is over.
 package struct DrillRequest: ServiceRequest {
   package static let verb: String = "drill.run"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
 
   /// A shard or one of its maps. Without a name, the node chooses the shard.
@@ -24,6 +25,7 @@ package struct DrillRequest: ServiceRequest {
 /// Answered by `DrillsReply`.
 package struct DrillHistoryRequest: ServiceRequest {
   package static let verb: String = "drill.history"
+  package static let isForBridge: Bool = true
 
   package init() {}
 }
@@ -31,6 +33,7 @@ package struct DrillHistoryRequest: ServiceRequest {
 /// Sets the time of the daily drill. Answered by `DrillsReply`.
 package struct DrillScheduleRequest: ServiceRequest {
   package static let verb: String = "drill.schedule"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
 
   /// Of the day, by the bridge's clock. `nil` ends the daily drill.

@@ -16,6 +16,7 @@ package struct HomeStatusRequest: ServiceRequest {
 /// Begins a planned move of home. Answered by `HomeReply`.
 package struct HomeMoveRequest: ServiceRequest {
   package static let verb: String = "home.move"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
 
   package let name: String
@@ -29,6 +30,7 @@ package struct HomeMoveRequest: ServiceRequest {
 /// Restarts the login-server, the char-server and the web-server. Answered by `HomeReply`.
 package struct HomeRestartRequest: ServiceRequest {
   package static let verb: String = "home.restart-servers"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
 
   package init() {}

@@ -12,6 +12,7 @@ extension ServiceContract {
 /// Answered by `KeptSavesReply`.
 package struct KeptSavesRequest: ServiceRequest {
   package static let verb: String = "bridge.saves"
+  package static let isForBridge: Bool = true
 
   package init() {}
 }
@@ -21,6 +22,7 @@ package struct SettleSavesRequest: ServiceRequest {
   package enum Action: String, Codable, Sendable { case write, discard }
 
   package static let verb: String = "bridge.settle"
+  package static let isForBridge: Bool = true
   package static let changesSomething: Bool = true
 
   package let action: Action

@@ -2,7 +2,7 @@
 package struct ServiceContract: Sendable {
   package static let all: [ServiceContract] = [
     .deploy, .callSites, .gameLogs, .drills, .calls, .clients, .firewall, .database, .crashes, .backups,
-    .overload, .home, .keptSaves,
+    .overload, .home, .keptSaves, .settings,
   ]
 
   package var requests: [any ServiceRequest.Type] = []
@@ -20,6 +20,8 @@ package protocol ServiceRequest: Codable, Hashable, Sendable {
   static var verb: String { get }
   /// Such a request needs a privileged user, and is audited.
   static var changesSomething: Bool { get }
+  /// Only the serving bridge can answer it, so a class 0 host passes it there.
+  static var isForBridge: Bool { get }
   /// What the audit log names as changed.
   var target: String? { get }
   /// The node calls this before the service sees the request.
@@ -28,6 +30,7 @@ package protocol ServiceRequest: Codable, Hashable, Sendable {
 
 extension ServiceRequest {
   package static var changesSomething: Bool { false }
+  package static var isForBridge: Bool { false }
   package var target: String? { nil }
   package func validate() throws(Fault) {}
 

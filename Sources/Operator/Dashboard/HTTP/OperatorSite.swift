@@ -12,18 +12,12 @@ struct OperatorSite: Site {
   let policy: AccessPolicy
 
   func respond(to request: Request) async -> Response {
-    let asset = Assets.response(for: request.path, among: Assets.ofOperator)
-    let headers = request.headers
-    if policy.allows(host: headers.first(name: "Host"), authorization: headers.first(name: "Authorization")) {
-      if let asset { return asset }
-      return await route(request)
-    }
-    guard case .token = policy else {
-      return Response(refusing: .forbidden, "the Host header is not localhost; behind a proxy, start with --token")
-    }
     // The page's files hold no data, and the page asks for the token.
-    return asset
-      ?? Response(refusing: .unauthorized, "the token is missing or wrong").with("WWW-Authenticate", "Bearer")
+    if let asset = Assets.response(for: request.path, among: Assets.ofOperator) { return asset }
+    guard policy.allows(authorization: request.headers.first(name: "Authorization")) else {
+      return Response(refusing: .unauthorized, "the token is missing or wrong").with("WWW-Authenticate", "Bearer")
+    }
+    return await route(request)
   }
 
   private func route(_ request: Request) async -> Response {

@@ -20,6 +20,8 @@ package struct Rehearsal {
 
   /// Why these shards must not run.
   package private(set) var refusal: Fault?
+  /// How the shards' writes differ from those of one map-server, as a clause that can follow "because".
+  package private(set) var difference: String?
   /// False if the rehearsal could not show what the shards will do with some table.
   package private(set) var isConclusive: Bool = true
   package private(set) var warnings: [String] = []
@@ -36,7 +38,15 @@ package struct Rehearsal {
     }
     do throws(Fault) {
       let runs = try Rehearsal.play(plans[...], beside: reference.server, at: reference.site, width: width)
-      compareWrites(of: runs, with: reference.server)
+      var findings = Rehearsal.findings(in: runs, beside: reference.server)
+      if findings.contains(where: { $0.difference == .otherValues }) {
+        // A random number differs between any two map-servers.
+        let all = ShardMaps(loaded: world.maps.map(\.name.text), among: world.maps, instanceMaps: sources)
+        let control = try Rehearsal.play([("@all", all)], beside: reference.server, at: reference.site, width: 1)
+        let random = Set(Rehearsal.findings(in: control, beside: reference.server).map(\.form))
+        findings.removeAll { $0.difference == .otherValues && random.contains($0.form) }
+      }
+      judge(findings)
       compareErrors(of: runs, with: Set(try reference.server.errors().map(\.identity)))
     } catch {
       refusal = Fault(.rehearsalFailed, ["reason": error.sentence], at: error.place, evidence: error.evidence)
@@ -80,10 +90,14 @@ package struct Rehearsal {
     return runs.sorted { $0.shard < $1.shard }
   }
 
-  private mutating func compareWrites(of runs: [Run], with reference: TrialServer) {
+  private static func findings(in runs: [Run], beside reference: TrialServer) -> [WriteComparison.Finding] {
     var comparison = WriteComparison(reference: reference.statements)
     for run in runs { comparison.add(run.statements, of: run.shard) }
-    for finding in comparison.findings {
+    return comparison.findings
+  }
+
+  private mutating func judge(_ findings: [WriteComparison.Finding]) {
+    for finding in findings {
       let (shard, statement) = (finding.shard, finding.statement.printable(limit: 240))
       switch finding.difference {
       case .destructive:
@@ -92,8 +106,9 @@ package struct Rehearsal {
       case .untested:
         isConclusive = false
         warnings.append("a shard may delete the rows of other shards' maps, but there are none to try: \(statement)")
-      case .repeated: warnings.append("several shards will each run: \(statement)")
-      case .otherValues: warnings.append("unlike a single map-server, the shard \(shard) will run: \(statement)")
+      case .repeated: difference = difference ?? "several shards would each run: \(statement)"
+      case .otherValues:
+        difference = difference ?? "unlike a single map-server, the shard \(shard) would run: \(statement)"
       }
     }
   }

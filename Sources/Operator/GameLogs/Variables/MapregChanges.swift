@@ -23,15 +23,12 @@ package struct MapregChanges: Equatable, Sendable {
 
   package static let rowLimit: Int = 200
 
-  /// A map-server with this database inserts and deletes the rows, and would fail on a row that it does not expect.
-  let onlyUpdates: Bool
   let rows: [Row]
 
-  package init(_ rows: [Row], onlyUpdates: Bool) { (self.rows, self.onlyUpdates) = (rows, onlyUpdates) }
+  package init(_ rows: [Row]) { self.rows = rows }
 
   package init(_ bytes: [UInt8]) throws(WireError) {
     self = try readAll(bytes) { reader throws(WireError) in
-      let onlyUpdates = try reader.count(atMost: 1) == 1
       var rows: [Row] = []
       while !reader.isAtEnd {
         let row = try Row(
@@ -39,13 +36,12 @@ package struct MapregChanges: Equatable, Sendable {
         guard let row else { throw .invalid }
         rows.append(row)
       }
-      return MapregChanges(rows, onlyUpdates: onlyUpdates)
+      return MapregChanges(rows)
     }
   }
 
   package var bytes: [UInt8] {
-    written(1 + 300 * rows.count) { writer in
-      writer.varint(onlyUpdates ? 1 : 0)
+    written(300 * rows.count) { writer in
       for row in rows {
         writer.sizedBytes(row.name)
         writer.u32(row.index)

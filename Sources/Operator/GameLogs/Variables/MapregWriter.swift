@@ -50,16 +50,11 @@ package final class MapregWriter {
     }
     let table = Quoting.sqlName(name)
     let (kept, deleted) = (changes.rows.filter { !$0.value.isEmpty }, changes.rows.filter(\.value.isEmpty))
-    if !deleted.isEmpty, !changes.onlyUpdates {
+    if !deleted.isEmpty {
       try database.execute("DELETE FROM \(table) WHERE \(condition(deleted))")
     }
     guard !kept.isEmpty else { return }
-    if changes.onlyUpdates {
-      let cases = kept.map { "WHEN \(condition([$0])) THEN \(text($0.value))" }.joined(separator: " ")
-      try database.execute("UPDATE \(table) SET value = CASE \(cases) END WHERE \(condition(kept))")
-    } else {
-      let rows = SQL.tuples(kept.map { [text($0.name), "\($0.index)", text($0.value)] })
-      try database.execute("INSERT INTO \(table) (varname, `index`, value) VALUES \(rows) \(MapregWriter.update)")
-    }
+    let rows = SQL.tuples(kept.map { [text($0.name), "\($0.index)", text($0.value)] })
+    try database.execute("INSERT INTO \(table) (varname, `index`, value) VALUES \(rows) \(MapregWriter.update)")
   }
 }

@@ -7,7 +7,7 @@ package enum Admission: Equatable {
 struct Drain {
   private enum Step { case inactive, emptying, closing, moving }
 
-  // In milliseconds. A script waits for 30 s, and a game loop for 5 s, which must also cover the move.
+  // In milliseconds. A game loop waits for 5 s, which must also cover the move.
   private static let emptyingLimit: UInt64 = 10_000
   private static let closingLimit: UInt64 = 2_000
   /// After this time, the move is taken to have failed.

@@ -94,18 +94,12 @@ final class HostStreams {
       ReliableStream(own: machine.randomNumber(), peer: sender, messageLimit: limit))
     peer.host.reply = { [unowned self, weak peer] answer in
       guard let peer, peer.stream.peer != 0 else { return }
-      peer.stream.send((isTrusted ? answer : HostStreams.withoutAddress(answer)).bytes)
+      peer.stream.send(answer.bytes)
       flush(peer, to: id)
     }
     peer.stream.admission = admission
     peers[id] = peer
     return peer
-  }
-
-  /// A connection error names the operator's server and user.
-  private static func withoutAddress(_ answer: FromHome) -> FromHome {
-    guard case .unreachable = answer.outcome else { return answer }
-    return FromHome(id: answer.id, .unreachable("the operator's database is not available"))
   }
 
   /// The host notices the new stream at its next packet.
@@ -126,9 +120,7 @@ final class HostStreams {
     guard case .run(let request) = message, !peer.host.isTrusted else {
       return scheduler.handle(message, from: peer.host)
     }
-    guard peer.unchecked.count < HostStreams.uncheckedLimit else {
-      return submit(request, as: .failure(SQLRefusal("too many statements are waiting")), of: peer)
-    }
+    guard peer.unchecked.count < HostStreams.uncheckedLimit else { return reject(request, of: peer, .crowded) }
     lastCheck += 1
     peer.unchecked[lastCheck] = request
     let text = request.statement.bytes(characterSet: "binary")
@@ -148,8 +140,14 @@ final class HostStreams {
       }
       scheduler.handle(.run(checked), from: peer.host)
     case .failure(let refusal):
-      scheduler.handle(.release(turn: request.turn), from: peer.host)
-      peer.host.reply(FromHome(id: request.id, .failed(refusal.reason, mayHaveRun: false)))
+      // A loading map-server would ask again without a pause.
+      let isPassing: Bool = refusal.isPassing && !request.blocks
+      reject(request, of: peer, isPassing ? .unreachable(refusal.reason) : .refused(refusal.reason))
     }
+  }
+
+  private func reject(_ request: HomeRequest, of peer: Peer, _ outcome: SQLOutcome) {
+    scheduler.handle(.release(turn: request.turn), from: peer.host)
+    peer.host.reply(FromHome(id: request.id, outcome))
   }
 }

@@ -1,15 +1,14 @@
 import DequeModule
 import Wire
 
-/// The latest answers to scripts that could not wait for their replicas.
+/// The latest answers to statements that may be sent again, after a lost turn or by the successor of a map-server.
 ///
-/// After a crash, a successor runs such a script again. It gets the same answers, so it takes the same path, and home runs
-/// only the writes that the crash has cut off.
+/// The script gets the same answers, so it takes the same path, and home runs only the writes that were cut off.
 final class Receipts {
   fileprivate struct Key: Hashable {
     let source: UInt64
     let isLog: Bool
-    let statement: Int
+    let statement: UInt64
   }
 
   /// A statement with a `RunMark`.
@@ -30,16 +29,43 @@ final class Receipts {
 
     /// As a table of a write that names none, it makes a repetition wait until the first run has its receipt.
     var name: String { "\(key.source) \(key.statement)" }
+
+    fileprivate var ticketKey: Ticket.Key? {
+      mark.isTicket ? Ticket.Key(source: key.source, statement: key.statement, isOfVolunteer: !isTrusted) : nil
+    }
   }
 
   /// A turn's answers that are not receipts yet. They become so with a write that no transaction can take back.
   struct Drafts {
     fileprivate var receipts: [Receipt] = []
     fileprivate var copies: [ReceiptCopy] = []
+    /// The reads with a ticket that the database does not have yet, by whether they are of the log database.
+    fileprivate var unstored: [Bool: [Receipt]] = [:]
     fileprivate var size: Int = 0
     fileprivate var hasWrite: Bool = false
-    fileprivate var hasKept: Bool = false
+    fileprivate var isInTransaction: Bool = false
     fileprivate var temporaryTables: Set<String> = []
+
+    /// The claim of a statement that gets a receipt. A new session would lack the rows of a temporary table.
+    fileprivate func claim(of pending: Turn.Pending) -> Claim? {
+      let isTemporary: Bool = pending.outline.tables.first.map(temporaryTables.contains) == true
+      return pending.claim.flatMap { $0.mark.needsReceipt && !($0.isWrite && isTemporary) ? $0 : nil }
+    }
+
+    /// For a statement that is about to go to the database.
+    mutating func takeTicket(for pending: Turn.Pending) -> Ticket? {
+      guard let claim = claim(of: pending), let key = claim.ticketKey else { return nil }
+      var ticket = Ticket(
+        key: key, isWrite: claim.isWrite, isRepeated: claim.mark.restoredTime != 0,
+        trustsBothClasses: !claim.isTrusted || claim.isWrite)
+      guard claim.isWrite else { return ticket }
+      var room: Int = Ticket.sizeLimit
+      for read in unstored.removeValue(forKey: claim.key.isLog) ?? [] where read.size <= room {
+        room -= read.size
+        if let key = read.claim.ticketKey { ticket.earlier[key] = read.outcome }
+      }
+      return ticket
+    }
   }
 
   /// One host's receipts, oldest first.
@@ -61,7 +87,7 @@ final class Receipts {
         switch outcome {
         case .done(let result): result.columns.reduce(result.cells.count) { $0 + 32 + $1.count }
         case .error(_, let message): message.count
-        case .unreachable, .failed: 0
+        case .unreachable, .lost, .refused: 0
         }
       size = 256 + 8 * claim.digest.times.count + answerSize
     }
@@ -70,6 +96,8 @@ final class Receipts {
     func isLost(for asker: Claim) -> Bool {
       let (old, new) = (claim.mark, asker.mark)
       guard old.author != new.author else { return false }
+      // The first attempt of a crashed map-server can arrive after that of its successor.
+      if new.isTicket { return true }
       if new.minute != 0, old.minute != new.minute { return false }
       if claim.isTrusted, new.minute != 0 { return true }
       if claim.isTrusted, new.doubtsRecords { return false }
@@ -93,24 +121,29 @@ final class Receipts {
   /// In bytes.
   private static func sizeLimit(isTrusted: Bool) -> Int { isTrusted ? 4 << 20 : 1 << 20 }
 
-  /// The answer that a crashed map-server got for this statement. The receipt passes to the asker, who may crash too.
+  /// The answer that an earlier attempt got for this statement. The receipt passes to the asker, who may crash too.
   func redeem(_ claim: Claim) -> SQLOutcome? {
-    guard claim.mark.restoredTime != 0 || claim.mark.minute != 0,
+    guard claim.mark.isTicket || claim.mark.restoredTime != 0 || claim.mark.minute != 0,
       let receipt = receipts[claim.key]?
         .first(where: { $0.isLost(for: claim) && $0.isCredible(to: claim) && $0.claim.digest.matches(claim.digest) })
     else { return nil }
+    if claim.mark.isTicket { return receipt.outcome }
     let wasTrusted = receipt.claim.isTrusted
     receipt.claim = claim
     receipt.claim.isTrusted = wasTrusted && claim.isTrusted
     return receipt.outcome
   }
 
-  /// Call for each statement that has run.
+  /// Call for each statement that was sent to the database. A write that fails may have changed some rows, and counts.
   func note(_ outcome: SQLOutcome, of pending: Turn.Pending, in turn: Turn) {
+    switch outcome {
+    case .done(let result): turn.drafts.isInTransaction = result.isInTransaction
+    case .error: if outcome == .broken { turn.drafts.isInTransaction = false }
+    case .unreachable, .lost, .refused: return
+    }
     let (outline, limit) = (pending.outline, Receipts.sizeLimit(isTrusted: turn.host.isTrusted))
     if outline.kind == .temporary { turn.drafts.temporaryTables.formUnion(outline.tables.prefix(1)) }
-    let isTemporary = outline.tables.first.map(turn.drafts.temporaryTables.contains) == true
-    if let claim = pending.claim, claim.mark.needsReceipt, !(claim.isWrite && isTemporary) {
+    if let claim = turn.drafts.claim(of: pending) {
       let receipt = Receipt(claim, outcome)
       let isCopied = turn.host.copyReceipt != nil
       let size = receipt.size + (isCopied ? pending.request.statement.size : 0)
@@ -118,16 +151,15 @@ final class Receipts {
       if turn.drafts.size + size <= (claim.isWrite ? limit : limit / 4) {
         turn.drafts.receipts.append(receipt)
         turn.drafts.size += size
+        if claim.mark.isTicket, !claim.isWrite { turn.drafts.unstored[claim.key.isLog, default: []].append(receipt) }
         if isCopied { turn.drafts.copies.append(ReceiptCopy(pending.request, outcome)) }
-        turn.drafts.hasWrite = turn.drafts.hasWrite || claim.isWrite && outcome.isDone
+        turn.drafts.hasWrite = turn.drafts.hasWrite || claim.isWrite
       }
     }
-    guard case .done(let result) = outcome, !result.isInTransaction,
-      turn.drafts.hasWrite || turn.drafts.hasKept && outline.readsSession
-    else { return }
+    guard !turn.drafts.isInTransaction, turn.drafts.hasWrite else { return }
     for receipt in turn.drafts.receipts { keep(receipt, on: &turn.host.shelf, limit: limit) }
     for copy in turn.drafts.copies { turn.host.copyReceipt?(copy) }
-    turn.drafts = Drafts(hasKept: true, temporaryTables: turn.drafts.temporaryTables)
+    turn.drafts = Drafts(unstored: turn.drafts.unstored, temporaryTables: turn.drafts.temporaryTables)
   }
 
   /// For the case that this host becomes home.

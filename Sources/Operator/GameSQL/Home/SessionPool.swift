@@ -7,6 +7,8 @@ final class SessionPool {
     let session: any SQLSession
     let connection: UInt64
     let isLog: Bool
+    /// Of the last statement, if that was a write with a receipt. The session itself has another `ROW_COUNT()` then.
+    var rowCount: Int64?
     fileprivate var isTaken: Bool = false
     fileprivate var isClosing: Bool = false
     fileprivate var usedAt: UInt64 = 0

@@ -16,6 +16,11 @@ final class TurnHost {
   init(_ machine: any SQLMachine, isTrusted: Bool) {
     (self.isTrusted, sessions) = (isTrusted, SessionPool(machine, limit: isTrusted ? 64 : 4))
   }
+
+  /// A connection error names the operator's server and user, which a volunteer must not learn.
+  func outage(_ reason: String) -> SQLOutcome {
+    .unreachable(isTrusted ? reason : "the operator's database is not available")
+  }
 }
 
 /// The statements of one uninterrupted run of a script.

@@ -1,21 +1,26 @@
+import Wire
+
 /// Runs the scripts of all shards one at a time, as a single map-server does.
 ///
 /// A turn has the whole database for its first second. After that it keeps only the tables that it has named, so a locked
 /// table or a dead host holds up only the scripts that need the same tables.
 final class TurnScheduler {
   // In milliseconds.
-  static let waitLimit: UInt64 = 28_000
+  /// For a statement that blocks a game loop. Others wait without limit.
+  private static let waitLimit: UInt64 = 28_000
   private static let exclusiveTime: UInt64 = 1_000
   private static let idleLimit: UInt64 = 3_000
-  private static let uncontestedLimit: UInt64 = 60_000
+  private static let turnLimit: UInt64 = 60_000
   private static let retryPause: UInt64 = 500
   /// No game loop waits longer for a script.
   private static let promotionLimit: UInt64 = 5_000
-  private static let outdated: SQLOutcome = .failed(
-    "a script that could not wait has changed what this script had read", mayHaveRun: false)
+  private static let outdated: SQLOutcome = .unreachable(
+    "a script that could not wait has changed what this script had read")
 
   private unowned let machine: any SQLMachine
   private let receipts: Receipts
+  private let sweeper: ReceiptSweeper
+  private var hasReportedReceipts: Bool = false
   /// In the order of their start.
   private var active: [Turn] = []
   /// In the order of arrival.
@@ -26,7 +31,9 @@ final class TurnScheduler {
   private var pausedUntil: UInt64 = 0
   private var promotedBy: UInt64 = 0
 
-  init(_ machine: any SQLMachine, _ receipts: Receipts) { (self.machine, self.receipts) = (machine, receipts) }
+  init(_ machine: any SQLMachine, _ receipts: Receipts) {
+    (self.machine, self.receipts, sweeper) = (machine, receipts, ReceiptSweeper(machine))
+  }
 
   var isIdle: Bool { active.isEmpty && queue.isEmpty }
 
@@ -60,16 +67,23 @@ final class TurnScheduler {
     advance()
   }
 
+  /// Sends back the host's turns that have not begun, because the database is now elsewhere.
+  func dismiss(_ host: TurnHost) {
+    for turn in queue where turn.host === host { refuse(turn, .unreachable("home has moved")) }
+  }
+
   func tick() {
     let now = machine.now
+    sweeper.tick()
     for turn in active + queue {
       switch turn.state {
-      case .waiting(let pending) where now - pending.arrivedAt >= TurnScheduler.waitLimit:
-        refuse(turn, .unreachable(outage?.reason ?? "a table is locked, or other scripts keep the database busy"))
+      case .waiting(let pending) where pending.request.blocks && now - pending.arrivedAt >= TurnScheduler.waitLimit:
+        let busy: SQLOutcome = .unreachable("a table is locked, or other scripts keep the database busy")
+        refuse(turn, outage.map { turn.host.outage($0.reason) } ?? busy)
       case .idle(let since):
         // A volunteer cannot keep its turn by sending more statements.
         let time = now - (turn.host.isTrusted ? since : turn.startedAt ?? since)
-        guard time >= TurnScheduler.uncontestedLimit || time >= TurnScheduler.idleLimit && isContested(turn) else {
+        guard time >= TurnScheduler.turnLimit || time >= TurnScheduler.idleLimit && mustYield(turn) else {
           break
         }
         turn.host.isSuspect = true
@@ -81,13 +95,15 @@ final class TurnScheduler {
   }
 
   private func accept(_ request: HomeRequest, from host: TurnHost) {
-    func reject(_ reason: String) { host.reply(FromHome(id: request.id, .failed(reason, mayHaveRun: false))) }
+    func reject(_ outcome: SQLOutcome) { host.reply(FromHome(id: request.id, outcome)) }
     let turn = host.turns[request.turn] ?? Turn(request, of: host)
     if turn.isOpen {
-      guard case .idle = turn.state else { return reject("the script's last statement is not finished") }
+      guard case .idle = turn.state else { return reject(.refused("the script's last statement is not finished")) }
     } else {
-      guard !request.continues else { return reject("the script has lost its turn, so its results may be outdated") }
-      guard host.turns.count < (host.isTrusted ? 8_192 : 512) else { return reject("too many statements are waiting") }
+      guard !request.continues else { return reject(.unreachable("the script has lost its turn")) }
+      // Waiting scripts must not shut out a game loop.
+      let limit: Int = (host.isTrusted ? 8_192 : 512) + (request.blocks ? 64 : 0)
+      guard host.turns.count < limit else { return reject(.crowded) }
       host.turns[turn.number] = turn
       host.share = max(host.share, currentShare)
       queue.append(turn)
@@ -102,7 +118,7 @@ final class TurnScheduler {
 
   private func advance() {
     for turn in active.reversed() where turn.pending != nil && isDeadlocked(turn) {
-      refuse(turn, .failed("this script and a slow one need each other's tables", mayHaveRun: false))
+      refuse(turn, .unreachable("this script and a slow one need each other's tables"))
     }
     for turn in active where mayRun(turn) { run(turn) }
     func rank(_ turn: Turn) -> UInt64 {
@@ -139,7 +155,15 @@ final class TurnScheduler {
     return turn.sessions.contains { $0.serves(request) } || turn.host.sessions.hasRoom
   }
 
-  private func isContested(_ turn: Turn) -> Bool { (active + queue).contains { mustWait($0, for: turn) } }
+  /// Scripts that can wait take a turn only from a volunteer. A volunteer's repetition does not, or two long turns would
+  /// end each other forever.
+  private func mustYield(_ turn: Turn) -> Bool {
+    (active + queue).contains { other in
+      guard let request = other.pending?.request, mustWait(other, for: turn) else { return false }
+      let isRepeated: Bool = request.mark?.restoredTime ?? 0 != 0
+      return request.blocks || !turn.host.isTrusted && (other.host.isTrusted || !isRepeated)
+    }
+  }
 
   private func isDeadlocked(_ turn: Turn) -> Bool {
     var (unseen, open) = (active, [turn])
@@ -166,7 +190,15 @@ final class TurnScheduler {
     case nil:
       turn.tables.formUnion(pending.tables)
       for other in active where pending.isWrite && other !== turn { other.reads.noteForeignWrite(to: pending.tables) }
-      execute(pending.request, in: turn) { [self] outcome in
+      let ticket: Ticket? = turn.drafts.takeTicket(for: pending)
+      if ticket?.isWrite == true { sweeper.noteReceipt(isLog: pending.request.isLog) }
+      execute(pending.request, in: turn, ticket: ticket) { [self] ending in
+        reportMissingReceipt(ending, of: pending.request.shard)
+        var outcome: SQLOutcome = ending
+        // Nobody knows whether the write has happened, so it must not be sent again.
+        if case .lost = ending, ending != .homeLost, pending.isWrite, pending.request.mark?.needsReceipt == true {
+          outcome = .broken
+        }
         receipts.note(outcome, of: pending, in: turn)
         finish(pending, of: turn, outcome)
       }
@@ -176,20 +208,29 @@ final class TurnScheduler {
   /// The new session gets what the statement has left in the old one: a read's variables and locks, or a write's id.
   private func answerAgain(_ pending: Turn.Pending, of turn: Turn, with outcome: SQLOutcome) {
     var request = pending.request
-    if pending.isWrite {
-      let id = if case .done(let result) = outcome { result.insertID } else { UInt64(0) }
-      request.statement = SQLStatement((id == 0 ? "DO 0" : "DO LAST_INSERT_ID(\(id))").utf8)
-    }
+    if pending.isWrite { request.statement = outcome.echo }
     turn.tables.formUnion(pending.tables)
     execute(request, in: turn) { [self] _ in finish(pending, of: turn, outcome) }
   }
 
-  private func execute(_ request: HomeRequest, in turn: Turn, then handle: @escaping (SQLOutcome) -> Void) {
+  /// Once, because it lasts until the operator acts.
+  private func reportMissingReceipt(_ outcome: SQLOutcome, of shard: ShardID) {
+    guard !hasReportedReceipts, case .done(let result) = outcome, let problem = result.receiptProblem else { return }
+    hasReportedReceipts = true
+    machine.tell(
+      .problem(shard, "a write could run twice if home fails, because \(Ticket.table) is unusable: \(problem)"))
+  }
+
+  private func execute(
+    _ request: HomeRequest, in turn: Turn, ticket: Ticket? = nil, then handle: @escaping (SQLOutcome) -> Void
+  ) {
     let known = turn.sessions.first { $0.serves(request) }
     let entry = known ?? turn.host.sessions.take(for: request)
     if known == nil { turn.sessions.append(entry) }
     turn.state = .running
-    entry.session.run(SQLJob(request.statement, settings: request.settings, continues: known != nil)) { [self] in
+    let statement: SQLStatement = entry.rowCount.take().map(request.statement.withRowCount) ?? request.statement
+    entry.session.run(SQLJob(statement, settings: request.settings, continues: known != nil, ticket: ticket)) {
+      [self] in
       handle($0)
       advance()
     }
@@ -201,13 +242,16 @@ final class TurnScheduler {
     switch outcome {
     case .done, .error:
       outage = nil
+      if pending.isWrite, pending.claim != nil {
+        turn.sessions.first { $0.serves(request) }?.rowCount = outcome.rowCount
+      }
       if request.isLast || !turn.isOpen { end(turn) } else { turn.reads.note(pending, outcome) }
-    case .failed: end(turn, closesSessions: true)
+    case .lost, .refused: end(turn, closesSessions: true)
     case .unreachable(let reason):
       outage = (reason, machine.now + TurnScheduler.retryPause)
       let triesAgain = turn.isOpen && outlastsOutage(request) && !request.continues
       end(turn)
-      guard triesAgain else { break }
+      guard triesAgain else { return turn.host.reply(FromHome(id: request.id, turn.host.outage(reason))) }
       let again = Turn(request, of: turn.host)
       again.state = .waiting(pending)
       turn.host.turns[again.number] = again

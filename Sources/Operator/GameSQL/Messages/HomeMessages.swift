@@ -95,7 +95,8 @@ package struct FromHome: Equatable {
       case 1: return FromHome(id: id, .done(try SQLResult(&reader)))
       case 2: return FromHome(id: id, try .error(code: reader.u16(), message: reader.restAsBytes()))
       case 3: return FromHome(id: id, .unreachable(try reader.restAsText()))
-      case 4, 5: return FromHome(id: id, .failed(try reader.restAsText(), mayHaveRun: kind == 5))
+      case 4: return FromHome(id: id, .refused(try reader.restAsText()))
+      case 5: return FromHome(id: id, .lost(try reader.restAsText()))
       default: throw .invalid
       }
     }
@@ -114,7 +115,8 @@ package struct FromHome: Equatable {
       bytes.put(code)
       bytes += message
     case .unreachable(let reason): bytes += [3] + reason.utf8
-    case .failed(let reason, let mayHaveRun): bytes += [mayHaveRun ? 5 : 4] + reason.utf8
+    case .refused(let reason): bytes += [4] + reason.utf8
+    case .lost(let reason): bytes += [5] + reason.utf8
     }
     return bytes
   }

@@ -54,7 +54,9 @@ package enum ProxyOrder: Equatable {
       case 3: return .fromBridge(try reader.restAsBytes())
       case 4: return try .fromHost(reader.hostID(), isTrusted: reader.u8() == 1, reader.restAsBytes())
       case 5: return try .verdict(id: reader.u64(), .success(reader.statement()))
-      case 6: return try .verdict(id: reader.u64(), .failure(SQLRefusal(reader.restAsText())))
+      case 6:
+        let (id, flags) = try (reader.u64(), reader.flags())
+        return .verdict(id: id, .failure(SQLRefusal(try reader.restAsText(), isPassing: flags[0])))
       case 7: return .pause(milliseconds: try reader.u32())
       case 8: return .isHome(try reader.u8() == 1)
       case 9: return .drain
@@ -89,6 +91,7 @@ package enum ProxyOrder: Equatable {
     case .verdict(let id, .failure(let refusal)):
       bytes = [6]
       bytes.put(id)
+      bytes.put(flags: refusal.isPassing)
       bytes += refusal.reason.utf8
     case .pause(let milliseconds):
       bytes = [7]

@@ -1,6 +1,6 @@
 import Wire
 
-/// Lets home recognise a statement that a crashed map-server has already sent. Times are Unix microseconds.
+/// Lets home recognise a statement that it has already run. Times are Unix microseconds.
 package struct RunMark: Equatable {
   /// A hash of the run's trigger, its NPC and its player's login.
   package var source: UInt64 = 0
@@ -16,6 +16,8 @@ package struct RunMark: Equatable {
   package var needsReceipt: Bool = false
   /// A volunteer may have chosen `restoredTime`.
   package var doubtsRecords: Bool = false
+  /// `source` names one statement of one run for all time. `restoredTime` is 0 only on its first attempt.
+  package var isTicket: Bool = false
 
   package init() {}
 
@@ -23,13 +25,13 @@ package struct RunMark: Equatable {
     (source, author, time) = try (reader.u64(), reader.u64(), reader.u64())
     (restoredTime, minute) = try (reader.u64(), reader.u64())
     let flags = try reader.flags()
-    (needsReceipt, doubtsRecords) = (flags[0], flags[1])
+    (needsReceipt, doubtsRecords, isTicket) = (flags[0], flags[1], flags[2])
   }
 
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     bytes.put(source, author, time, restoredTime, minute)
-    bytes.put(flags: needsReceipt, doubtsRecords)
+    bytes.put(flags: needsReceipt, doubtsRecords, isTicket)
     return bytes
   }
 }

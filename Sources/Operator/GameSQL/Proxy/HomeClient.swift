@@ -1,4 +1,4 @@
-/// Brings this host's statements to the operator's database, and gives each an outcome in time. None is sent twice.
+/// Brings this host's statements to the operator's database, and gives each an outcome. None is sent twice.
 final class HomeClient {
   /// In milliseconds. `nil` is without limit.
   struct Patience {
@@ -54,9 +54,8 @@ final class HomeClient {
   var isReachable: Bool { route != nil && admission != .closed }
   private var admission: Admission { route == .direct ? ownAdmission : bridge.admission }
   private var hasOpenTurn: Bool { !turnRoutes.isEmpty || calls.values.contains { $0.route != nil } }
-  private var route: Route? {
-    bridge.isUp ? .bridge : hasOperatorDatabase || hasRemoteDatabase && !bridge.hasAnswered ? .direct : nil
-  }
+  private var hasDirectRoute: Bool { hasOperatorDatabase || hasRemoteDatabase && !bridge.hasAnswered }
+  private var route: Route? { bridge.isUp ? .bridge : hasDirectRoute ? .direct : nil }
 
   func copyReceipts(to share: @escaping (ReceiptCopy) -> Void) { own.copyReceipt = share }
 
@@ -96,12 +95,12 @@ final class HomeClient {
 
   func tick() {
     own.isSuspect = false
+    if !hasDirectRoute { scheduler.dismiss(own) }
     let late = calls.filter { _, call in
       machine.now - call.startedAt >= (call.route == nil ? call.patience.unsent : call.patience.total) ?? .max
     }
     for (id, call) in late.sorted(by: { $0.key < $1.key }) {
-      let silence = SQLOutcome.failed("the database has not answered in time", mayHaveRun: true)
-      deliver(FromHome(id: id, call.route == nil ? .unreachable(HomeClient.noRoute) : silence))
+      deliver(FromHome(id: id, call.route == nil ? .unreachable(HomeClient.noRoute) : .late))
     }
   }
 
@@ -137,7 +136,7 @@ final class HomeClient {
     guard let call = calls[answer.id] else { return }
     if answer.outcome != nil { calls[answer.id] = nil }
     switch answer.outcome {
-    case .failed, .unreachable: release(turn: call.request.turn)
+    case .unreachable, .lost, .refused: release(turn: call.request.turn)
     default: break
     }
     call.hear(answer.outcome)

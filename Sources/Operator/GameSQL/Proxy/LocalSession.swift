@@ -28,7 +28,7 @@ final class LocalSession {
   func run(_ job: SQLJob, _ outline: StatementOutline, patience: UInt64?, done: @escaping (SQLOutcome) -> Void) {
     let (size, isWrite) = (job.statement.size + 256, outline.kind == .rows)
     guard backlog + size <= LocalSession.backlogLimit else {
-      return done(.failed("64 MiB of writes are waiting for the database", mayHaveRun: false))
+      return done(.unreachable("64 MiB of writes are waiting for the database"))
     }
     let (session, confirmsNow) = (self.session ?? machine.openSession(isLog: isLog), isWrite && backlog > 0)
     (self.session, lastNumber, backlog) = (session, lastNumber + 1, backlog + size)
@@ -45,7 +45,7 @@ final class LocalSession {
   func tick() {
     while let index = calls.firstIndex(where: { $0.deadline <= machine.now }) {
       let call = calls.remove(at: index)
-      call.done(call.isWrite ? .done(SQLResult()) : .failed("the database has not answered in time", mayHaveRun: true))
+      call.done(call.isWrite ? .done(SQLResult()) : .late)
     }
   }
 
@@ -54,11 +54,11 @@ final class LocalSession {
 }
 
 extension SQLOutcome {
-  var problem: String? {
+  package var problem: String? {
     switch self {
     case .done: nil
     case .error(_, let message): String(decoding: message, as: UTF8.self)
-    case .unreachable(let reason), .failed(let reason, _): reason
+    case .unreachable(let reason), .lost(let reason), .refused(let reason): reason
     }
   }
 }

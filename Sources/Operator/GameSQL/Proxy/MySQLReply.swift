@@ -59,7 +59,7 @@ struct MySQLReply {
     switch outcome {
     case .done(let result): if result.columns.isEmpty { ok(result) } else { rows(result, isBinary: isBinary) }
     case .error(let code, let message): error(code, message)
-    case .unreachable(let reason), .failed(let reason, _): error(reason)
+    case .unreachable(let reason), .lost(let reason), .refused(let reason): error(reason)
     }
   }
 

@@ -93,7 +93,7 @@ final class ProxiedServer {
     }
     let session: WriteHold.Session = { [self] statement, setting, answer in
       var step = query
-      step.statement = statement
+      (step.statement, step.mark) = (statement, nil)
       channel.settings.remember(setting)
       run(step, StatementOutline(statement), at: target, on: channel) { outcome in
         if let outcome { answer(outcome) } else { hear(nil) }
@@ -120,7 +120,9 @@ final class ProxiedServer {
       case .done:
         if outline.kind == .setting { channel.settings.remember(query.statement.bytes(characterSet: "binary")) }
       case .error: break
-      case .unreachable, .failed:
+      // The script waits and tries again, and the extension reports a long wait.
+      case .unreachable where !query.blocks, .lost where !query.blocks: break
+      case .unreachable, .lost, .refused:
         if query.blocks, machine.now - start >= patience.unsent ?? .max { timedOutAt = machine.now }
         report(outcome, of: outline, by: query.npc)
       }
@@ -135,7 +137,7 @@ final class ProxiedServer {
       let job = SQLJob(query.statement, settings: channel.settings)
       channel.local.run(job, outline, patience: patience.total, done: finish)
     } else if routing.isVolunteer, query.statement.size > HostStreams.volunteerSizeLimit {
-      finish(.failed("a volunteer's statement may have at most 64 KiB", mayHaveRun: false))
+      finish(.refused("a volunteer's statement may have at most 64 KiB"))
     } else {
       sendHome(query, on: channel, patience, isRepeatable: outline.kind.isHarmless, finish)
     }
@@ -159,8 +161,8 @@ final class ProxiedServer {
       switch outcome {
       case .done, .error: if !request.isLast { openTurns.insert(request.turn) }
       // A map-server must not finish loading without its data.
-      case .unreachable where user.isLoading, .failed(_, mayHaveRun: true) where user.isLoading && isRepeatable:
-        if channels.contains(where: { $0 === channel }) {
+      case .unreachable where user.isLoading, .lost where user.isLoading && isRepeatable:
+        if query.blocks, channels.contains(where: { $0 === channel }) {
           return sendHome(query, on: channel, patience, isRepeatable: isRepeatable, finish)
         }
       default: break
@@ -171,8 +173,7 @@ final class ProxiedServer {
 
   private func patience(for query: Query, on channel: Channel) -> HomeClient.Patience {
     let (long, short) = (ProxiedServer.longPatience, ProxiedServer.blockingPatience)
-    if user.isLoading { return HomeClient.Patience() }
-    guard query.blocks else { return HomeClient.Patience(unsent: long, total: long) }
+    if user.isLoading || !query.blocks { return HomeClient.Patience() }
     if let timedOutAt, machine.now - timedOutAt < ProxiedServer.outageMemory {
       return HomeClient.Patience(unsent: 0, total: ProxiedServer.outagePatience)
     }
@@ -180,7 +181,7 @@ final class ProxiedServer {
   }
 
   private func report(_ outcome: SQLOutcome, of outline: StatementOutline, by npc: String?) {
-    let fate = if case .failed(_, mayHaveRun: true) = outcome { "may or may not have run" } else { "did not run" }
+    let fate = if case .lost = outcome { "may or may not have run" } else { "did not run" }
     let author = npc.map { " by the script \($0)" } ?? ""
     machine.tell(.problem(user.shard, "\(outline.summary)\(author) \(fate): \(outcome.problem ?? "")"))
   }

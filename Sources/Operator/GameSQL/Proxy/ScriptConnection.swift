@@ -54,7 +54,10 @@ final class ScriptConnection: SQLSocketHandler {
     let (isLog, blocks, isLast) = (flags[0], flags[1], flags[2])
     let mark = flags[3] ? try RunMark(&reader) : nil
     let npc = String(decoding: try reader.take(Int(try reader.u8())), as: UTF8.self)
-    guard turns.count < ScriptConnection.turnLimit else { throw .tooLarge }
+    let statement = SQLStatement(try reader.restAsBytes())
+    guard turns[number] != nil || turns.count < ScriptConnection.turnLimit + (blocks ? 64 : 0) else {
+      return send(.crowded, for: id)
+    }
     let channel = channels[isLog] ?? server.open(.script, isLog: isLog, settings: server.stockSettings)
     channels[isLog] = channel
     // An earlier script of this map-server has to finish first, which needs the game loop.
@@ -63,7 +66,7 @@ final class ScriptConnection: SQLSocketHandler {
     let turn = turns[number] ?? server.newTurn()
     turns[number] = turn
     let query = ProxiedServer.Query(
-      statement: SQLStatement(try reader.restAsBytes()), turn: turn, blocks: blocks, isLast: isLast, npc: npc,
+      statement: statement, turn: turn, blocks: blocks, isLast: isLast, npc: npc,
       mark: mark)
     server.run(query, on: channel) { [self] outcome in
       if outcome != nil, isLast { turns[number] = nil }
@@ -85,10 +88,9 @@ final class ScriptConnection: SQLSocketHandler {
       frame[0] = 2
       frame.put(code)
       frame += message
-    case .unreachable(let reason): return send(.failed(reason, mayHaveRun: false), for: id)
-    case .failed(let reason, let mayHaveRun):
+    case .unreachable(let reason), .lost(let reason), .refused(let reason):
       frame[0] = 3
-      frame.put(flags: mayHaveRun)
+      frame.put(flags: outcome == .lost(reason), outcome != .refused(reason))
       frame += reason.utf8
     case nil: frame[0] = 4
     }

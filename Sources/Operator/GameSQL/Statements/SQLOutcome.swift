@@ -5,12 +5,30 @@ package enum SQLOutcome: Equatable, Sendable {
   case done(SQLResult)
   /// The database's own error.
   case error(code: UInt16, message: [UInt8])
-  /// There is no connection, and the statement has not run.
+  /// The statement has not run, but another attempt may succeed.
   case unreachable(String)
-  /// The statement was refused, or no answer came.
-  case failed(String, mayHaveRun: Bool)
+  /// No answer came, so the statement may have run.
+  case lost(String)
+  /// Another attempt would end the same way.
+  case refused(String)
 
-  package static let homeLost: SQLOutcome = .failed("the connection to home was lost", mayHaveRun: true)
+  package static let homeLost: SQLOutcome = .lost("the connection to home was lost")
+  /// What the client library tells a plain map-server whose connection breaks during a statement.
+  package static let broken: SQLOutcome = .error(
+    code: 2_013, message: Array("Lost connection to the database during the query".utf8))
+  static let late: SQLOutcome = .lost("the database has not answered in time")
+  static let crowded: SQLOutcome = .unreachable("too many statements are waiting")
+
+  /// Takes the place of a write that has had this outcome before, and leaves the same `LAST_INSERT_ID()`.
+  package var echo: SQLStatement {
+    let id: UInt64 = if case .done(let result) = self { result.insertID } else { 0 }
+    return SQLStatement((id == 0 ? "DO 0" : "DO LAST_INSERT_ID(\(id))").utf8)
+  }
+
+  /// What `ROW_COUNT()` gives after it.
+  var rowCount: Int64 {
+    if case .done(let result) = self, result.columns.isEmpty { Int64(clamping: result.affectedRows) } else { -1 }
+  }
 
   var isDone: Bool { if case .done = self { true } else { false } }
 }
@@ -24,6 +42,8 @@ package struct SQLResult: Equatable, Sendable {
   package var insertID: UInt64 = 0
   /// The session has an open transaction afterwards. It is not sent to other hosts.
   package var isInTransaction: Bool = false
+  /// Why the database has no receipt for a write with a `Ticket`. It is not sent to other hosts.
+  package var receiptProblem: String?
   /// Row by row. Each cell is a 32-bit length and its bytes, as the extension reads it.
   package private(set) var cells: [UInt8] = []
   private var cellCount: Int = 0

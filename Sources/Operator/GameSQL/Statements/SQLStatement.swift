@@ -47,12 +47,32 @@ package struct SQLStatement: Equatable, Sendable {
     return result
   }
 
+  package func mentions(_ word: String) -> Bool { SQLLexer(bytes(characterSet: "binary")).contains(.word(word)) }
+
+  /// With the number in place of each `ROW_COUNT()`.
+  package func withRowCount(_ count: Int64) -> SQLStatement {
+    SQLStatement(
+      pieces: pieces.map { piece in
+        guard case .sql(let bytes) = piece else { return piece }
+        var (lexer, result, copied) = (SQLLexer(bytes), [UInt8](), 0)
+        while let token = lexer.next() {
+          var ahead: SQLLexer = lexer
+          guard token == .word("row_count"), ahead.next() == .mark("("), ahead.next() == .mark(")") else { continue }
+          result += bytes[copied..<lexer.position - "row_count".utf8.count] + "(\(count))".utf8
+          (lexer, copied) = (ahead, ahead.position)
+        }
+        return .sql(result + bytes[copied...])
+      })
+  }
+
   static func hexadecimal(_ bytes: [UInt8]) -> [UInt8] { Array(" X'\(bytes.hex)' ".utf8) }
 }
 
 /// Why home does not run a volunteer's statement.
 package struct SQLRefusal: Error, Equatable {
   package let reason: String
+  /// The reason is the state of the mesh, and not the statement.
+  package let isPassing: Bool
 
-  package init(_ reason: String) { self.reason = reason }
+  package init(_ reason: String, isPassing: Bool = false) { (self.reason, self.isPassing) = (reason, isPassing) }
 }

@@ -10,7 +10,8 @@ struct StatementDigest {
   private static let horizon: UInt64 = 400 * 86_400
 
   /// Without times of day and numbers that may be Unix times. It ignores quoting, which home changes for a volunteer.
-  let hash: Int
+  /// It is FNV-1a, and stored in the database.
+  let hash: UInt64
   let times: [UInt64]
   private let sentAt: UInt64
 
@@ -29,9 +30,8 @@ struct StatementDigest {
       }
       rest.removeFirst(max(1, digits.count))
     }
-    var hasher = Hasher()
-    kept.withUnsafeBytes { hasher.combine(bytes: $0) }
-    (hash, self.times, self.sentAt) = (hasher.finalize(), times, sentAt)
+    hash = kept.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+    (self.times, self.sentAt) = (times, sentAt)
   }
 
   func matches(_ other: StatementDigest) -> Bool {

@@ -21,7 +21,7 @@ package struct StatementOutline {
   /// Every database gives the same answer.
   private(set) var readsOnlyClock: Bool = true
   let isMarkedLocal: Bool
-  let kind: StatementKind
+  package let kind: StatementKind
   private var head: [SQLLexer.Token] = []
 
   package init(_ statement: SQLStatement) {
@@ -73,7 +73,7 @@ package struct StatementOutline {
     }
   }
 
-  func starts(with words: String...) -> Bool { head.starts(with: words.map(SQLLexer.Token.word)) }
+  package func starts(with words: String...) -> Bool { head.starts(with: words.map(SQLLexer.Token.word)) }
 
   private var verb: String { if case .word(let word) = head.first { word } else { "" } }
 

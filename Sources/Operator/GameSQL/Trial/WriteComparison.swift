@@ -16,11 +16,13 @@ package struct WriteComparison {
     package let difference: Difference
     package let shard: String
     package let statement: String
+    /// The statement's words without any values.
+    package let form: [String]
   }
 
   private struct Write {
     /// Of the text without its times.
-    let digest: Int
+    let digest: UInt64
     /// The words without any values.
     let form: [String]
 
@@ -41,9 +43,9 @@ package struct WriteComparison {
     }
   }
 
-  private let digests: Set<Int>
+  private let digests: Set<UInt64>
   private let forms: Set<[String]>
-  private var firstWriters: [Int: String] = [:]
+  private var firstWriters: [UInt64: String] = [:]
   private var reported: [[String]: Difference] = [:]
   /// At most one for each form of statement and kind of difference, the worst first.
   package private(set) var findings: [Finding] = []
@@ -70,7 +72,7 @@ package struct WriteComparison {
       }
       guard reported[write.form].map({ difference < $0 }) ?? true else { continue }
       reported[write.form] = difference
-      findings.append(Finding(difference: difference, shard: shard, statement: statement.shown))
+      findings.append(Finding(difference: difference, shard: shard, statement: statement.shown, form: write.form))
     }
     findings.sort { $0.difference < $1.difference }
   }

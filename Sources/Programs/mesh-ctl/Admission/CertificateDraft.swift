@@ -10,15 +10,15 @@ struct CertificateDraft {
   var name: String
   var roles: Roles
   var trustClass: UInt8
-  /// Seconds.
-  var lifetime: UInt64
+  /// Seconds. Nil: no end.
+  var lifetime: UInt64?
   var capacity: UInt16 = 0
   var contributor: UInt32 = 0
   var addresses: [CertifiedAddress] = []
   /// Kept at a renewal, so that the host keeps its place on the ring.
   var ringSeed: [UInt8]?
 
-  init(key: HostKey, name: String, roles: Roles, trustClass: UInt8, lifetime: UInt64) {
+  init(key: HostKey, name: String, roles: Roles, trustClass: UInt8, lifetime: UInt64?) {
     self.key = key
     self.name = name
     self.roles = roles
@@ -27,7 +27,7 @@ struct CertificateDraft {
   }
 
   /// The same statement again, for a later time.
-  init(renewing old: Certificate, lifetime: UInt64) {
+  init(renewing old: Certificate, lifetime: UInt64?) {
     self.init(key: old.key, name: old.name, roles: old.roles, trustClass: old.trustClass, lifetime: lifetime)
     capacity = old.capacity
     contributor = old.contributor
@@ -42,8 +42,8 @@ struct CertificateDraft {
     var seed = ringSeed ?? [UInt8](repeating: 0, count: 16)
     if ringSeed == nil { seed.withUnsafeMutableBytes { keyring.entropy.fill($0) } }
     var request = CertificateRequest(
-      network: network.id, serial: keyring.serial(), notBefore: start, notAfter: start + lifetime,
-      roles: roles, trustClass: trustClass, ringSeed: seed, key: key, name: name)
+      network: network.id, serial: keyring.serial(), notBefore: start,
+      notAfter: lifetime.map { start + $0 } ?? Expiry.never, roles: roles, trustClass: trustClass, ringSeed: seed, key: key, name: name)
     request.capacity = capacity
     request.contributor = contributor
     request.addresses = addresses

@@ -10,15 +10,16 @@ struct BackupCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "backup", abstract: "Copy the whole game while it runs, now or every day.",
     discussion: """
-        mesh-ctl backup /mnt/backups
-        mesh-ctl backup schedule 04:30 /mnt/backups
         mesh-ctl backup status
+        mesh-ctl backup
+        mesh-ctl backup schedule 04:30 /mnt/backups
 
-      Run these commands at home. `mesh-ctl restore` brings a backup back on an empty machine.
+      Home makes a backup every day, and two other class 0 hosts copy it. `mesh-ctl restore` brings a backup back on an \
+      empty machine.
       """,
     subcommands: [
       BackupRunCommand.self, BackupScheduleCommand.self, BackupStatusCommand.self, BackupVerifyCommand.self,
-      BackupKeySavedCommand.self,
+      WithdrawKeyCommand.self,
     ], defaultSubcommand: BackupRunCommand.self)
 }
 
@@ -65,24 +66,23 @@ struct BackupRunCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
     commandName: "run", abstract: "Make a backup now.",
     discussion: """
+        mesh-ctl backup run                          like the daily backup
         mesh-ctl backup run /mnt/backups --keep 14
 
       Copies the databases and the map state as of one moment, with the rAthena tree, the deploy history and the operator \
       key. Play goes on. Logins and saves wait for a moment, or while MyISAM tables are read. Exits with 3 if the map \
       state of a shard is missing. A backup holds passwords, so keep it private.
-
-      After a takeover, home may lack the operator key. --keep never removes the newest backup that has the key.
       """)
 
   @OptionGroup var global: GlobalOptions
   @OptionGroup var options: BackupOptions
 
-  @Argument(help: "The backup becomes a new folder in this one.")
-  var folder: String
+  @Argument(help: "The backup becomes a new folder in this one (default: as the daily backup, with its copies).")
+  var folder: String?
 
   /// This is the default command, so it also gets a mistyped one.
   func validate() throws {
-    guard folder.contains("/") || PrivateFile.exists(folder) else {
+    if let folder, !folder.contains("/"), !PrivateFile.exists(folder) {
       let name = folder.printable(limit: 40)
       throw ValidationError("`\(name)` is neither a command nor a folder. For a new folder, write ./\(name).")
     }
@@ -91,12 +91,15 @@ struct BackupRunCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       func tellNode(path: String?, problem: String?) throws(Fault) {
-        let request = BackupResultRequest(BackupResult(at: console.now, path: path, problem: problem))
-        let _: BackupStatusReply = try console.connect().ask(.service(request))
+        let result = BackupResult(at: console.now, path: path, problem: problem)
+        let _: BackupStatusReply = try console.connect().ask(
+          .service(BackupResultRequest(result, daily: folder == nil)))
       }
+      try BackupRun.requireHome(console)
       var reply: BackupReply
+      let problem: String?
       do throws(Fault) {
-        reply = try BackupRun(options, console).make(in: folder)
+        (reply, problem) = try BackupRun(console).make(BackupTarget(folder, options, console))
       } catch {
         try? tellNode(path: nil, problem: ([error.sentence] + error.evidence.suffix(1)).joined(separator: ": "))
         var fault = error
@@ -104,8 +107,11 @@ struct BackupRunCommand: ParsableCommand {
         if fault.code == ErrorCode.programFailed.rawValue { fault.place = nil }
         throw fault
       }
+      if folder != nil, try !BackupTarget.isMounted(reply.path, console) {
+        reply.notes.append("warning: this backup is on the game's own disk; copy it to another machine")
+      }
       do throws(Fault) {
-        try tellNode(path: reply.path, problem: reply.problem)
+        try tellNode(path: reply.path, problem: problem)
       } catch {
         reply.notes.append("warning: the node does not know of this backup: \(error.sentence)")
       }
@@ -116,12 +122,13 @@ struct BackupRunCommand: ParsableCommand {
 
 struct BackupScheduleCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "schedule", abstract: "Schedule or disable a daily backup.",
+    commandName: "schedule", abstract: "Change or disable the daily backup.",
     discussion: """
         mesh-ctl backup schedule 04:30 /mnt/backups --keep 14
         mesh-ctl backup schedule off
 
-      Uses home's clock. `mesh-ctl status` warns when the daily backup has failed or has not run.
+      Uses home's clock; the default is 04:30. With failover of home, each home candidate needs the folder. \
+      `mesh-ctl status` warns when the daily backup has failed, has not run, or has gone elsewhere.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -130,12 +137,12 @@ struct BackupScheduleCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("Hour and minute, or \"off\".", valueName: "time"))
   var time: String
 
-  @Argument(help: "Each backup becomes a new folder in this one.")
+  @Argument(help: "Each backup becomes a new folder in this one (default: backups in the data folder).")
   var folder: String?
 
   func validate() throws {
-    guard time == "off" ? folder == nil : DrillScreen.minute(time) != nil && folder != nil else {
-      throw ValidationError("give a time like 04:30 and a folder, or only \"off\".")
+    guard time == "off" ? folder == nil : DrillScreen.minute(time) != nil else {
+      throw ValidationError("give a time like 04:30, or only \"off\".")
     }
   }
 
@@ -143,10 +150,12 @@ struct BackupScheduleCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let client = try console.connect()
       var schedule: BackupSchedule?
-      if let minute = DrillScreen.minute(time), let folder {
+      if let minute = DrillScreen.minute(time) {
+        let path: String? = try folder.map(BackupOptions.prepare)
         schedule = try BackupSchedule(
-          minute: minute, folder: BackupOptions.prepare(folder: folder), keep: options.keep ?? 7,
-          logs: !options.noLogs, options: options.clientOptions.map(PrivateFile.whole))
+          minute: minute, folder: path ?? "", keep: options.keep ?? BackupSchedule.standard.keep, logs: !options.noLogs,
+          options: options.clientOptions.map(PrivateFile.whole))
+        if let path { schedule?.mounted = try BackupTarget.isMounted(path, console) }
       }
       return console.show(try client.ask(.service(BackupScheduleRequest(schedule)), for: BackupStatusReply.self))
     }
@@ -155,7 +164,8 @@ struct BackupScheduleCommand: ParsableCommand {
 
 struct BackupStatusCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "status", abstract: "Show the last backup and the schedule.", discussion: "  mesh-ctl backup status")
+    commandName: "status", abstract: "Show the last backup, its copies and the schedule.",
+    discussion: "  mesh-ctl backup status")
 
   @OptionGroup var global: GlobalOptions
 
@@ -186,27 +196,30 @@ struct BackupVerifyCommand: ParsableCommand {
   }
 }
 
-struct BackupKeySavedCommand: ParsableCommand {
+struct WithdrawKeyCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "key-saved", abstract: "Confirm that the operator key has a copy on another machine.",
+    commandName: "withdraw-key", abstract: "Move the operator key off all hosts, into a file.",
     discussion: """
-        mesh-ctl backup key-saved
+        mesh-ctl backup withdraw-key /media/usb/operator-key
 
-      First copy keys/operator of your first host, or a backup that has the file operator-key, to another machine. Keep \
-      the passphrase in another place. This command only ends the warning M433, on the host where you run it.
+      Commands that sign then need --operator-key FILE, and so does `restore`. Earlier backups still have the key. To \
+      bring it back, install the file as keys/operator on one class 0 host.
       """)
 
   @OptionGroup var global: GlobalOptions
 
+  @Argument(help: ArgumentHelp("A new file. It may become the only copy.", valueName: "file"))
+  var file: String
+
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let (folder, client) = try (console.setup().folder, console.connect())
-      let isCandidate: Bool = try console.setup().settings.home.isEnabled
-      guard isCandidate || PrivateFile.exists(folder.operatorKey) else {
-        throw Fault(.noOperatorKey, ["directory": folder.operatorKey])
+      let client = try console.connect()
+      let sealed: [UInt8] = try Keyring(console).files.withOperatorFile { [UInt8]($0) }
+      try Account.root.run { () throws(Fault) in
+        guard !PrivateFile.exists(file) else { throw Fault(.cannotWrite, ["file": file, "reason": "it exists"]) }
+        try PrivateFile.replace(file, with: sealed)
       }
-      try PrivateFile.replace(folder.operatorKeySaved, with: [])
-      return console.show(try client.ask(.service(BackupStatusRequest()), for: BackupStatusReply.self))
+      return console.show(try client.ask(.service(WithdrawKeyRequest()), for: BackupStatusReply.self))
     }
   }
 }

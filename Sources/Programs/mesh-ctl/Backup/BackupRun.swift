@@ -2,9 +2,9 @@ import Backups
 import Configuration
 import Control
 import GameFiles
-import Glibc
 import HomeHost
 import KeyStore
+import NodeRuntime
 import RathenaTree
 import SecureChannel
 import WorldData
@@ -13,14 +13,13 @@ import WorldData
 struct BackupRun {
   /// In the data folder: what only home has, and a restored home can use.
   private static let records: [String] = [
-    "firewall", "build-cache", "audit.log*", "crashes.json", "drills.log*", "refused-saves.log*",
+    "firewall", "build-cache", "audit.log*", "crashes.json", "drills.log*", "refused-saves.log*", StateFile.book.name,
   ]
   /// In the store of releases.
   private static let releases: [String] = ["*.release", "objects"]
   /// Seconds of locked tables from which on players notice them.
   private static let longLock: Double = 3
 
-  private let options: BackupOptions
   private let console: Console
   private let setup: Setup
   private let keyring: Keyring
@@ -28,31 +27,36 @@ struct BackupRun {
   private let store: ReleaseStore
   private let root: String
 
-  init(_ options: BackupOptions, _ console: Console) throws(Fault) {
-    (self.options, self.console, setup) = (options, console, try console.setup())
+  static func requireHome(_ console: Console) throws(Fault) {
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
-    guard files.isSource, setup.settings.hasOperatorTree else {
+    guard files.isSource, try console.setup().settings.hasOperatorTree else {
       throw Fault(.backupFailed, ["reason": "this host is not home"], notes: console.homeAdvice)
     }
+  }
+
+  init(_ console: Console) throws(Fault) {
+    (self.console, setup) = (console, try console.setup())
     (root, keyring) = try (PrivateFile.whole(setup.settings.operatorTree), Keyring(console))
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
     try store.lock(or: .backupFailed)
   }
 
-  func make(in folder: String) throws(Fault) -> BackupReply {
-    let parent = try BackupOptions.prepare(folder: folder)
+  /// Also returns what `status` should warn of, which completes the sentence "the backup …".
+  func make(_ target: BackupTarget) throws(Fault) -> (reply: BackupReply, problem: String?) {
+    let shelf = BackupShelf(target.folder, network: network.name, networkID: "\(network.id)")
     let manifest = BackupManifest(
       network: network.name, host: try keyring.files.certificate().name, at: console.now, settings: explicitSettings)
-    let draft = try BackupDraft(manifest, in: parent, networkID: "\(network.id)")
+    let draft = try BackupDraft(manifest, on: shelf)
+    if target.isDaily { try shelf.makeRoom() }
     let sharesLogin = SharedLogin.isUsed(by: root)
     // The file is opened only if a database needs it. A schedule may name one that only the first home has.
-    let clientOptions: String? = try options.clientOptions.map(LocalNode.absolute)
+    let clientOptions: String? = try target.clientOptions.map(LocalNode.absolute)
     let survey = try DatabaseSurvey(
       GameDatabase.all(of: root).filter { !sharesLogin || !$0.servesOnlyLogins },
       clientOptions: clientOptions, replica: manifest.hasFailover ? replica() : nil, into: draft)
     let (dumps, notes) = (survey.dumps, survey.notes)
-    try addFiles(to: draft, in: parent)
+    try addFiles(to: draft, in: target.folder)
     console.say("copying the database and the map state ...")
     let snapshot = try GameSnapshot(dumps, console)
     (draft.manifest.at, draft.manifest.shards) = (snapshot.at, snapshot.state.shards)
@@ -60,8 +64,8 @@ struct BackupRun {
     try draft.add(snapshot.mapState, as: .mapState)
     try draft.add(.entries(BackupRun.records, of: setup.folder.data), as: .records)
     console.say("copying the logs and compressing ...")
-    for dump in dumps { try dump.finish(withLogRows: !options.noLogs) }
-    let backup = try draft.finish(keeping: options.keep)
+    for dump in dumps { try dump.finish(withLogRows: target.logs) }
+    let backup = try draft.finish(keeping: target.keep)
 
     var reply = backup.reply
     (reply.holdSeconds, reply.lockSeconds, reply.notes) = (snapshot.state.holdSeconds, snapshot.lockSeconds, notes)
@@ -78,16 +82,19 @@ struct BackupRun {
     if snapshot.lockSeconds ?? 0 > BackupRun.longLock {
       reply.notes.append("note: logins waited for that lock, which InnoDB tables would not need")
     }
-    if device(of: parent) == device(of: setup.folder.keys) {
-      reply.notes.append("warning: this backup is on the game's own disk; copy it to another machine")
-    } else if backup.has(.operatorKey) {
-      try PrivateFile.replace(setup.folder.operatorKeySaved, with: [])
+    let omitted: String? = draft.omissions.first.map {
+      "lacks \(Plural.of(draft.omissions.count, "file")) that the node's user may not read, such as \($0)"
     }
-    return reply
+    let flaws: [String] = [target.detour, omitted].compactMap(\.self)
+    reply.notes += flaws.map { "warning: this backup " + $0 }
+    let problems: [String] = flaws + [reply.problem].compactMap(\.self)
+    return (reply, problems.isEmpty ? nil : problems.joined(separator: ", and "))
   }
 
   private var explicitSettings: [String: String] {
-    let set = zip(Schema.settings, setup.loaded.origins).filter { $1.isSomebody }
+    let set = zip(Schema.settings, setup.loaded.origins).filter {
+      $1.isSomebody && !setup.settings.sharedPaths.contains($0.path)
+    }
     return Dictionary(uniqueKeysWithValues: set.map { setting, _ in (setting.path, setting.text(in: setup.settings)) })
   }
 
@@ -109,10 +116,5 @@ struct BackupRun {
     try draft.add(.entries(BackupRun.releases, of: store.folder), as: .releases)
     guard keyring.files.hasOperatorKey else { return }
     try draft.add(keyring.files.withOperatorFile { [UInt8]($0) }, as: .operatorKey)
-  }
-
-  private func device(of path: String) -> UInt? {
-    var status = stat()
-    return stat(path, &status) == 0 ? status.st_dev : nil
   }
 }

@@ -47,7 +47,8 @@ struct HomeRestore: SetupPlan {
       obstacles.check { [root] () throws(Fault) in try HomeRestore.requireEmpty(root) }
     }
     if !backup.has(.operatorKey), command.operatorOptions.operatorKey == nil {
-      let note: String = "Give --operator-key FILE, with the file operator-key from a backup of your first host."
+      let note: String =
+        "Give --operator-key FILE, with your copy of the key, or the file operator-key of another backup."
       obstacles.add(Fault(.restoreBlocked, ["reason": "the backup has no operator key"], notes: [note]))
     }
     console.say("checking \(backup.folder) ...")
@@ -115,7 +116,6 @@ struct HomeRestore: SetupPlan {
     unlink(HomeRestore.progressFile(node))
     notes += backup.reply.problem.map { ["warning: the backup \($0); those maps begin as after a restart"] } ?? []
     notes.append("On each earlier host, stop the node and move its data folder away before it joins again.")
-    notes.append("Set your pins, drills and daily backup again.")
     if !node.keyring.files.hasOperatorKey, let key = command.operatorOptions.operatorKey {
       let words: [String] = [account.name, key, node.keyring.files.folder.operatorKey].map { Quoting.shell($0) }
       let install: String = "\(Account.startedAsRoot ? "sudo " : "")install -m 600 -o \(words.joined(separator: " "))"
@@ -301,6 +301,7 @@ struct HomeRestore: SetupPlan {
       let founding = Founding(network: manifest.network, host: manifest.host, address: address, days: nil)
       _ = try founding.make(with: signer, node.keyring, console)
     }
+    try RestoredBook.adopt(in: files.folder.data, by: files.certificate().hostID)
     try PrivateFile.replace("\(files.folder.data)/\(NodeFolder.freshStartFile)", with: backup.content(of: .mapState))
     let store = try console.releaseStore(of: files.network())
     guard let deployed = store.release(of: world) else { return [] }

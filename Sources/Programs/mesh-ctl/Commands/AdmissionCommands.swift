@@ -114,10 +114,10 @@ struct AdmitCommand: ParsableCommand {
       }
       let reply = AdmitReply(network: network.shown, welcomes: welcomes)
       for welcome in welcomes {
-        let time = Figures.coarse(welcome.certificateNotAfter.seconds(since: console.now))
+        let end: Timestamp = welcome.certificateNotAfter
         console.say(
-          "\(welcome.host.shown) (\(welcome.host.id)) may join \(network.name) for \(time)"
-            + (!terms.isLimited ? ", renewed by this machine's node for a year" : "")
+          "\(welcome.host.shown) (\(welcome.host.id)) may join \(network.name) \(end.term(from: console.now))"
+            + (terms.isLimited || end == .never ? "" : ", renewed by your nodes for a year")
             + "; there:  mesh-ctl accept LINE"
         )
       }
@@ -151,7 +151,7 @@ struct AcceptCommand: ParsableCommand {
         certificateNotAfter: end, peers: welcome.peers.map { "\($0.name ?? $0.key.hostID.description) \($0.endpoint)" })
       let verdict =
         "\(welcome.certificate.name) belongs to \(welcome.network.name) as \(reply.roles.joined(separator: ", ")), "
-        + "for \(Figures.coarse(end.seconds(since: console.now)))\n"
+        + "\(end.term(from: console.now))\n"
       let start: String = console.advice.startCommand
       let next = (try? console.connect()) == nil ? start : "restart mesh-node: it runs with what it had before"
       console.show(

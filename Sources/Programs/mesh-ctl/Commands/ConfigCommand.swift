@@ -5,8 +5,11 @@ import KeyStore
 
 struct ConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "config", abstract: "Check, show and explain the configuration; needs no node.",
-    subcommands: [ConfigCheckCommand.self, ConfigShowCommand.self, ConfigExplainCommand.self])
+    commandName: "config", abstract: "Change, check, show and explain the configuration.",
+    subcommands: [
+      ConfigSetCommand.self, ConfigUnsetCommand.self, ConfigCheckCommand.self, ConfigShowCommand.self,
+      ConfigExplainCommand.self,
+    ])
 }
 
 struct ConfigCheckCommand: ParsableCommand {

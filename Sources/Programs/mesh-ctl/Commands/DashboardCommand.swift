@@ -17,11 +17,12 @@ struct DashboardCommand: ParsableCommand {
     commandName: "dashboard", abstract: "Serve a live web page, metrics and notifications until Ctrl-C.",
     discussion: """
         mesh-ctl dashboard                           http://127.0.0.1:8700/
-        mesh-ctl dashboard --listen 0.0.0.0:8700     other machines, with a token
+        mesh-ctl dashboard --listen 0.0.0.0:8700     for other machines too
         mesh-ctl dashboard --public 0.0.0.0:8701     add a status page for players
         mesh-ctl dashboard --hooks hooks.conf        notify Discord, a webhook or a program
 
-      Run it on the bridge, which knows all players and map-servers. It cannot change the mesh.
+      Run it on the bridge, which knows all players and map-servers. It cannot change the mesh. The link that it \
+      prints on a terminal has the token, which every client needs.
       """,
     subcommands: [TestHooksCommand.self])
 
@@ -32,9 +33,6 @@ struct DashboardCommand: ParsableCommand {
 
   @Option(name: .customLong("public"), help: ArgumentHelp("Where to serve the public page.", valueName: "ip:port"))
   var publicListen: String?
-
-  @Flag(name: .long, help: "Require the token on loopback too, for example behind a proxy.")
-  var token: Bool = false
 
   @Option(
     name: .long,
@@ -71,7 +69,6 @@ struct DashboardCommand: ParsableCommand {
     words.append("--listen=\(address)")
     if let publicListen { words.append("--public=\(try Self.endpoint(publicListen, of: "--public"))") }
     if let file = hookOptions.hooks { words.append("--hooks=\(file)") }
-    if token { words.append("--token") }
     if global.json { words.append("--json") }
     if console.errorTerminal.colour { words.append("--color") }
     return words

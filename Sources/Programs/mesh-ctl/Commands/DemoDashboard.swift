@@ -31,7 +31,8 @@ final class DemoDashboard {
       self.process = process
       _ = LabClock.wait(upTo: 10) { process.logTail().contains(url) || !process.isRunning }
       guard process.isRunning else { throw LabError(process.logTail(lines: 3)) }
-      return "Watch it in a browser: \(url)"
+      let token: String = LabFiles.text(folder + "/data/dashboard/token").filter { !$0.isWhitespace }
+      return "Watch it in a browser: \(url)#token=\(token)"
     } catch {
       return "The dashboard did not start: \(error)"
     }

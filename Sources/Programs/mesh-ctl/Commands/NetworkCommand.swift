@@ -65,8 +65,8 @@ struct NetworkCreateCommand: ParsableCommand {
     made the network \(reply.network.name) with its first host \(reply.host.shown)
 
       \(reply.operatorKey)   the operator's key; keep a copy offline: without it nobody is admitted
-      \(reply.keys)            keys of this host, network secret, certificate (good for \
-    \(Figures.coarse(reply.certificateNotAfter.seconds(since: console.now))))
+      \(reply.keys)            keys of this host, network secret, certificate (good \
+    \(reply.certificateNotAfter.term(from: console.now)))
 
     next: mesh-node          then, for each new host, mesh-ctl admit with the line that its mesh-ctl init printed
 

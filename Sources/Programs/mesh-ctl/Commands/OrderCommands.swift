@@ -51,10 +51,10 @@ private struct OrderScene {
     return member
   }
 
-  /// Orders about others are taken by the steward; told before anything is asked.
+  /// A volunteer's host gives orders about others only as the steward; told before anything is asked.
   func requireSteward() throws(Fault) {
-    guard let steward = ring.steward, steward.id != own.id else { return }
-    throw Fault(.notSteward, ["steward": steward.shown])
+    guard own.trustClass != 0, let steward = ring.steward, steward.id != own.id else { return }
+    throw Fault(.notSteward, ["steward": "a class 0 host"])
   }
 }
 
@@ -63,12 +63,11 @@ struct DrainCommand: ParsableCommand {
     commandName: "drain", abstract: "Move all shards and replicas off a host, for example for maintenance.",
     discussion: """
         mesh-ctl drain                this machine
-        mesh-ctl drain host2 -y       another one; only at the steward
+        mesh-ctl drain host2 -y       another one
         mesh-ctl drain host2 --dry-run
 
       Shows the plan and asks for confirmation. The host stays empty, across restarts, until `mesh-ctl undrain`. \
-      Ctrl-C stops only the progress display. To drain another host, run this on the steward (the placement \
-      coordinator, named by `mesh-ctl ring`). If no other host can take a part, such as the only bridge, the command \
+      Ctrl-C stops only the progress display. If no other host can take a part, such as the only bridge, the command \
       moves the rest and exits with 3, unless --for is given.
       """)
 
@@ -150,7 +149,7 @@ struct PinCommand: ParsableCommand {
         mesh-ctl pin prontera host2 -y
 
       Moves the whole shard, after confirmation. If the host fails or becomes ineligible, another host serves the \
-      shard until it returns. Run this on the steward (see `mesh-ctl ring`).
+      shard until it returns.
       """)
 
   @OptionGroup var global: GlobalOptions

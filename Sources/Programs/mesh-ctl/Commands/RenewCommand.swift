@@ -11,8 +11,9 @@ struct RenewCommand: ParsableCommand {
         mesh-ctl renew all
         mesh-ctl renew host2 host3 --days 30
 
-      Changes only the validity period. Without --days, signs a year of certificates, which the local node delivers \
-      as they fall due. Needs the operator key and a running local node.
+      Changes only the validity period. Without --days, a class 0 host's certificate lasts until it is revoked. A \
+      volunteer gets a year of certificates, which your nodes deliver as they fall due. Needs the operator key and a \
+      running local node.
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -58,17 +58,29 @@ struct Deploy {
     return try deploy(&records, isKept: &isKept, after: nil)
   }
 
-  /// - Parameter passed: a trial that has shown more files of the game, which are read now.
-  private func deploy(_ records: inout TreeRecords, isKept: inout Bool, after passed: Trial?) throws(Fault)
-    -> DeployReply
-  {
+  /// - Parameter passed: a trial that has shown more files of the game, or the need for one shard.
+  private func deploy(
+    _ records: inout TreeRecords, isKept: inout Bool, after passed: Trial?, oneShardCause: String? = nil
+  ) throws(Fault) -> DeployReply {
     let publication = try Publication(of: root, records: records, after: world, in: network, memo: memo, console)
+    let mayChangeFields: Bool =
+      publication.hasNewProgram || publication.ruleChanges.contains { $0.path == CarriedFields.path }
+    let fields: ForkFields? = mayChangeFields ? try ForkFields(root: root) : nil
+    if let fields, !fields.isBuilt(in: root) {
+      guard try !console.rebuild(for: fields, in: root, command.order) else {
+        return try deploy(&records, isKept: &isKept, after: nil)
+      }
+      var reply = DeployReply(version: world.version)
+      reply.result = "nothing was changed"
+      return reply
+    }
     // The map-server loads while the world is built.
     var trial = passed != nil || publication.isDeployed ? passed : try startTrial(records, of: publication)
     let measured = try measureBuild(publication)
     try guarantees.check(publication, build: measured)
-    let built = try build(publication, measured, catalogue: world.catalogue)
-    let changes = DeployChanges(publication, from: world, to: built.world, now: console.now)
+    let built = try build(
+      publication, measured, catalogue: world.catalogue, oneShardCause: fields?.oneShardCause ?? oneShardCause)
+    let changes = DeployChanges(publication, from: world, to: built.world, joins: built.joins)
     var reply = DeployReply(version: world.version)
     reply.changes = changes.lines
     guard !changes.lines.isEmpty else {
@@ -76,17 +88,10 @@ struct Deploy {
       return try finish(reply, "nothing to deploy; version \(world.version) is live")
     }
     if !console.options.json { console.say(changes.text) }
-    if let report = built.report, !report.cut.isEmpty {
-      let caller: ScriptReportScreen.Caller = try .deploy(hasFailover: console.setup().settings.home.isEnabled)
-      console.say(ScriptReportScreen.text(report, isComplete: console.options.verbose, for: caller))
-    }
+    try console.warnOfVolunteers(in: built)
     console.sayRestrictions(of: built.world)
     publication.warnOfWithheldFiles()
-    if passed == nil,
-      publication.hasNewProgram || publication.ruleChanges.contains(where: { $0.path == CarriedFields.path })
-    {
-      try ForkFields(root: root).report(isAboutToBuild: false).forEach(console.say)
-    }
+    if passed == nil { fields?.report.forEach(console.say) }
     if trial == nil, changes.hasOtherMaps { trial = try startTrial(records, of: nil) }
     if let trial, passed == nil {
       console.say("trying it on a standby ...")
@@ -94,16 +99,16 @@ struct Deploy {
         console.say("the forked standby has failed, so trying it with a whole start ...")
       }
       console.say(try trial.measure(), as: "warning", limit: 3)
-      if publication.needsRehearsal(of: built.world, after: world),
-        let refusal = console.rehearse(built.world, against: trial).refusal
-      {
-        throw refusal
+      let rehearsal: Rehearsal? =
+        publication.needsRehearsal(of: built.world, after: world) ? console.rehearse(built.world, against: trial) : nil
+      if let refusal = rehearsal?.refusal { throw refusal }
+      if try records.add(opened: trial.end()) || rehearsal?.difference != nil {
+        return try deploy(&records, isKept: &isKept, after: trial, oneShardCause: rehearsal?.difference)
       }
-      if try records.add(opened: trial.end()) { return try deploy(&records, isKept: &isKept, after: trial) }
     } else if command.noTrial, publication.hasNewProgram {
       try console.requireExtensionByStart(of: root, in: network)
     }
-    let cost = try DeployForecast(publication, from: world, to: built.world)
+    let (cost, mayReload) = try DeployForecast(publication, from: world, to: built.world)
       .cost(forcesReplacement: command.replace, console)
     reply.cost = cost
     let result = cost.text + (trial == nil ? "" : "The standby has loaded without new errors. ")
@@ -114,7 +119,9 @@ struct Deploy {
     }
     let signer = try unlock()
     isKept = true
-    try LocalNode.uninterrupted { () throws(Fault) in try publish(built, publication, signer, cost, previous: nil) }
+    try LocalNode.uninterrupted { () throws(Fault) in
+      try publish(built, publication, signer, mayReload: mayReload, previous: nil)
+    }
     (reply.applied, reply.version) = (true, built.world.version)
     if let count = try trial?.acceptErrors(), count > 0, let log = trial?.log {
       reply.notes.append("note: the map-server reports \(Plural.of(count, "older error")); see \(log)")
@@ -143,7 +150,7 @@ struct Deploy {
     reply.changes += DeployChanges.lines(from: world.catalogue, to: catalogue)
     let draft = try Publication(of: root, after: world, in: network, memo: memo, console).draft
     let obstacle = draft.reloadObstacle(paths, since: deployed, to: target, store)
-    let cost = try DeployForecast(changesGame: !paths.isEmpty, obstacle: obstacle)
+    let (cost, mayReload) = try DeployForecast(paths: paths, changesGame: !paths.isEmpty, obstacle: obstacle)
       .cost(forcesReplacement: command.replace, console)
     reply.cost = cost
     let plan =
@@ -164,8 +171,9 @@ struct Deploy {
         measured = measured.completed(by: profile).describing(profile)
       }
       let built = try build(publication, measured, catalogue: catalogue)
+      built.joins.forEach(console.say)
       console.sayRestrictions(of: built.world)
-      try publish(built, publication, signer, cost, previous: target.previous)
+      try publish(built, publication, signer, mayReload: mayReload, previous: target.previous)
       (reply.applied, reply.version) = (true, built.world.version)
     }
     Trial.forgetErrors(in: store)
@@ -179,7 +187,7 @@ struct Deploy {
       throw Fault(.deployBlocked, ["reason": "version \(world.version) was published without its files"])
     }
     var reply = DeployReply(version: world.version)
-    let changes = DeployChanges(publication, from: world, to: world, now: nil)
+    let changes = DeployChanges(publication, from: world, to: world)
     (reply.changes, reply.result) = (changes.lines, "nothing was changed")
     guard !publication.isDeployed,
       try command.order.confirm("\(changes.text)\nThis undoes these changes in \(root).", command: "deploy", console)
@@ -191,8 +199,6 @@ struct Deploy {
 
   // MARK: Steps
 
-  private typealias Built = (world: World, objects: [MapObject], report: ScriptReport?)
-
   private func measureBuild(_ publication: Publication) throws(Fault) -> BuildReport {
     console.say("checking the build and the maps ...")
     let trustsSources = command.accept.contains(ErrorCode.buildConflict.rawValue)
@@ -200,19 +206,24 @@ struct Deploy {
   }
 
   /// - Parameter catalogue: the one to which the command's options apply.
-  private func build(_ publication: Publication, _ measured: BuildReport, catalogue: ClientCatalogue?) throws(Fault)
-    -> Built
+  private func build(
+    _ publication: Publication, _ measured: BuildReport, catalogue: ClientCatalogue?, oneShardCause: String? = nil
+  ) throws(Fault)
+    -> BuiltWorld
   {
     var builder = WorldRecipe(
       rathena: root, shards: .automatic(shards: world.shards.count), catalogueOptions: command.catalogueOptions,
       approvedSQL: command.approvals.approveSql, revokedSQL: command.approvals.revokeSql, analysisFolder: store.folder)
     builder.measuredBuild = measured
     builder.memo = memo
+    builder.oneShardCause = oneShardCause
     builder.export = publication.export
     defer { AnalysisFolder(path: store.folder).save(memo) }
     var before = world
     before.catalogue = catalogue
-    return try builder.build(after: before, network, keyring, console)
+    var built = try builder.build(after: before, network, keyring, console)
+    try console.passOnState(of: world, to: &built.world)
+    return built
   }
 
   private func worldPath(_ version: UInt64) throws(Fault) -> String { try console.worldPath(version, of: network) }
@@ -250,13 +261,13 @@ struct Deploy {
   }
 
   private func publish(
-    _ built: Built, _ publication: Publication, _ signer: OperatorSigner, _ cost: DeployCost, previous: UInt64?
+    _ built: BuiltWorld, _ publication: Publication, _ signer: OperatorSigner, mayReload: Bool, previous: UInt64?
   ) throws(Fault) {
     console.say("publishing ...")
     let version = built.world.version
     let path = try worldPath(version)
     let document = try publication.sign(
-      built.world, objects: built.objects, with: signer, previous: previous, mayReload: cost.method == .reload, to: path
+      built.world, objects: built.objects, with: signer, previous: previous, mayReload: mayReload, to: path
     )
     let _: GameFilesReply = try console.connect().ask(.service(LoadFilesRequest(version: version)))
     _ = try WorldPublishCommand.publish(path, with: document, console)

@@ -14,8 +14,7 @@ struct DeployChanges {
   let text: String
   let hasOtherMaps: Bool
 
-  /// - Parameter now: `nil` ignores the world's expiry.
-  init(_ publication: Publication, from before: World, to after: World, now: Timestamp?) {
+  init(_ publication: Publication, from before: World, to after: World, joins: [String] = []) {
     let rules = publication.ruleChanges.map { change -> String in
       switch change {
       case .changed(let path): "change " + path
@@ -27,21 +26,21 @@ struct DeployChanges {
     let maps =
       difference.addedMaps.map { "add the map \($0)" } + difference.removedMaps.map { "remove the map \($0)" }
       + difference.changedMaps.map { "change the map \($0)" }
-    var others = publication.programChanges.map { "change " + $0 } + maps
+    var others = publication.programChanges.map { "change " + $0 } + maps + joins
     if before.settings != after.settings { others.append("change the world's settings") }
     if before.catalogue == nil, after.catalogue != nil { others.append("add the client catalogue") }
     others += DeployChanges.lines(from: before.catalogue, to: after.catalogue)
     others += DeployChanges.callSiteLines(from: before, to: after)
     if before.permits == nil, after.permits != nil { others.append("list what volunteers' scripts may do") }
     if publication.deployed == nil { others.append("offer all of the game's files to the hosts") }
-    if let now, before.term(at: now.seconds) != .valid { others.append("renew the world, which expires") }
     let measuredBefore: Int = before.tree?.profile?.layout.count ?? 0
     if rules.isEmpty, others.isEmpty, let profile = after.tree?.profile, profile.layout.count > measuredBefore {
       others.append("add the measurements of the build")
     }
-    lines = (rules + others).map { $0.printable(limit: 300) }
+    lines = (rules + others).map { $0.printable(limit: 400) }
     hasOtherMaps = !maps.isEmpty
-    var shown = DeployChanges.shortened(lines)
+    // A long list of files must not hide a join.
+    var shown = DeployChanges.shortened(lines.filter { !joins.contains($0) }) + joins.map { "  " + $0 }
     if let deployed = publication.deployed, rules.count <= DeployChanges.detailedFiles {
       for (index, change) in publication.ruleChanges.enumerated().reversed() {
         let details = publication.draft.changedLines(

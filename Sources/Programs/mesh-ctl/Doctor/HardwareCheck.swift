@@ -1,18 +1,24 @@
 import Configuration
 import Control
 import HostSetup
+import MapShard
+import SecureChannel
 
 /// `doctor hardware` without a node: this machine against `host_requirements`.
 struct HardwareCheck {
   let setup: Setup
+  /// Nil before the host has joined.
+  let certificate: Certificate?
 
   func finding() -> Finding {
     let machine: ThisMachine = .measured
     let (cores, memory) = (machine.cores, machine.memoryBytes)
-    let wanted = setup.settings.hostRequirements
+    let stated = setup.settings.hostRequirements
+    let wanted = PlacementRules.Requirements(cores: stated.cpuCores, memoryBytes: stated.memoryBytes)
+      .applied(toClass: certificate?.trustClass ?? Certificate.trustClassLimit)
     var missing: [String] = []
-    if cores < wanted.cpuCores {
-      missing.append("\(Plural.of(cores, "core")), wants \(wanted.cpuCores) (\(origin("min_cpu_cores")))")
+    if cores < wanted.cores {
+      missing.append("\(Plural.of(cores, "core")), wants \(wanted.cores) (\(origin("min_cpu_cores")))")
     }
     if memory < wanted.memoryBytes {
       missing.append(

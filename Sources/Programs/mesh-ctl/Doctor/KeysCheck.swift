@@ -40,7 +40,7 @@ struct KeysCheck {
         fix: "mesh-ctl init --name \(name)")
     }
     let left = Timestamp(seconds: certificate.notAfter).seconds(since: console.now)
-    let words = "certificate of \(name) in \(network.name) good for \(Figures.coarse(left))"
+    let words = "certificate of \(name) in \(network.name) good \(Timestamp(seconds: certificate.notAfter).term(from: console.now))"
     // From a third of the lifetime before the end (DESIGN 4.2).
     guard left >= Double(certificate.notAfter - certificate.notBefore) / 3 else {
       return Finding(

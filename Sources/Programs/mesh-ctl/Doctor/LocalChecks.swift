@@ -28,7 +28,7 @@ struct LocalChecks {
       switch check {
       case .disk: DiskCheck(folder: setup.folder, fixes: fixes).finding()
       case .keys: KeysCheck(console: console, folder: setup.folder, fixes: fixes).finding()
-      case .hardware: HardwareCheck(setup: setup).finding()
+      case .hardware: HardwareCheck(setup: setup, certificate: try? Keyring(console).files.certificate()).finding()
       case .config: ConfigCheck(setup: setup).finding()
       case .clock, .udpOut, .udpIn, .tcpIn, .mtu, .nat, .sandbox: nil
       }

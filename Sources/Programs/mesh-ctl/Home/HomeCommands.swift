@@ -91,7 +91,7 @@ struct HomeMoveCommand: ParsableCommand {
     commandName: "move", abstract: "Move home to another home candidate, for example before maintenance.",
     discussion: """
         mesh-ctl home move host2
-      Run it at home. Players in the game stay there. Logins and map changes between shards wait for some seconds.
+      Players in the game stay there. Logins and map changes between shards wait for some seconds.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -137,7 +137,8 @@ struct HomeMoveCommand: ParsableCommand {
       } catch {
         let status: HomeReply = try console.homeStatus()
         let target: HomeStatus.Host? = status.home?.hosts.first { $0.host.name == host || $0.host.id == host }
-        guard error.code == ErrorCode.failoverBlocked.rawValue, status.isServing, let target, target.role == .replica,
+        guard error.code == ErrorCode.failoverBlocked.rawValue, status.home?.primary != nil, let target,
+          target.role == .replica,
           target.canServe, ContinuousClock.now < end
         else { throw error }
         sleep(1)

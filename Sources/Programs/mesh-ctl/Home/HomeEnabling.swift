@@ -186,8 +186,6 @@ struct HomeEnabling: SetupPlan {
     let settings = try console.setup().settings
     let game = try HomeGame(root: settings.operatorTree, ports: settings.home.ports)
     let ports = [game.login.port, game.charServer.port] + (game.web.map { [$0.port] } ?? [])
-    let isKeySaved =
-      !node.keyring.files.hasOperatorKey || PrivateFile.exists(node.keyring.files.folder.operatorKeySaved)
     return [
       "Websites and tools: use the database at 127.0.0.1:\(settings.home.ports.sqlDoor), on any of the three hosts. "
         + "Your own account is in \(home.folder.adminOptionsFile).",
@@ -195,7 +193,5 @@ struct HomeEnabling: SetupPlan {
       "On the other two hosts, open the TCP ports \(ports.map { "\($0)" }.joined(separator: ", ")) for players.",
       "Give players all three addresses: in clientinfo.xml, and with a new `mesh-ctl connect-config`.",
     ] + replaced.map { "If \($0.name) is lost for good:  mesh-ctl revoke \($0.hostID)" }
-      + (isKeySaved
-        ? [] : ["warning: the operator key is only on this machine; `mesh-ctl backup` to another disk saves it"])
   }
 }

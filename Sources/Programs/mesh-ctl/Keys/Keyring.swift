@@ -9,6 +9,7 @@ struct Keyring {
   let files: KeyFiles
   let arena: SecretArena
   let entropy: SodiumEntropy
+  let console: Console
 
   init(_ console: Console) throws(Fault) {
     // A crash must not write keys to a core file. The hard limit stays, for the map-servers of a node that we start.
@@ -19,6 +20,7 @@ struct Keyring {
     guard let entropy = SodiumEntropy(), let arena = SecretArena() else {
       throw Fault(.cannotRead, ["file": "/dev/urandom", "reason": "no random numbers or no memory for secrets"])
     }
+    self.console = console
     self.arena = arena
     self.entropy = entropy
     files = KeyFiles(try console.setup().folder, arena: arena)
@@ -50,7 +52,10 @@ struct Keyring {
     // Another network's key is told before anybody types a passphrase.
     try requireOperatorKey(options, of: network)
     return try Passphrase.with(file: options.passphraseFile, isNew: false, command: command, console) {
-      passphrase throws(Fault) in try body(try openOperatorKey(at: options.operatorKey, passphrase: passphrase))
+      passphrase throws(Fault) in
+      let signer: OperatorSigner = try openOperatorKey(at: options.operatorKey, passphrase: passphrase)
+      replaceExpiringCertificates(of: network, by: signer)
+      return try body(signer)
     }
   }
 
@@ -76,18 +81,19 @@ struct Keyring {
     }
   }
 
-  /// Signs what the operator says of a host from now on, and for a year ahead unless its time is `limited`. The node of this
-  /// machine renews its certificate by itself with that.
+  /// Signs what the operator says of a host from now on. Unless its time is `limited`, a class 0 host gets a certificate
+  /// without an end, and any other gets certificates for a year, which the nodes deliver as they fall due.
   func sign(
     _ draft: CertificateDraft, of network: Network, by signer: OperatorSigner, limited: Bool, now: Timestamp,
     into renewals: PreparedRenewals? = nil
   ) throws(Fault) -> Certificate {
+    var draft: CertificateDraft = draft
+    if !limited, draft.trustClass == 0, try acceptsEndless() { draft.lifetime = nil }
     let certificate = try draft.certificate(of: network, by: signer, self, from: now.seconds)
-    var ahead: [Certificate] = []
-    if !limited {
-      let next = CertificateDraft(renewing: certificate, lifetime: draft.lifetime)
-      ahead.append(certificate)
-      for start in PreparedRenewals.starts(after: now.seconds, lifetime: draft.lifetime) {
+    var ahead: [Certificate] = limited ? [] : [certificate]
+    if !limited, let lifetime = draft.lifetime {
+      let next = CertificateDraft(renewing: certificate, lifetime: lifetime)
+      for start in PreparedRenewals.starts(after: now.seconds, lifetime: lifetime) {
         ahead.append(try next.certificate(of: network, by: signer, self, from: start))
       }
     }

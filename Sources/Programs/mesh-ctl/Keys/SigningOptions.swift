@@ -52,7 +52,8 @@ struct AddressRange: ExpressibleByArgument {
 struct LifetimeOptions: ParsableArguments {
   @Option(
     name: .long,
-    help: ArgumentHelp("Expire after this many days (default: renew automatically for a year).", valueName: "1-90"))
+    help: ArgumentHelp(
+      "Expire after this many days (default: never in class 0, otherwise renew for a year).", valueName: "1-90"))
   var days: Lifetime?
 }
 

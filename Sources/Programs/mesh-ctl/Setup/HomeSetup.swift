@@ -40,6 +40,7 @@ struct HomeSetup: SetupPlan {
   private let timeZone: HomeTimeZone
   private let password: (text: String, file: String)
   private let edits: HomeTree.Edits
+  private let fields: ForkFields
   private let extensionBuild: ExtensionBuild?
   let steps: [String]
 
@@ -76,14 +77,17 @@ struct HomeSetup: SetupPlan {
     try tree.check(password: password.text)
     try tree.checkGame(settings)
     edits = try tree.edits(addresses, password: password.text, passwordFile: file)
-    let needsBuild: Bool = try BuiltProgram(root + "/map-server").flaw != nil || wishes.updatesExtension
+    fields = try console.askAboutFields(of: root, wishes.order)
+    fields.report.forEach(console.say)
+    let hasFields: Bool = fields.isBuilt(in: root)
+    let needsBuild: Bool = try BuiltProgram(root + "/map-server").flaw != nil || wishes.updatesExtension || !hasFields
     extensionBuild =
       needsBuild ? try ExtensionBuild(root: root)?.checked(command: "setup", wishes.order, console) : nil
     if wishes.updatesExtension, ExtensionSources.hasWrapper(in: root) {
       console.say("note: a build would replace the script `map-server`, so update the extension yourself:")
       console.say("  " + RequiredExtension(root: root).remedy)
     }
-    try ForkFields(root: root).report(isAboutToBuild: extensionBuild != nil).forEach(console.say)
+    if !hasFields, extensionBuild == nil { throw RequiredExtension(root: root).refusal(ForkFields.unbuiltReason) }
 
     var steps: [String] = []
     if !hasNetwork {
@@ -92,11 +96,13 @@ struct HomeSetup: SetupPlan {
     }
     steps += extensionBuild.map { [$0.step] } ?? []
     steps += ThisMachine.measured.lowered(settings.hostRequirements).map {
-      "Set \($0) to \($1), so that this machine gets maps"
+      "Set \($0) to \($1), so that a volunteer's machine like this one gets maps"
     }
     steps.append(node.startStep(as: account))
     let count: Int = try ThisMachine.measured.shardCount(of: root, settings)
-    steps.append(HomeSetup.worldStep(wishes.shards, count: count, isFirst: !tree.usesMesh))
+    steps.append(
+      fields.oneShardCause.map { "Publish a world with one shard, because \($0)" }
+        ?? HomeSetup.worldStep(wishes.shards, count: count, isFirst: !tree.usesMesh))
     steps += edits.steps
     if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
     if !tree.usesMesh { steps.append("Move the @autotrade shops to the tables of their shards") }
@@ -117,7 +123,7 @@ struct HomeSetup: SetupPlan {
 
   private static func worldStep(_ shards: String?, count: Int, isFirst: Bool) -> String {
     if let shards { return "Publish a world with the shards `\(shards)`" }
-    guard isFirst else { return "Publish a new world if the tree has changed or the world expires soon" }
+    guard isFirst else { return "Publish a new world if the tree has changed" }
     return count == 1
       ? "Publish a world with one shard"
       : "Publish a world with up to \(count) shards, which the extension joins into one game"
@@ -144,7 +150,7 @@ struct HomeSetup: SetupPlan {
     try node.start(with: configuration, alsoAfterChangesTo: [tree.root + "/map-server"])
     let world = HomeWorld(
       root: tree.root, shards: wishes.shards, predecessor: wishes.predecessor?.world, rehearses: !wishes.noTrial,
-      node: node, console: console)
+      oneShardCause: fields.oneShardCause, node: node, console: console)
     try world.publish(of: network) { () throws(Fault) in
       if let signer { return signer }
       return try node.keyring.withOperator(wishes.operatorOptions, of: network, command: "setup", console) { $0 }

@@ -15,6 +15,8 @@ struct HomeWorld {
   /// The world of a backup. A node without a world continues it, with itself as the voter.
   let predecessor: World?
   let rehearses: Bool
+  /// Why the game cannot have several shards, if that is known beforehand.
+  let oneShardCause: String?
   let node: LocalNode
   let console: Console
 
@@ -28,7 +30,11 @@ struct HomeWorld {
     let memo: FileMemo = saved.loadMemo()
     let records: TreeRecords = try recordFiles(isFirst: before == nil, network, memo)
     let publication = try Publication(of: root, records: records, after: before, in: network, memo: memo, console)
-    if let newest, shards == nil, publication.isDeployed, try fits(newest) { return }
+    if let newest, shards == nil, publication.isDeployed, oneShardCause == nil || newest.shards.count == 1,
+      try fits(newest)
+    {
+      return
+    }
     saved.save(memo)
     console.say("building the world ...")
     // Plain rAthena, as after `--undo`, has nothing of the mesh to lose.
@@ -37,23 +43,22 @@ struct HomeWorld {
       try publication.measureBuild(of: root, after: world, memo: memo)
     }
     let usual: Int = try ThisMachine.measured.shardCount(of: root, node.settings)
-    let count = predecessor?.shards.count ?? usual
-    var built = try build(shards ?? "auto \(count)", after: before, measured: measured, network)
+    let rule: String = shards ?? "auto \(predecessor?.shards.count ?? usual)"
+    var built = try build(rule, after: before, measured: measured, oneShardCause: oneShardCause, network)
     if let running, let measured {
       try GameGuarantees(of: running, root: root, store: publication.store, accepting: [], console)
         .check(publication, build: measured)
     }
     // `recordFiles` has started the map-server of a first world.
     if before != nil, publication.hasNewProgram { try console.requireExtensionByStart(of: root, in: network) }
-    if shards == nil, before == nil, count > 1, let cut = built.report?.cut.first {
-      console.say("note: several shards would break \(cut.file.printable()):\(cut.line), so the world gets one")
-      built = try build("auto 1", after: nil, network)
-    }
     if rehearses, publication.needsRehearsal(of: built.world, after: before),
-      try !rehearse(built.world, mayChoose: shards == nil && before == nil, network)
+      let cause = try rehearse(built.world, mayChoose: shards == nil && before == nil, network)
     {
-      built = try build("auto 1", after: nil, network)
+      built = try build(rule, after: before, measured: measured, oneShardCause: cause, network)
     }
+    for line in built.joins { console.say("note: " + line) }
+    if let running { try console.passOnState(of: running, to: &built.world) }
+    if let predecessor { built.world.joins = built.world.joins(after: predecessor) }
     if shards != nil, let report = built.report {
       console.say(ScriptReportScreen.text(report, isComplete: console.options.verbose, for: .setup))
     } else {
@@ -75,18 +80,16 @@ struct HomeWorld {
     _ = try WorldPublishCommand.publish(path, with: document, console)
   }
 
-  /// Returns whether the world keeps its shards. A layout that the operator has chosen, or already uses, is never changed.
-  private func rehearse(_ world: World, mayChoose: Bool, _ network: Network) throws(Fault) -> Bool {
+  /// Returns why the world needs one shard. With `mayChoose`, a failed or inconclusive rehearsal is a reason too.
+  private func rehearse(_ world: World, mayChoose: Bool, _ network: Network) throws(Fault) -> String? {
     let rehearsal = console.rehearse(world, against: try Trial(at: console.trialSite(root, in: network)))
     if let refusal = rehearsal.refusal {
       guard mayChoose else { throw refusal }
       console.say([refusal.sentence] + refusal.evidence, as: "note", limit: 10)
     } else if rehearsal.isConclusive || !mayChoose {
-      return true
+      return rehearsal.difference
     }
-    console.say(
-      "note: the world gets one shard, which is safe; see `mesh-ctl explain \(ErrorCode.rehearsalFailed.rawValue)`")
-    return false
+    return "one shard is always safe; see `mesh-ctl explain \(ErrorCode.rehearsalFailed.rawValue)`"
   }
 
   /// Later worlds keep the files of the first, and `deploy` observes the map-server again.
@@ -108,17 +111,19 @@ struct HomeWorld {
   }
 
   private func fits(_ world: World) throws(Fault) -> Bool {
-    guard world.tree != nil, world.catalogue != nil, world.term(at: console.now.seconds) == .valid else { return false }
+    guard world.tree != nil, world.catalogue != nil, world.notBefore <= console.now.seconds else { return false }
     return try console.difference(of: root, from: world) == nil
   }
 
-  private func build(_ rule: String, after before: World?, measured: BuildReport? = nil, _ network: Network)
-    throws(Fault)
-    -> (world: World, objects: [MapObject], report: ScriptReport?)
+  private func build(
+    _ rule: String, after before: World?, measured: BuildReport?, oneShardCause: String?, _ network: Network
+  )
+    throws(Fault) -> BuiltWorld
   {
     guard let argument = ShardRuleArgument(argument: rule) else { preconditionFailure("the shard rule was validated") }
     var recipe = WorldRecipe(rathena: root, shards: argument.rule, regroup: shards != nil)
     recipe.measuredBuild = measured
+    recipe.oneShardCause = oneShardCause
     recipe.analysisFolder = try console.releaseStore(of: network).folder
     if before == nil {
       // Home alone; `invite` adds voters when their hosts are there.

@@ -66,6 +66,7 @@ enum InviterProcess {
     let count = max(0, recv(STDIN_FILENO, bytes.baseAddress, bytes.count, Int32(MSG_WAITALL)))
     let signer = try keyring.openOperatorKey(
       at: command.operatorOptions.operatorKey, passphrase: UnsafeRawBufferPointer(rebasing: bytes[..<count]))
+    keyring.replaceExpiringCertificates(of: try keyring.files.network(), by: signer)
     return try Inviter(signer, keyring, console)
   }
 }

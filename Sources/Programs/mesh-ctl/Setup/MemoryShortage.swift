@@ -4,6 +4,10 @@ import SystemPackage
 /// Keeps a command's memory from costing the game a map-server, which is the process that the kernel would kill first.
 enum MemoryShortage {
   private static let scorePath: String = "/proc/self/oom_score_adj"
+  private static let score: FileDescriptor? = try? .open(scorePath, .writeOnly, options: .closeOnExec)
+
+  /// Call before the command changes its user, as it does under `sudo`. Afterwards only root could open the file.
+  static func prepare() { _ = score }
 
   /// Whether fewer bytes are free, on the machine or in its container.
   static func leavesLess(than bytes: UInt64) -> Bool {
@@ -23,7 +27,6 @@ enum MemoryShortage {
   }
 
   private static func setScore(_ text: String) {
-    guard let file = try? FileDescriptor.open(scorePath, .writeOnly, options: .closeOnExec) else { return }
-    _ = try? file.closeAfter { try file.writeAll(text.utf8) }
+    _ = try? score?.writeAll(text.utf8)
   }
 }

@@ -110,9 +110,9 @@ struct WorldBuildCommand: ParsableCommand {
       if let rathena, PrivateFile.exists(rathena + "/conf/map_athena.conf") {
         _ = try TreeRecords(of: rathena, console)
       }
-      let (world, objects, report) = try recipe.build(after: before, network, keyring, console)
-      console.sayRestrictions(of: world)
-      return try finish(world, objects, report, network, console)
+      let built = try recipe.build(after: before, network, keyring, console)
+      console.sayRestrictions(of: built.world)
+      return try finish(built.world, built.objects, built.report, network, console)
     }
   }
 
@@ -121,7 +121,7 @@ struct WorldBuildCommand: ParsableCommand {
       rathena: rathena, shards: shards?.rule, mapCache: mapCache, preRenewal: preRenewal, maps: maps, regroup: regroup,
       newSalt: newSalt, number: number, voters: voter.map(\.voter), charStatusSize: charStatusSize,
       ignoresScriptSQL: scriptOptions.ignoreScriptSql, catalogueOptions: catalogueOptions,
-      approvedSQL: approvals.approveSql, revokedSQL: approvals.revokeSql)
+      approvedSQL: approvals.approveSql, revokedSQL: approvals.revokeSql, joinsShards: false)
   }
 
   private func previousWorld(_ path: String, _ network: Network) throws(Fault) -> World {

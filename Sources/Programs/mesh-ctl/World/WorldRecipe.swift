@@ -7,6 +7,14 @@ import SecureChannel
 import Wire
 import WorldData
 
+struct BuiltWorld {
+  var world: World
+  let objects: [MapObject]
+  let report: ScriptReport?
+  /// For people: the shards that were joined, and why.
+  let joins: [String]
+}
+
 /// Builds a world for `world build`, `setup` and `deploy`. `WorldBuildCommand` explains the properties.
 struct WorldRecipe {
   var rathena: String?
@@ -33,9 +41,13 @@ struct WorldRecipe {
   var memo: FileMemo = .unused
   /// An earlier reading of the tree, which counts unless the tree has changed since.
   var export: RuleExport?
+  /// Shards are joined if a script would fail otherwise. If false, the report lists these scripts.
+  var joinsShards: Bool = true
+  /// Why the game needs a single shard, as a clause that can follow "because".
+  var oneShardCause: String?
 
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
-    -> (world: World, objects: [MapObject], report: ScriptReport?)
+    -> BuiltWorld
   {
     let hasCatalogue = rathena != nil || before?.catalogue != nil || catalogueOptions?.isGiven == true
     let catalogue =
@@ -76,11 +88,18 @@ struct WorldRecipe {
     }
     var world = World(
       network: network.id, version: number ?? before.map { $0.version &+ 1 } ?? 1, notBefore: console.now.seconds,
-      expiry: console.now.seconds + WorldSignCommand.standardDays * 86_400, salt: salt(before, keyring),
+      expiry: Expiry.never, salt: salt(before, keyring),
       voters: voters, settings: try console.setup().settings.world,
       tree: tree,
       maps: zip(builder.maps, objects).map { WorldMap(name: $0.name, size: $1.size, address: $1.address) },
       shards: shards)
+    let ties = (oneShardCause.map { [(builder.names, $0)] } ?? []) + (joinsShards ? scripts?.requiredTies ?? [] : [])
+    let joins: [String] = ties.compactMap { maps, cause in
+      let names: [String] = world.joinShards(with: maps).map(\.text)
+      guard let heir = names.first else { return nil }
+      let others: String = names.count > 4 ? "\(names.count - 1) shards" : names.dropFirst().joined(separator: ", ")
+      return "join \(others) to the shard \(heir), because \(cause)".printable(limit: 400)
+    }
     if rathena != nil { console.say("listing what each shard's scripts may do ...") }
     try scripts?.complete(&world, marksDatabaseShards: !ignoresScriptSQL, saved: saved)
     world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
@@ -95,7 +114,7 @@ struct WorldRecipe {
     }
     world.catalogue = catalogue
     world.catalogue?.neighbours = scripts?.neighbours ?? [:]
-    return (world, objects, report)
+    return BuiltWorld(world: world, objects: objects, report: report, joins: joins)
   }
 
   private func published(_ files: WorldTree) -> WorldTree {

@@ -81,9 +81,14 @@ struct WorldScripts {
         }
       }
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
-      ties = ScriptTies(scripts, instances: instances, maps: maps)
-      facts = try gameFacts.value()
       databases = try itemScripts.value()
+      var tree = TreeTraits()
+      (tree.items, tree.barters) = (databases, try BarterShops(isRenewal: isRenewal, read: read))
+      if case .found(let header) = read("src/map/searchstore.hpp") {
+        tree.searchesAllMaps = header.firstRange(of: "mapid".utf8) == nil
+      }
+      ties = ScriptTies(scripts, instances: instances, maps: maps, tree: tree)
+      facts = try gameFacts.value()
       (monsters, saveFacts) = try tables.value()
       var found = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
       try saved.withCache("queries") { (cache: AnalysisCache) throws(ScriptFailure) -> Void in
@@ -103,6 +108,13 @@ struct WorldScripts {
   }
 
   var neighbours: [MapName: Set<MapName>] { ties.neighbours }
+
+  /// The maps that must share a shard, each set with the cause. The widest come first.
+  var requiredTies: [(maps: Set<MapName>, cause: String)] {
+    ties.ties.filter(\.isRequired).sorted { $0.maps.count > $1.maps.count }.map {
+      ($0.maps, "`\($0.subject)` needs one shard (\($0.place.file):\($0.place.line))")
+    }
+  }
 
   /// Records the instance maps, the permits, the call sites and the shards that have any.
   func complete(_ world: inout World, marksDatabaseShards: Bool, saved: AnalysisFolder) throws(Fault) {

@@ -12,24 +12,16 @@ struct WorldSignCommand: ParsableCommand {
     commandName: "sign", abstract: "Sign a world with the operator's key.",
     discussion: """
         mesh-ctl world sign izlude-4.world
-        mesh-ctl world sign izlude-4.world --days 30 --activate-at 2027-01-31T04:00:00Z
+        mesh-ctl world sign izlude-4.world --activate-at 2027-01-31T04:00:00Z
 
-      Signing an already signed file makes it the next version. Use this to extend a world's validity or to roll \
-      back to an older world.
+      Signing an already signed file makes it the next version. Use this to roll back to an older world.
       """)
-
-  /// Long enough not to be a chore, short enough that a mesh that is kept from news does not stay behind for years.
-  static let standardDays: UInt64 = 90
-  private static let longestDays: UInt64 = 3_650
 
   @OptionGroup var global: GlobalOptions
   @OptionGroup var operatorOptions: OperatorOptions
 
   @Argument(help: ArgumentHelp("A file that `world build` wrote.", valueName: "file"))
   var file: String
-
-  @Option(name: .long, help: ArgumentHelp("Days until the world expires.", valueName: "1-3650"))
-  var days: UInt64 = WorldSignCommand.standardDays
 
   @Option(name: .long, help: ArgumentHelp("When hosts make it active (default: at once).", valueName: "time"))
   var activateAt: Moment?
@@ -42,7 +34,6 @@ struct WorldSignCommand: ParsableCommand {
   var output: String?
 
   func validate() throws {
-    guard (1...WorldSignCommand.longestDays).contains(days) else { throw ValidationError("--days is 1 to 3650.") }
     guard number != 0 else { throw ValidationError("--number begins with 1.") }
     if case .ago = activateAt { throw ValidationError("--activate-at is a time such as 2027-01-31T04:00:00Z.") }
   }
@@ -61,7 +52,7 @@ struct WorldSignCommand: ParsableCommand {
       let wasSigned = unsigned.bundle.document.isSigned
       world.version = number ?? (wasSigned ? world.version &+ 1 : world.version)
       world.notBefore = activateAt?.timestamp(now: console.now).seconds ?? console.now.seconds
-      world.expiry = world.notBefore + days * 86_400
+      world.expiry = Expiry.never
       let document = try keyring.withOperator(operatorOptions, of: network, command: "world sign", console) {
         signer throws(Fault) in
         do throws(World.Flaw) {
@@ -80,9 +71,7 @@ struct WorldSignCommand: ParsableCommand {
         console.say("note: it was signed as version \(unsigned.world.version); it is version \(world.version) now")
       }
       console.say("next: mesh-ctl world publish \(path)")
-      let sentence =
-        "version \(world.version) signed; active from \(Timestamp(seconds: world.notBefore)), until "
-        + "\(Timestamp(seconds: world.expiry))\n"
+      let sentence = "version \(world.version) signed; active from \(Timestamp(seconds: world.notBefore))\n"
       console.show(
         WorldFile(bundle, path: path, size: bytes.count).reply(isSigned: true), text: sentence + path + "\n",
         plain: "\(world.version)\t\(path)\n", verdict: path + "\n")
@@ -127,20 +116,11 @@ struct WorldVerifyCommand: ParsableCommand {
       if let rathena { try compareTree(rathena, document.world, console) }
       var text = "version \(document.world.version) of \(network.name): the cells of "
       text += "\(Plural.of(document.world.maps.count, "map")) are whole, the operator's signature is right"
-      var code = ExitCode.ok
-      switch document.world.term(at: console.now.seconds) {
-      case .notYet: text += "; it begins on \(Timestamp(seconds: document.world.notBefore))"
-      case .valid: break
-      case .ending(let seconds):
-        text += "; it ends in \(Figures.coarse(Double(seconds)))"
-        code = .degraded
-      case .expired:
-        text += "; it has ended on \(Timestamp(seconds: document.world.expiry)): sign it again"
-        code = .unhealthy
-      }
+      let start = Timestamp(seconds: document.world.notBefore)
+      if start > console.now { text += "; it begins on \(start)" }
       if rathena != nil { text += "; the rAthena tree is the same" }
       console.show(world.reply(isSigned: true), text: text + "\n", plain: text + "\n", verdict: text + "\n")
-      return code
+      return .ok
     }
   }
 

@@ -24,10 +24,14 @@ struct Arrivals {
     var map: LinkMapName?
     /// From the client's arrival at a door.
     var session: DoorID?
+    /// Of a login, until it is reported as late.
+    var player: PlayerKey?
   }
 
   /// A client gives up after this time.
   private static let patience: UInt64 = Nanoseconds.seconds(30)
+  /// Clients connect at once.
+  private static let promptness: UInt64 = Nanoseconds.seconds(2)
   /// One or two players may simply have closed the game.
   private static let tolerance: Int = 2
   private static let memory: UInt64 = Nanoseconds.seconds(15 * 60)
@@ -60,9 +64,10 @@ struct Arrivals {
     sources.set(source, for: account)
   }
 
-  mutating func noteLogin(of account: UInt32, on map: LinkMapName?, sentTo door: DoorAddress, at time: UInt64) {
+  mutating func noteLogin(of player: PlayerKey, on map: LinkMapName?, sentTo door: DoorAddress, at time: UInt64) {
     guard ways.count < Presence.limit else { return }
-    ways[account] = Way(host: door.host, address: door.address, since: time, isLogin: true, map: map)
+    ways[player.account] = Way(
+      host: door.host, address: door.address, since: time, isLogin: true, map: map, player: player)
   }
 
   mutating func noteChange(of account: UInt32, to host: HostID, _ address: LinkAddress, at time: UInt64) {
@@ -91,8 +96,11 @@ struct Arrivals {
   }
 
   /// Once a second. A login that meets a known outage says nothing about its door.
-  mutating func tick(_ multiplexer: Multiplexer, hasOutage: Bool, _ mesh: any MeshView) {
+  ///
+  /// - Returns: the players who are late at another host's door. Their client may be unable to get there.
+  mutating func tick(_ multiplexer: Multiplexer, hasOutage: Bool, _ mesh: any MeshView) -> [PlayerKey] {
     let (time, sessions) = (mesh.now.monotonic, multiplexer.scene.sessions.doors)
+    var late: [PlayerKey] = []
     for (account, way) in ways.sorted(by: { $0.key < $1.key }) {
       let session = way.session.flatMap { sessions[$0] }
       let isMapDown = way.map.map { multiplexer.scene.backend.shards.readyReign(of: $0, at: time) == nil } ?? false
@@ -102,9 +110,14 @@ struct Arrivals {
         ways[account] = nil
       } else if way.session == nil, time &- way.since >= Arrivals.patience {
         miss(account, mesh)
+      } else if way.session == nil, way.host != mesh.ownHost, time &- way.since >= Arrivals.promptness,
+        let player = ways[account]?.player.take()
+      {
+        late.append(player)
       }
     }
     misses = misses.filter { time &- $0.value.lastAt < Arrivals.memory }
+    return late
   }
 
   /// Only the serving bridge hears from doors.

@@ -41,7 +41,7 @@ struct BridgeDoors {
     arrivals.noteSelection(by: player.account, from: source, mesh)
     let (door, isProven) = door(for: player.account, on: map, multiplexer, mesh)
     if let door, multiplexer.isActive {
-      arrivals.noteLogin(of: player.account, on: map, sentTo: door, at: mesh.now.monotonic)
+      arrivals.noteLogin(of: player, on: map, sentTo: door, at: mesh.now.monotonic)
     }
     if let door, !isProven {
       unprovenChoices += 1

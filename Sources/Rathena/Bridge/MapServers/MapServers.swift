@@ -37,8 +37,8 @@ struct Downstream {
   fileprivate(set) var isReplaced: Bool = false
   /// From its 2af8.
   fileprivate var ownAddress: LinkAddress?
-  /// Those of its 2afa that belong to its shard.
-  fileprivate var maps: [LinkMapName] = []
+  /// Those of its 2afa. From its admission on, only those that belong to its shard.
+  fileprivate(set) var maps: [LinkMapName] = []
   /// Whose maps it has been told. rAthena counts +1 for each 2b04 and -1 for each 2b20, and below 1 it disconnects players
   /// who leave for another map-server. So it gets exactly one of each per peer.
   fileprivate var told: Set<Peer> = []
@@ -175,7 +175,7 @@ struct MapServers {
       let allowed = Set(shards[stream.reign.shard].maps)
       let foreign = announced.count { !allowed.contains($0) && !shards.isTemplate($0) }
       if foreign > 0 { step.report(.foreignMaps(id, count: foreign)) }
-      streams[id]?.maps = announced.filter(allowed.contains)
+      streams[id]?.maps = announced
       streams[id]?.phase = .listed
       step.wakesMapServers = true
     case Command.keepalive: step.answer(id, upTo: 2) { $0.command(Command.keepaliveAnswer) }
@@ -195,7 +195,7 @@ struct MapServers {
   /// `beforeWelcome` sends what a map-server's host must know before it resumes.
   mutating func settle(
     shards: inout ShardTable, upstream: Upstream, quarantined: [HostID: UInt64], _ step: inout Step,
-    beforeWelcome: (Downstream, inout Step) -> Void
+    beforeWelcome: (Downstream, _ joined: [ShardID], inout Step) -> Void
   ) {
     for id in serving {
       guard let stream = streams[id], !shards.isCurrent(stream.reign) else { continue }
@@ -206,7 +206,7 @@ struct MapServers {
     // The char-server refuses a crossing to a map that the bridge has withdrawn, and the player would be disconnected.
     endAbsences(&step) { [shards] in !shards[$0.shard].takesPlayers }
     for id in order {
-      guard let stream = streams[id] else { continue }
+      guard var stream = streams[id] else { continue }
       switch stream.phase {
       case .greeted where replay.isComplete && (upstream.isReady || !replay.clans.isEmpty):
         streams[id]?.phase = .loggedIn
@@ -217,13 +217,16 @@ struct MapServers {
         step.send(replay.storageTable, to: id)
       case .listed
       where stream.isLogged != nil && replay.isComplete && shards.awaitsMapServer(of: stream.reign, at: step.time):
-        if let last = shards[stream.reign.shard].lastServer, last.host != stream.reign.host,
-          !last.isLogged || quarantined[last.host] != nil
-        {
+        stream.maps = stream.maps.filter(Set(shards[stream.reign.shard].maps).contains)
+        streams[id] = stream
+        let joined: [ShardID] = shards.predecessors(of: stream)
+        let authors = ([stream.reign.shard] + joined).compactMap { [shards] in shards[$0].lastServer }
+        if authors.contains(where: { $0.host != stream.reign.host && (!$0.isLogged || quarantined[$0.host] != nil) }) {
           step.effects.distrusted.append(id)
         }
+        for shard in joined { shards.passMapsToHeir(of: shard) }
         letIn(stream, shards: &shards, &step)
-        beforeWelcome(stream, &step)
+        beforeWelcome(stream, joined, &step)
         welcome(stream, shards: shards, neighbours: upstream.link.neighbours, &step)
       case .fenced where shards.isCurrent(stream.reign) && !stream.isReplaced && !isOutdated(stream, shards):
         // It holds players that others have had since, so it must start over.

@@ -12,6 +12,8 @@ struct ShardTable {
 
   struct Entry {
     var maps: [LinkMapName] = []
+    /// The shard that takes over from this one, which has left the world. It has done so once `maps` is empty.
+    var heir: ShardID?
     var owner: Reign?
     /// The owner's map-server is gone; the reign counts for nothing until another one is let in.
     var isGone = false
@@ -119,6 +121,7 @@ struct ShardTable {
   func destination(from place: DoorPlace, in shard: ShardID, isDead: Bool, _ savePoint: DoorPlace?)
     -> (place: DoorPlace, shard: ShardID?)
   {
+    let shard: ShardID = successor(of: shard)
     let isRestored = !self[shard].maps.isEmpty
     if !isDead || isRestored, hasMap(place.map) {
       guard isTemplate(place.map) else { return (place, self.shard(of: place.map)) }
@@ -127,6 +130,9 @@ struct ShardTable {
     let goal = savePoint ?? place
     return (goal, self.shard(of: goal.map))
   }
+
+  /// The shard that has this one's state now.
+  func successor(of shard: ShardID) -> ShardID { self[shard].maps.isEmpty ? self[shard].heir ?? shard : shard }
 
   /// False for an owner that is known already, or older than the known one.
   mutating func setOwner(of shard: ShardID, to reign: Reign?) -> Bool {
@@ -228,16 +234,29 @@ struct ShardTable {
     }
   }
 
-  /// Shards that are in the world no more keep their owner, but have no maps.
+  /// Shards that are in the world no more keep their owner, but have no maps. An heir precedes the shards that it joins.
   mutating func adopt(_ world: [ServedShard]) {
-    for shard in entries.keys { entries[shard]?.maps = [] }
+    let joined = Set(entries.keys.filter { successor(of: $0) != $0 })
+    for shard in entries.keys { update(shard) { ($0.maps, $0.heir) = ([], nil) } }
     shardOfMap = [:]
     templates = Set(world.flatMap(\.templates))
     version &+= 1
     for served in world {
-      update(served.shard) { $0.maps = served.maps }
-      for map in served.maps { shardOfMap[map] = served.shard }
+      let maps: [LinkMapName] = served.heir != nil && joined.contains(served.shard) ? [] : served.maps
+      update(served.shard) { ($0.maps, $0.heir) = (maps, served.heir) }
+      for map in maps { shardOfMap[map] = served.shard }
     }
+  }
+
+  /// The shards that end when this map-server of their heir is admitted.
+  func predecessors(of stream: Downstream) -> [ShardID] {
+    entries.filter { $1.heir == stream.reign.shard && $1.maps.first.map(stream.maps.contains) == true }.keys.sorted()
+  }
+
+  mutating func passMapsToHeir(of shard: ShardID) {
+    for map in self[shard].maps { shardOfMap[map] = self[shard].heir }
+    update(shard) { $0.maps = [] }
+    version &+= 1
   }
 
   /// There is a shard whose owner is not known, or not there, or has not handed in everything of the reigns before.
@@ -252,7 +271,7 @@ struct ShardTable {
 
   /// Whether the shard's log may have saves of this reign that its owner has yet to hand to this bridge.
   func mayHoldSaves(of reign: Reign) -> Bool {
-    guard let entry = entries[reign.shard], !entry.maps.isEmpty else { return false }
+    guard let entry = entries[reign.shard], !entry.maps.isEmpty || entry.heir != nil else { return false }
     guard let owner = entry.owner, entry.isCaughtUp else { return true }
     guard let epoch = entry.unresent, owner.host == reign.host else { return false }
     // After a restart, the host has handed in all saves of earlier epochs before its map-server has loaded.
@@ -274,6 +293,6 @@ struct ShardTable {
 
   /// Maps that players can be sent to: those of all shards with an owner.
   var union: [LinkMapName] {
-    entries.sorted { $0.key < $1.key }.flatMap { $0.value.takesPlayers ? $0.value.maps : [] }
+    entries.sorted { $0.key < $1.key }.flatMap { $0.value.takesPlayers && $0.value.heir == nil ? $0.value.maps : [] }
   }
 }

@@ -17,12 +17,16 @@ struct Operations {
 
   /// - Parameter planned: the target of the shard's move before its map-server ended, which may have completed the move.
   mutating func askForTakeover(
-    of reign: Reign, planned: HostID?, _ multiplexer: Multiplexer, at time: UInt64, _ effects: inout RathenaEffects
+    of reign: Reign, planned: HostID?, _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> MultiplexerInput? {
     guard multiplexer.owner(of: reign.shard) == reign, planned == moves.target(of: reign.shard) else { return nil }
     let standbys = multiplexer.standbys(of: reign.shard)
     guard let next = standbys.first(where: { $0 == planned }) ?? standbys.first else { return nil }
-    takeovers.ask(reign, toYieldTo: next, at: time, &effects)
+    guard mesh.placement(of: reign.shard)?.pin != reign.host || planned != nil || isDrilling else {
+      takeovers.askUnlessRestarted(reign.shard, at: mesh.now.monotonic)
+      return nil
+    }
+    takeovers.ask(reign, toYieldTo: next, at: mesh.now.monotonic, &effects)
     return .ending(reign)
   }
 

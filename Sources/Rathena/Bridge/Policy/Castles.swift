@@ -15,10 +15,13 @@ struct Castles {
   mutating func restore(_ castle: UInt16, conqueredIn shard: ShardID) { conquered[castle] = shard }
 
   /// 3041: castle 2, field 1, value 4.
-  mutating func accepts(_ frame: Frame, from shard: ShardID, _ step: inout Step) throws(WireError) -> Bool {
+  mutating func accepts(_ frame: Frame, from shard: ShardID, _ shards: ShardTable, _ step: inout Step) throws(WireError)
+    -> Bool
+  {
     guard try frame.u8(at: 4) == Castles.ownerField else { return true }
     let (castle, guild) = (try frame.u16(at: 2), try frame.u32(at: 5))
-    let known = conquered[castle]
+    // A shard that has left the world frees nothing any more.
+    let known: ShardID? = conquered[castle].map(shards.successor).flatMap { shards[$0].maps.isEmpty ? nil : $0 }
     if guild == 0 || known == shard { return known == nil || known == shard }
     if known == nil, conquered.count >= Castles.limit {
       step.hitLimit(.castles)

@@ -198,6 +198,8 @@ struct Judgement {
     switch check {
     case .entry:
       let request = try AuthRequestFrame(frame)
+      // `HostFrames` admits only what the bridge has asked for.
+      if request.isLate { return .granted([]) }
       if request.isAutotrade { return grant(if: policy.accounts.record(of: subject)?.hasShop ?? false, .noShop) }
       // The login's number stays the same for all of the account's characters, and earlier hosts know it.
       let destinations = [

@@ -37,7 +37,15 @@ struct KeptMessages {
     return true
   }
 
-  mutating func keep(carried message: RelayMessage, of account: UInt32) { carried[account] = (message, false) }
+  func hasCarried(by account: UInt32) -> Bool { carried[account] != nil }
+
+  mutating func keep(carried message: RelayMessage, _ step: inout Step) {
+    carried[message.account] = (message, false)
+    step.effects.entries.append(.carried(account: message.account, message))
+  }
+
+  /// The earlier bridge may have delivered it.
+  mutating func restore(carried message: RelayMessage) { carried[message.account] = (message, true) }
 
   /// The message stays, because its map-server may end before the player is in the game there.
   mutating func deliverCarried(by account: UInt32) -> RelayMessage? {
@@ -49,13 +57,15 @@ struct KeptMessages {
     return repeated
   }
 
-  mutating func forgetCarried(by account: UInt32, ifDelivered: Bool = false) {
-    if !ifDelivered || carried[account]?.isDelivered == true { carried[account] = nil }
+  mutating func forgetCarried(by account: UInt32, ifDelivered: Bool = false, _ step: inout Step) {
+    guard let isDelivered = carried[account]?.isDelivered, isDelivered || !ifDelivered else { return }
+    carried[account] = nil
+    step.effects.entries.append(.carried(account: account, nil))
   }
 
   /// The player has left the game. Returns the withdrawal for the map-servers.
-  mutating func remove(account: UInt32) -> RelayMessage? {
-    carried[account] = nil
+  mutating func remove(account: UInt32, _ step: inout Step) -> RelayMessage? {
+    forgetCarried(by: account, &step)
     return players.removeValue(forKey: account)?.withdrawal
   }
 

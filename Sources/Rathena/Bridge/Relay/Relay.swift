@@ -25,6 +25,9 @@ struct Relay {
   /// The map-servers that have had `hello`, in ascending order.
   private var members: [StreamID] = []
   private var leader: StreamID?
+  /// It is settled when the first map-server is admitted, by which time the other nodes have answered.
+  var start: GameStart?
+  private var settledStart: GameStart?
   private var policy: RelayPolicy = RelayPolicy()
   private var gate: ScriptGate = ScriptGate()
   /// The class of the host whose map-server was last admitted for each shard.
@@ -66,9 +69,9 @@ struct Relay {
   // MARK: Members
 
   /// Tells the host who has written the state that it is about to restore.
-  mutating func admit(_ stream: Downstream, trustClass: UInt8, _ step: inout Step) {
-    guard let last = classes.updateValue(trustClass, forKey: stream.reign.shard), gate.hasPermits
-    else { return }
+  mutating func admit(_ stream: Downstream, joining joined: [ShardID], trustClass: UInt8, _ step: inout Step) {
+    let authors: [UInt8?] = [classes.updateValue(trustClass, forKey: stream.reign.shard)] + joined.map { classes[$0] }
+    guard !authors.contains(nil), let last = authors.compactMap(\.self).max(), gate.hasPermits else { return }
     var author = RelayMessage(.stateAuthor)
     author.trustClass = last
     step.relay(author, to: [stream.id])
@@ -91,6 +94,10 @@ struct Relay {
     }
     let (former, next) = (leader, serving.map(rank).min(by: <)?.2)
     leader = next
+    if start != settledStart, !serving.isEmpty {
+      settledStart = start
+      if let news = start?.settle(&variables, into: &step.effects.variables) { step.relay(news, to: members) }
+    }
     for id in members where former != next && (id == former || id == next) { tellRole(id, &step) }
     for id in new {
       var hello = RelayMessage(.hello)
@@ -119,14 +126,14 @@ struct Relay {
 
   mutating func playerLeft(account: UInt32, _ step: inout Step) {
     gate.playerLeft(account: account)
-    if let withdrawal = kept.remove(account: account) { step.relay(withdrawal, to: members) }
+    if let withdrawal = kept.remove(account: account, &step) { step.relay(withdrawal, to: members) }
   }
 
   /// Comes before the player's entry frame.
   mutating func playerEnters(_ entry: AuthAcceptedFrame, at stream: Downstream, _ step: inout Step) {
     guard var carried = kept.deliverCarried(by: entry.player.account), entry.isChangingServers,
       carried.actor == entry.player.character, members.contains(stream.id)
-    else { return kept.forgetCarried(by: entry.player.account) }
+    else { return kept.forgetCarried(by: entry.player.account, &step) }
     if carried.trustClass > 0, classes[stream.reign.shard] == 0 {
       for call in gate.removeScripts(from: &carried) { count(call, of: stream.reign.shard) }
     }
@@ -134,7 +141,13 @@ struct Relay {
   }
 
   /// A map-server's records of a player are in the same batch as its first save, and replace what the player carried.
-  mutating func playerSaved(account: UInt32) { kept.forgetCarried(by: account, ifDelivered: true) }
+  mutating func playerSaved(account: UInt32, _ step: inout Step) {
+    kept.forgetCarried(by: account, ifDelivered: true, &step)
+  }
+
+  func hasCarried(by account: UInt32) -> Bool { kept.hasCarried(by: account) }
+
+  mutating func restore(carried message: RelayMessage) { kept.restore(carried: message) }
 
   // MARK: Messages
 
@@ -168,7 +181,8 @@ struct Relay {
     }
     guard let refusal else { return nil }
     counted.refusals[RelaySight.Refusal(host: sender.reign.host, reason: refusal), default: 0] += 1
-    if let receipt = message.receipt(receivers: 0) { step.relay(receipt, to: [sender.id]) }
+    let receipt: RelayMessage? = refusal == .notServing ? message.receiptWithoutBridge : message.receipt(receivers: 0)
+    if let receipt { step.relay(receipt, to: [sender.id]) }
     return nil
   }
 
@@ -264,7 +278,9 @@ struct Relay {
     case .player: guard kept.keep(player: message, of: message.account) else { return .noRoom }
     case .shard: guard kept.keep(shard: message, of: sender.id) else { return .noRoom }
     case .carry:
-      kept.keep(carried: message, of: message.account)
+      kept.keep(carried: message, &step)
+      // At the answer to the crossing, the old shard drops its record of the session.
+      step.effects.awaitingCommit.append(sender.reign.host)
       receivers = []
     case .variable:
       let stored = variables[message.target]

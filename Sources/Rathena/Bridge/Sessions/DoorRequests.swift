@@ -32,7 +32,12 @@ struct DoorRequests {
     }
     switch report {
     case .movable, .intent: break
-    case .closed: sessions.close(door, &backend, &step)
+    case .closed:
+      // No door that is out of reach can have this client any more.
+      if let player = sessions.doors[door]?.player, sessions.door(of: player.key.account) == door {
+        sessions.logins.endKeeping(player.key.account)
+      }
+      sessions.close(door, &backend, &step)
     case .holds(let player), .tookOver(let player):
       guard !lost.isClaimed(player, from: door) else { return sessions.answer(door, .refused, &step) }
       lost.noteHeld(player)
@@ -148,6 +153,7 @@ struct DoorRequests {
       }
       guard let map = sessions.logins.chosen[player.key] else { return sessions.answer(door, .refused, &step) }
       guard !sessions.awaitsSaves(of: player.key.account, backend) else { return }
+      guard !sessions.awaitsLogout(before: player, since: request.since, &backend, &step) else { return }
       // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
       if let row = sessions.presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
         backend.shards.isCurrent(row.reign), step.time &- request.since < settings.exitWait

@@ -62,6 +62,29 @@ extension KnownLogin {
   /// An `@autotrade` shop has no client.
   var isShop: Bool { player.loginID1 == 0 && loginID2 == 0 }
 
+  /// A 2afd for a player who changes map-servers.
+  func entryFrame(status: [UInt8]) -> [UInt8] {
+    let size: Int = EntryLayout.headerSize + device.count + status.count
+    return written(size) {
+      $0.command(Command.authAccepted)
+      $0.u16(UInt16(truncatingIfNeeded: size))
+      $0.u32(player.key.account)
+      $0.u32(player.loginID1)
+      $0.u32(loginID2)
+      $0.u32(0)
+      $0.u32(group)
+      $0.u8(1)
+      $0.append(device)
+      $0.append(status)
+    }
+  }
+
+  var lateLogoutRequest: RelayMessage {
+    var request: RelayMessage = RelayMessage(.lateLogout, body: written(4) { $0.u32(player.loginID1) } + [sex])
+    (request.account, request.actor) = (player.key.account, player.key.character)
+    return request
+  }
+
   /// 2b05. The group and the login ids are those that the char-server has stated, whatever a map-server says.
   func changeServerFrame(to place: DoorPlace, _ address: LinkAddress, _ dialect: LinkDialect) -> [UInt8] {
     var size = 53

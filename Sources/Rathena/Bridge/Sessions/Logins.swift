@@ -16,6 +16,8 @@ struct Logins {
   var vouched: [UInt32: DoorPlace] = [:]
   /// Accounts that the char-server has banned or changed during their stay.
   private var dismissed: Set<UInt32> = []
+  /// Accounts that a map-server has logged out since their last entry.
+  private var loggedOut: Set<UInt32> = []
 
   init(settings: MultiplexerSettings) { doorAway = settings.doorAway }
 
@@ -29,6 +31,17 @@ struct Logins {
     guard let login = known[player.key.account], login.player == player, !dismissed.contains(player.key.account)
     else { return nil }
     return login
+  }
+
+  /// Nil for a shop, and after the logout.
+  func withSession(_ player: PlayerKey) -> KnownLogin? {
+    known[player.account].flatMap {
+      $0.player.key == player && !$0.isShop && !loggedOut.contains(player.account) ? $0 : nil
+    }
+  }
+
+  mutating func note(isLoggedOut: Bool, _ account: UInt32) {
+    if isLoggedOut, known[account] != nil { loggedOut.insert(account) } else { loggedOut.remove(account) }
   }
 
   /// For the login of an earlier bridge. False when the table is full.
@@ -86,6 +99,8 @@ struct Logins {
     step.schedule(.doorAway, after: doorAway, subject: UInt64(account))
   }
 
+  func isKept(_ account: UInt32) -> Bool { kept.contains(account) }
+
   mutating func endKeeping(_ account: UInt32) { kept.remove(account) }
 
   /// Nil for a login that is kept, or not known.
@@ -93,6 +108,7 @@ struct Logins {
     guard !kept.contains(account), let login = known.removeValue(forKey: account) else { return nil }
     (vouched[account], destinations[account]) = (nil, nil)
     dismissed.remove(account)
+    loggedOut.remove(account)
     step.effects.entries.append(.login(account: account, nil))
     return login
   }

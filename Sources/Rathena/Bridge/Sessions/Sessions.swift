@@ -17,6 +17,7 @@ struct Sessions {
   var doors: DoorTable = DoorTable()
   var changes: DoorChanges = DoorChanges()
   var evictions: Evictions = Evictions()
+  var late: LateLogouts = LateLogouts()
   /// This bridge is new, and doors have not had time to report their players.
   private var areDoorsUnknown: Bool = false
   /// An earlier bridge has left its table, so whoever is not in it was not in the game.
@@ -108,6 +109,7 @@ struct Sessions {
     if let old, old.reign != row.reign || old.player != row.player { step.leftShards.append(old.reign.shard) }
     step.effects.entries.append(.player(account: account, row))
     if row.state == .playing || row.state == .crossing { loggingOut.remove(account) }
+    if row.state == .playing || row.state == .leaving { logins.note(isLoggedOut: row.state == .leaving, account) }
     doors.touched.append(account)
     // The client left while it was asking to cross.
     if row.state == .crossing, door(of: account) == nil { awaitReturn(of: account, &step) }
@@ -131,6 +133,7 @@ struct Sessions {
     step.leftShards.append(row.reign.shard)
     step.effects.entries.append(.player(account: account, nil))
     loggingOut.remove(account)
+    late.end(account)
     // The next bridge would take an old save for the newest.
     if backend.oweSaves { custody.keep(row.player.character, &step) }
     doors.touched.append(account)
@@ -148,8 +151,74 @@ struct Sessions {
       loggingOut.insert(row.player.account)
       return
     }
+    if !isKnown, logOutLate(row, &backend, &step) { return }
     remove(row.player.account, &backend, &step)
     if !isKnown { backend.upstream.setOffline(row.player, of: row.reign, &step) }
+  }
+
+  /// False if the session needs no map-server to end, or none is to be waited for any longer.
+  private mutating func logOutLate(_ row: PresenceRow, _ backend: inout Backend, _ step: inout Step) -> Bool {
+    let account: UInt32 = row.player.account
+    guard let login = logins.withSession(row.player), !settings.breaks(.logoutNotRun) else { return false }
+    guard !late.isExhausted(account, at: step.time) else {
+      step.report(.logoutLost(account: account))
+      return false
+    }
+    setWithoutServer(row, shards: backend.shards, &step)
+    late.owe(login.player, on: (presence.row(account: account) ?? row).reign.shard, &step)
+    // A door that is out of reach may still have the client.
+    guard !logins.isKept(account) || backend.upstream.isGameClosed, let shard = late.shard(of: account) else {
+      return true
+    }
+    let isLinked: Bool = backend.upstream.isReady && !backend.upstream.hasBacklog
+    let successor: ShardID = backend.shards.successor(of: shard)
+    let isGone: Bool = backend.upstream.isGameClosed || backend.shards[successor].maps.isEmpty
+    let reign: Reign? =
+      isLinked ? backend.shards.readyReign(of: successor, at: step.time) : nil
+    guard reign != nil || isGone, late.countRequest(for: account, at: step.time), let reign,
+      let stream = backend.shards.servingStream(of: reign)
+    else { return true }
+    logins.vouched[account] = nil
+    step.relay(login.lateLogoutRequest, to: [stream])
+    return true
+  }
+
+  /// A login event must see what the logout event of the last session saves. A shard that stays down keeps nobody out.
+  mutating func awaitsLogout(before player: DoorPlayer, since: UInt64, _ backend: inout Backend, _ step: inout Step)
+    -> Bool
+  {
+    let account: UInt32 = player.key.account
+    guard let row = presence.row(account: account), let last = logins.withSession(row.player), last.player != player,
+      row.isBetweenServers || !backend.shards.isCurrent(row.reign)
+    else { return false }
+    logins.endKeeping(account)
+    if late.shard(of: account) == nil, !loggingOut.contains(account) {
+      _ = kickUnserved(account, reason: KickReason.someoneElseLoggedIn, &backend, &step)
+      abandonCrossing(of: account, &backend, &step)
+    }
+    guard presence.row(account: account) != nil else { return false }
+    let shard: ShardID = backend.shards.successor(of: late.shard(of: account) ?? row.reign.shard)
+    return backend.shards.readyReign(of: shard, at: step.time) != nil || step.time &- since < settings.doorWait / 2
+  }
+
+  mutating func advanceLateLogouts(_ backend: inout Backend, _ step: inout Step) {
+    let limit: Int = step.effects.relays.count + LateLogouts.requestsPerPeriod
+    for account in late.look(&step) where step.effects.relays.count < limit {
+      guard let row = presence.row(account: account), door(of: account) == nil else {
+        late.end(account)
+        continue
+      }
+      if row.state == .atDoor, !backend.upstream.requests.isEntering(account) { logOut(row, &backend, &step) }
+    }
+  }
+
+  /// The login for which this shard's map-server may load the character without a client.
+  func lateLogin(of request: AuthRequestFrame, on shard: ShardID, shards: ShardTable) -> KnownLogin? {
+    let (account, player) = (request.player.account, DoorPlayer(key: request.player, loginID1: request.loginID1))
+    guard late.hasRequested(player), late.shard(of: account).map(shards.successor) == shard, door(of: account) == nil,
+      presence.row(account: account)?.state == .atDoor
+    else { return nil }
+    return logins[account].flatMap { $0.player == player ? $0 : nil }
   }
 
   private func isSettled(_ row: PresenceRow, _ backend: Backend) -> Bool {
@@ -351,7 +420,12 @@ struct Sessions {
     let (account, reign) = (accepted.player.account, backend.shards.reignToday(asked))
     doors.touched.append(account)
     // 2b17 follows the request.
-    guard !entry.isWithdrawn else { return remove(account, isWithdrawn: true, &backend, &step) }
+    guard !entry.isWithdrawn else {
+      if let row = presence.row(account: account), logins.withSession(row.player) != nil {
+        return end(row, &backend, &step)
+      }
+      return remove(account, isWithdrawn: true, &backend, &step)
+    }
     if let old = presence.row(account: account), old.reign != reign, old.state == .playing,
       let stream = backend.shards.servingStream(of: old.reign)
     {
@@ -373,6 +447,7 @@ struct Sessions {
       sex: (try? status?.sex) ?? entry.request?.sex ?? 0, clientAddress: entry.request?.clientAddress ?? 0,
       group: accepted.group, savePoint: status?.savePoint, device: Array(accepted.device))
     arrive(login.player, at: step.time)
+    if entry.request?.isLate != true { late.end(account) }
     logins.begin(login, &step)
     backend.cache.learn(entry: accepted, layout: step.dialect.character)
     custody.note(accepted.player.character, heldBy: reign, &step)
@@ -392,6 +467,7 @@ struct Sessions {
       let entry = backend.cache.entry(of: login, at: place, layout: step.dialect.character)
     else { return nil }
     logins.vouched[account] = nil
+    late.end(account)
     apply(.enteredFromCache, to: request.player, at: stream.reign, &step)
     // The holder changes with the first save, which shows that the host has received the copies of the earlier ones.
     if let holder = custody.keptHolder(of: request.player.character), holder.shard != stream.reign.shard {
@@ -452,13 +528,24 @@ struct Sessions {
     for character in unreported.keys.sorted() { noteReport(on: character, &backend, &step) }
   }
 
+  /// 2b17. A map-server gives up an entry or a crossing without a logout, so the session may still be waiting.
+  mutating func givenUp(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    guard let row = presence.row(account: account), let login = logins.withSession(row.player),
+      row.state != .playing || !late.hasRequested(login.player)
+    else { return left(account, &backend, &step) }
+    end(row, &backend, &step)
+  }
+
   /// The player has gone offline, or to a map-server outside the mesh.
   mutating func left(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    logins.note(isLoggedOut: true, account)
     if let row = presence.row(account: account) { logOut(row, isKnown: true, &backend, &step) }
   }
 
   /// 2b1f for a player without a map-server. False when a door has taken care of it.
   mutating func kickUnserved(_ account: UInt32, reason: UInt8, _ backend: inout Backend, _ step: inout Step) -> Bool {
+    // The player has left any door that is out of reach.
+    logins.endKeeping(account)
     if let door = door(of: account) {
       answer(door, .refused, &step)
       // The door may have vanished, and the player's next login must not wait for its link to time out.

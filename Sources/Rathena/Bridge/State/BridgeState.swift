@@ -12,16 +12,14 @@ package enum BridgeState {
   static func write(
     _ entry: StateEntry, _ settings: MultiplexerSettings, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    switch entry {
-    case .login(_, let known?):
-      for bridge in [mesh.ownHost] + mesh.otherBridges { write(known, for: bridge, mesh, &effects) }
-    case .login(let account, nil):
-      // Some entries may be for hosts that are no longer bridges.
-      effects.writes += mesh.entries(of: shard, prefix: Prefix.login.key { $0.u32(account) }).map {
-        (shard, $0.key, nil)
-      }
-    default: effects.writes.append(entry.write(settings))
+    guard case .login(let account, let known) = entry else { return effects.writes.append(entry.write(settings)) }
+    let bridges: [HostID] = [mesh.ownHost] + mesh.otherBridges
+    let renewed: [[UInt8]] = known.map { known in bridges.map { key(of: known, for: $0) } } ?? []
+    // A host that is no longer a bridge may become one again, and must not find an older login.
+    for (key, _) in mesh.entries(of: shard, prefix: Prefix.login.key { $0.u32(account) }) where !renewed.contains(key) {
+      effects.writes.append((shard, key, nil))
     }
+    if let known { for bridge in bridges { write(known, for: bridge, mesh, &effects) } }
   }
 
   /// A host that has become a bridge since a player's login has no entry, and would refuse that player's next re-entry.
@@ -77,7 +75,9 @@ package enum BridgeState {
       }
     }
     let answers: [StateEntry?] = backup?.answers.map { .answer(number: $0.number, $0) } ?? []
-    let adopted: [StateEntry?] = answers + (backup?.variables ?? []).map { VariableEntry($0).map(StateEntry.variable) }
+    // A restored game starts anew.
+    let variables: [SavedGame.Variable] = backup?.variables.filter { $0.key != GameStart.nodesKey } ?? []
+    let adopted: [StateEntry?] = answers + variables.map { VariableEntry($0).map(StateEntry.variable) }
     for entry in adopted {
       if let entry { effects.writes.append(entry.write(settings)) } else { effects.commands.append(.countLostEntry) }
     }

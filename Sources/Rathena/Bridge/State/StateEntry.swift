@@ -30,6 +30,8 @@ package enum StateEntry: Hashable, Sendable {
   case finishedMail(MailIdentity, serial: UInt64)
   /// Character 4, kind 1, the other character 4: account 4, and a former friend's account 4.
   case ending(PlayerKey, EndedRelation, isOpen: Bool)
+  /// Account 4: the `carry` message of a crossing, until the next map-server has saved the player.
+  case carried(account: UInt32, RelayMessage?)
 
   /// The beginnings of the keys. `VariableEntry` has two more.
   enum Prefix: String, CaseIterable {
@@ -49,6 +51,7 @@ package enum StateEntry: Hashable, Sendable {
     case answer = "@answer/"
     case finishedMail = "@mailed/"
     case ending = "@ended/"
+    case carried = "@carried/"
 
     func key(_ name: (inout Writer) -> Void = { _ in }) -> [UInt8] { Array(rawValue.utf8) + written(12, name) }
   }
@@ -61,7 +64,7 @@ package enum StateEntry: Hashable, Sendable {
   var rank: Int {
     switch self {
     case .variable, .finishedMail: 0
-    case .answer: 1
+    case .answer, .carried: 1
     case .creationMark, .mark: 2
     case .player, .holder, .castle, .guildStorage: 3
     case .account: 4
@@ -116,6 +119,8 @@ package enum StateEntry: Hashable, Sendable {
         $1.shardID($0.shard)
         $1.u64(serial)
       }
+    case .carried(let account, let message):
+      return entry(Prefix.carried.key { $0.u32(account) }, message, size: message?.size ?? 0) { $0.write(into: &$1) }
     case .ending(let player, let relation, let isOpen):
       let key: [UInt8] = Prefix.ending.key {
         $0.u32(player.character)
@@ -173,6 +178,10 @@ package enum StateEntry: Hashable, Sendable {
       guard let kind = EndedRelation.Kind(rawValue: try name.u8()) else { throw .invalid }
       let other = try PlayerKey(account: value.u32(), character: name.u32())
       return .ending(player, EndedRelation(kind: kind, other: other), isOpen: true)
+    case .carried:
+      let message: RelayMessage = try RelayMessage(from: &value)
+      guard try name.u32() == message.account else { throw .invalid }
+      return .carried(account: message.account, message)
     case .login, .answer: throw .invalid
     }
   }

@@ -131,19 +131,7 @@ struct CharacterCache {
   func entry(of login: KnownLogin, at place: DoorPlace, layout: CharacterLayout) -> [UInt8]? {
     guard var status = kept.status(of: login.player.key)?.whole else { return nil }
     status.overwrite(at: layout.lastPoint) { $0.doorPlace(place) }
-    let size = EntryLayout.headerSize + login.device.count + status.count
-    return written(size) {
-      $0.command(Command.authAccepted)
-      $0.u16(UInt16(truncatingIfNeeded: size))
-      $0.u32(login.player.key.account)
-      $0.u32(login.player.loginID1)
-      $0.u32(login.loginID2)
-      $0.u32(0)
-      $0.u32(login.group)
-      $0.u8(1)
-      $0.append(login.device)
-      $0.append(status)
-    }
+    return login.entryFrame(status: status)
   }
 
   /// For a question of `enteringPlayer`. Nil when the char-server must answer.

@@ -11,11 +11,10 @@ package struct PermanentVariable: Hashable, Sendable {
 
   static func isPermanent(_ key: [UInt8]) -> Bool { key.first == UInt8(ascii: "$") && !key.starts(with: "$@".utf8) }
 
-  /// Nil for another kind of value, and for one that no script has changed during play.
+  /// Nil for another kind of value.
   init?(key: [UInt8], body: [UInt8]) throws(WireError) {
-    guard Self.isPermanent(key) else { return nil }
+    guard Self.isPermanent(key), !body.isEmpty else { return nil }
     let shared = try RecordFields(bytes: body)
-    guard shared.numbers[2] ?? 0 == 0, !body.isEmpty else { return nil }
     let parts = key.split(separator: UInt8(ascii: "["), maxSplits: 1)
     guard let index = parts.count == 1 ? 0 : UInt32(String(decoding: parts[1].dropLast(), as: UTF8.self)) else {
       throw .invalid

@@ -37,7 +37,7 @@ package struct SharedVariable: Hashable, Sendable {
     }
   }
 
-  /// Nil unless this is a `$` variable that a script has changed during play.
+  /// Nil unless this is a `$` variable.
   package func permanent() throws(WireError) -> PermanentVariable? { try PermanentVariable(key: key, body: value) }
 
   var message: RelayMessage {

@@ -1,14 +1,15 @@
 import RathenaProtocol
 import Wire
 
-/// How far a reader has got through the changes that scripts have made to `$` variables during play.
+/// How far a reader has got through the changes that scripts have made to `$` variables.
 package struct VariableSweep: Hashable, Sendable {
-  fileprivate var version: UInt32 = 0
+  /// The reader has had all changes up to this one.
+  package fileprivate(set) var version: UInt32
   /// The last version at the start of this pass over the pages.
   fileprivate var target: UInt32 = 0
   fileprivate var page: UInt16 = 0
 
-  package init() {}
+  package init(after version: UInt32 = 0) { self.version = version }
 
   /// False while a pass is under way.
   package var isAtRest: Bool { page == 0 }
@@ -42,7 +43,7 @@ struct SharedVariables {
   /// The next changes, or none if the sweep has seen all.
   func advance(_ sweep: inout VariableSweep) -> [SharedVariable] {
     if sweep.isAtRest { sweep.target = lastVersion }
-    guard sweep.version != sweep.target else { return [] }
+    guard sweep.version < sweep.target else { return [] }
     var found: [SharedVariable] = []
     while sweep.page < VariablePage.count, found.count < SharedVariables.sweepSize {
       found += shelf.variables(ofPage: sweep.page, topic: RelayTopic.variable.rawValue, after: sweep.version).filter {
@@ -98,6 +99,8 @@ struct SharedVariables {
     }
     return new.version
   }
+
+  mutating func skipVersions(through version: UInt32) { lastVersion = max(lastVersion, version) }
 
   mutating func restore(_ entry: VariableEntry) {
     shelf.restore(entry)

@@ -25,7 +25,11 @@ struct VariableRights {
     if message.body.isEmpty { return isLeader && stored?.isDeletion == true ? .share : .ignore }
     let head = key.prefix { $0 != UInt8(ascii: "\t") }
     switch String(decoding: head, as: UTF8.self) {
-    case "clock", "home": return isLeader ? .share : .ignore
+    case "home": return isLeader ? .share : .ignore
+    // The shard that has the clock passes it on.
+    case "clock": return isLeader || stored?.writer == shard ? .share : .ignore
+    case "start-up":
+      return gate.allows(at: time) { $0.allows(.own, key.dropFirst(head.count + 1), on: shard) } ? .share : .ignore
     case "sale": return isLeader || hasGM() ? .share : .ignore
     case "war": return hasGM() ? .share : .refuse
     case "export": return gate.isForeign(key.dropFirst(head.count + 1), to: shard, at: time) ? .refuse : .share

@@ -35,6 +35,8 @@ struct Tunnels {
   }
 
   private static let silenceLimit: UInt64 = Nanoseconds.seconds(20)
+  /// With the time in which the client can still resume, this is as long as rAthena waits for a silent client.
+  private static let sessionSilenceLimit: UInt64 = Nanoseconds.seconds(60) - LinkLimits.resumption
   private static let challengeSize: Int = 16
   private static let offeredDoorLimit: Int = 8
 
@@ -49,6 +51,7 @@ struct Tunnels {
   private var draws: UInt64 = 0
 
   var count: Int { tunnels.count }
+  var hasSpareDoors: Bool { !spareDoors.isEmpty }
 
   func session(on id: PlainConnectionID) -> UInt64? { tunnels[id]?.session }
 
@@ -76,7 +79,10 @@ struct Tunnels {
   mutating func forget(_ id: PlainConnectionID) -> UInt64? { tunnels.removeValue(forKey: id)?.session }
 
   func silent(now: Now) -> [PlainConnectionID] {
-    tunnels.compactMap { now.monotonic &- $0.value.lastHeard >= Tunnels.silenceLimit ? $0.key : nil }.sorted()
+    tunnels.compactMap { id, tunnel in
+      now.monotonic &- tunnel.lastHeard >= (tunnel.session == nil ? Tunnels.silenceLimit : Tunnels.sessionSilenceLimit)
+        ? id : nil
+    }.sorted()
   }
 
   // MARK: Requests

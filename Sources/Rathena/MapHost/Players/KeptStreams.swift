@@ -14,6 +14,8 @@ struct KeptStreams {
   /// Output is kept in two parts. The older one is dropped when the newer one is full or old enough.
   private struct Record {
     let token: UInt64
+    /// Of the stream at earlier doors. A client that has missed the answer to a resume has only a ticket of one of those.
+    var formerNames: [PlayerStream] = []
     /// The offset of the first byte of `older`.
     var start: UInt64 = 0
     var older: [UInt8] = []
@@ -41,6 +43,7 @@ struct KeptStreams {
 
   /// Further streams are not kept. Their clients resume by a re-entry.
   static let limit: Int = 4_096
+  private static let nameLimit: Int = 4
   private static let partLimit: Int = 256 << 10
   /// A ticket is a few seconds older than the loss of its door.
   private static let partSpan: UInt64 = LinkLimits.resumption + Nanoseconds.seconds(5)
@@ -81,12 +84,16 @@ struct KeptStreams {
     records.compactMap { stream, record in record.expiry.flatMap { isIncluded(stream, $0) ? stream : nil } }.sorted()
   }
 
+  func presentName(of stream: PlayerStream) -> PlayerStream {
+    records[stream] != nil ? stream : records.first { $0.value.formerNames.contains(stream) }?.key ?? stream
+  }
+
   /// Nil when the stream is unknown, the token is wrong or the output from `offset` on is not complete.
   mutating func handOver(_ old: PlayerStream, to new: PlayerStream, token: UInt64, offset: UInt64) -> Handover? {
     guard var record = records[old], records[new] == nil, record.token == token, offset >= record.start,
       offset - record.start <= UInt64(record.older.count + record.newer.count)
     else { return nil }
-    record.expiry = nil
+    (record.expiry, record.formerNames) = (nil, (record.formerNames + [old]).suffix(KeptStreams.nameLimit))
     (records[old], records[new]) = (nil, record)
     let output = (record.older + record.newer).dropFirst(Int(offset - record.start))
     return Handover(output: Array(output), delivered: record.delivered, isForcedOut: record.isForcedOut)

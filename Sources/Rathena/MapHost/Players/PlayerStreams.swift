@@ -113,10 +113,10 @@ struct PlayerStreams {
   mutating func announce(_ offset: UInt64, on stream: PlayerStream) { kept.announce(offset, on: stream) }
 
   mutating func handOver(
-    _ old: PlayerStream, to new: PlayerStream, token: UInt64, offset: UInt64, _ mesh: any MeshView,
+    _ named: PlayerStream, to new: PlayerStream, token: UInt64, offset: UInt64, _ mesh: any MeshView,
     _ effects: inout RathenaEffects
   ) {
-    let door = mesh.host(new.door)
+    let (old, door) = (kept.presentName(of: named), mesh.host(new.door))
     guard door.roles.contains(.door), door.trustClass <= mesh.host(old.door).trustClass, !players.contains(new),
       let handover = kept.handOver(old, to: new, token: token, offset: offset)
     else { return effects.send(.ended(new.number), to: new.door) }

@@ -97,6 +97,26 @@ struct MapState {
     commit(nil, now: now, &effects)
   }
 
+  /// Adds the records of a shard that has left the world.
+  mutating func join(_ records: [MapRecordChange], of shard: ShardID, now: Now, _ effects: inout RathenaEffects) {
+    let joined = JoinedRecords.changes(to: journal.all(), adding: records, of: shard)
+    let (changes, dropped) = journal.apply(joined.changes, replacesAll: false)
+    if dropped > 0 { events.append(.full(dropped: dropped)) }
+    events.append(.joined(shard, records: records.count, dropped: joined.dropped))
+    if !changes.isEmpty { commit(changes, now: now, &effects) }
+  }
+
+  /// What an heir may take over: the records that a restore would bring. Nil until the replicas have them.
+  var legacy: MapRecords? {
+    guard barrier == nil else { return nil }
+    var kept = journal
+    if isDamaged || journal.crashes >= MapState.crashLimit { kept.removeAll { $0.type?.isEssential != true } }
+    return kept.snapshot
+  }
+
+  /// A later shard with the same name must not find these records.
+  mutating func forgetRecords(_ effects: inout RathenaEffects) { write(journal.clear().map { ($0, nil) }, &effects) }
+
   /// Writes all records anew, in the same reign or this host's next one.
   mutating func rewrite(in reign: Reign, now: Now, _ effects: inout RathenaEffects) {
     self.reign = reign
@@ -155,8 +175,9 @@ struct MapState {
     events.append(.restored(sight))
   }
 
-  /// Later reports are left to the map-server's own output, except those about limits.
+  /// Later reports are left to the map-server's own output, except those about limits and waits.
   mutating func noteReport(_ text: [UInt8]) {
+    if let wait = WaitReport(text) { return events.append(.waiting(wait)) }
     let limit: LimitReport? = LimitReport(text)
     if let limit { events.append(.limit(limit)) }
     guard reports.count < MapState.reportLimit else { return }

@@ -29,6 +29,8 @@ package enum MapStateEvent: Hashable, Sendable {
   case report([UInt8])
   /// In place of a `report`.
   case limit(LimitReport)
+  /// Likewise. It is repeated while the wait lasts.
+  case waiting(WaitReport)
   /// A map-server has logged in without a usable extension, so its link is closed.
   case refused(ExtensionState)
   /// The extension has sent a malformed or oversized message, so its link is closed.
@@ -37,6 +39,8 @@ package enum MapStateEvent: Hashable, Sendable {
   case full(dropped: Int)
   /// Whether the shard's log takes the state. While it does not, a failover restores only bosses and variables.
   case logged(Bool)
+  /// The shard has taken over the records of one that has left the world. `dropped`: of battleground teams.
+  case joined(ShardID, records: Int, dropped: Int)
 }
 
 /// The map state of a shard that this host owns, for status reports.

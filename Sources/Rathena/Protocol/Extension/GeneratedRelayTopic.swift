@@ -13,6 +13,7 @@ package enum RelayTopic: UInt8, Sendable {
   case stateAuthor = 9
   case answer = 10
   case variablePages = 11
+  case lateLogout = 12
   case restoredPickup = 15
   case presence = 16
   case session = 17

@@ -2,7 +2,6 @@
 package struct LimitReport: Hashable, Sendable {
   private static let nearStart: [UInt8] = Array("Near a limit: ".utf8)
   private static let beyondStart: [UInt8] = Array("Beyond a limit: ".utf8)
-  private static let sizeLimit: Int = 300
 
   package let isBeyond: Bool
   /// Names the variable, script or player. Printable ASCII.
@@ -12,9 +11,15 @@ package struct LimitReport: Hashable, Sendable {
   package init?(_ report: some Collection<UInt8>) {
     isBeyond = report.starts(with: Self.beyondStart)
     guard isBeyond || report.starts(with: Self.nearStart) else { return nil }
-    let text = report.dropFirst((isBeyond ? Self.beyondStart : Self.nearStart).count).prefix(Self.sizeLimit)
-    subject = String(decoding: text.map { (0x20...0x7e).contains($0) ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
+    subject = report.dropFirst((isBeyond ? Self.beyondStart : Self.nearStart).count).reportSubject
   }
 
   package var bytes: [UInt8] { (isBeyond ? Self.beyondStart : Self.nearStart) + subject.utf8 }
+}
+
+extension Collection<UInt8> {
+  /// At most 300 printable ASCII characters.
+  var reportSubject: String {
+    String(decoding: prefix(300).map { (0x20...0x7e).contains($0) ? $0 : UInt8(ascii: "?") }, as: UTF8.self)
+  }
 }

@@ -60,6 +60,13 @@ package struct RelayMessage: Hashable, Sendable {
     return receipt
   }
 
+  /// The receipt while no bridge serves the sender, which has to ask again after the next `ready`.
+  package var receiptWithoutBridge: RelayMessage? {
+    var receipt: RelayMessage? = receipt(receivers: 0)
+    receipt?.trustClass = .max
+    return receipt
+  }
+
   /// The reply if nothing was done, because the addressed character is between two map-servers.
   package static let absent: [UInt8] = [0]
 

@@ -21,7 +21,7 @@ package struct ReloadRequest: Hashable, Sendable {
 package struct ReloadAnswer: Hashable, Sendable {
   package enum State: UInt8, Sendable {
     case declined, done
-    /// Another answer follows.
+    /// From the extension of 0.4.0. Another answer follows.
     case begun
   }
 

@@ -15,6 +15,8 @@ package protocol MeshView {
   func isAdmitted(_ host: HostID) -> Bool
   /// This host is always alive.
   func isAlive(_ host: HostID) -> Bool
+  /// It rises with each start of the host's node. Nil unless that node is alive, and this one has heard from it.
+  func generation(of host: HostID) -> UInt64?
   func endpoint(of host: HostID) -> Endpoint?
   /// In nanoseconds, without the delays of a busy host. Nil until it has been measured.
   func roundTrip(to host: HostID) -> UInt64?
@@ -72,6 +74,7 @@ package struct ShardPlacement: Hashable, Sendable {
   package let succession: [HostID]
   /// Hosts that should be members, but are stalled or still catching up.
   package let absentees: [HostID]
+  package var pin: HostID?
 
   package init(shard: ShardID, owner: Reign?, members: [HostID], succession: [HostID], absentees: [HostID] = []) {
     self.shard = shard

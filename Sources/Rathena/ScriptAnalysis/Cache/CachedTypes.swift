@@ -76,6 +76,7 @@ extension ScriptBody: Cacheable {
     body.eventLabels = try reader.next()
     body.hasTimer = try reader.next()
     body.startsItself = try reader.next()
+    body.afterSleeps = try reader.next()
     body.callSites = try CallSite.decode(reader.nextBytes())
     for _ in 0..<(try reader.nextCount()) {
       let label: String = try reader.next()
@@ -96,6 +97,7 @@ extension ScriptBody: Cacheable {
     writer.add(eventLabels)
     writer.add(hasTimer)
     writer.add(startsItself)
+    writer.add(afterSleeps)
     writer.addBytes(CallSite.encode(callSites))
     writer.addNumber(playerEvents.count)
     for (label, line) in playerEvents {
@@ -107,12 +109,13 @@ extension ScriptBody: Cacheable {
 
 extension ScriptBody.Trigger: Cacheable {}
 extension ScriptCommands.Role: Cacheable {}
+extension ShardNeed: Cacheable {}
 
 extension ScriptBody.Use: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> ScriptBody.Use {
     try ScriptBody.Use(
       command: reader.next(), role: reader.next(), operand: reader.next(),
-      line: reader.next(), trigger: reader.next())
+      line: reader.next(), trigger: reader.next(), position: reader.next(), need: reader.next())
   }
 
   func save(to writer: inout CacheWriter) {
@@ -121,6 +124,8 @@ extension ScriptBody.Use: Cacheable {
     writer.add(operand)
     writer.add(line)
     writer.add(trigger)
+    writer.add(position)
+    writer.add(need)
   }
 }
 
@@ -128,7 +133,7 @@ extension ScriptBody.Call: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> ScriptBody.Call {
     try ScriptBody.Call(
       function: reader.next(), arguments: reader.next(), line: reader.next(),
-      trigger: reader.next())
+      trigger: reader.next(), position: reader.next())
   }
 
   func save(to writer: inout CacheWriter) {
@@ -136,6 +141,7 @@ extension ScriptBody.Call: Cacheable {
     writer.add(arguments)
     writer.add(line)
     writer.add(trigger)
+    writer.add(position)
   }
 }
 

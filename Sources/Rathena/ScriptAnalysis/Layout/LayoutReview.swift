@@ -39,9 +39,9 @@ package struct LayoutReview {
       }
     }
     let broken = shards.count > 1 ? ties.ties.filter { shardsOf($0).count != 1 } : []
-    cut = findings(broken.filter { $0.kind != .computed && $0.kind != .serverWide })
+    cut = findings(broken.filter { $0.isRequired || $0.kind != .computed && $0.kind != .serverWide })
     serverWide = findings(broken.filter { $0.kind == .serverWide })
-    undecided = findings(broken.filter { $0.kind == .computed })
+    undecided = findings(broken.filter { !$0.isRequired && $0.kind == .computed })
     let graph = ties.graph
     let loads = shards.mapValues { $0.compactMap { graph.index[$0] }.reduce(0) { $0 + graph.loads[$1] } }
     let total = Double(loads.values.reduce(0, +))

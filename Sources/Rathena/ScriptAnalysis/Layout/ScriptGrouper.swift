@@ -29,8 +29,8 @@ package struct ScriptGrouper: MapGrouper {
       }
     }
     self.graph = graph
-    certain = lists(ties.ties.filter { $0.kind != .computed }.map(\.maps)) + graph.templates
-    computed = lists(ties.ties.filter { $0.kind == .computed }.map(\.maps))
+    certain = lists(ties.ties.filter { $0.isRequired || $0.kind != .computed }.map(\.maps)) + graph.templates
+    computed = lists(ties.ties.filter { !$0.isRequired && $0.kind == .computed }.map(\.maps))
     preferred = lists(ties.preferences)
   }
 

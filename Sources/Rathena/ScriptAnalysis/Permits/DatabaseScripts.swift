@@ -7,6 +7,8 @@ package struct DatabaseScripts {
 
   private(set) var bodies: [ScriptBody] = []
 
+  package init() {}
+
   package init(
     among files: [String], beside scripts: LoadedScripts, cache: AnalysisCache = AnalysisCache(), read: TreeReader
   ) throws(ScriptFailure) {
@@ -20,31 +22,39 @@ package struct DatabaseScripts {
     }
   }
 
-  /// The distinct scripts of one file that may need a permit.
+  /// The distinct scripts of one file that may need a permit or one shard.
   private static func parse(_ bytes: [UInt8], file: String, functions: Set<String>) -> [Script] {
     var (found, seen) = ([Script](), Set<[UInt8]>())
     // A battleground's queue assigns its teams to the variables that the database names.
     let texts =
-      Self.values(of: "Script:", in: bytes) + Self.values(of: "Variable:", in: bytes).map { $0 + " = 0;".utf8 }
-    for text in texts where seen.insert(text).inserted {
+      Self.values(of: "Script:", in: bytes)
+      + Self.values(of: "Variable:", in: bytes).map { (start: $0.start, text: $0.text + " = 0;".utf8) }
+    for (start, text) in texts where seen.insert(text).inserted {
       let block = [UInt8(ascii: "{")] + text.map { $0 == 0x09 ? 0x20 : $0 } + "\n}".utf8
       let definition = Array("-\tscript\t-\t".utf8) + block
       var scanner = ScriptScanner(definition)
       guard let tokens = scanner.body() else { continue }
-      let body = BodyParser(tokens, in: definition, file: file, functions: functions).body
-      if !body.flow.steps.isEmpty { found.append(Script(text: text, body: body)) }
+      var body = BodyParser(tokens, in: definition, file: file, functions: functions).body
+      let hasNeed: Bool = body.uses.contains { $0.need.lastsInPlay }
+      if hasNeed {
+        let line: Int = bytes[..<start].count { $0 == 0x0a } + 1
+        for index in body.uses.indices { body.uses[index].line = line }
+      }
+      if hasNeed || !body.flow.steps.isEmpty { found.append(Script(text: text, body: body)) }
     }
     return found
   }
 
   /// The block, quoted or plain scalars of all keys that end with `key`.
-  private static func values(of key: String, in bytes: [UInt8]) -> [[UInt8]] {
+  private static func values(of key: String, in bytes: [UInt8]) -> [(start: Int, text: [UInt8])] {
     bytes.starts(ofCommand: Array(key.utf8)).compactMap { start in
       let head = bytes[(bytes[..<start].lastIndex(of: 0x0a).map { $0 + 1 } ?? 0)..<start]
       let indent = head.prefix { $0 == 0x20 || $0 == UInt8(ascii: "-") }.count
       var rest = bytes[(start + key.utf8.count)...].drop { $0 == 0x20 }
       guard head.dropFirst(indent).first != UInt8(ascii: "#"), let first = rest.first else { return nil }
-      if first == UInt8(ascii: "\"") || first == UInt8(ascii: "'") { return unquoted(rest.dropFirst(), quote: first) }
+      if first == UInt8(ascii: "\"") || first == UInt8(ascii: "'") {
+        return (start, unquoted(rest.dropFirst(), quote: first))
+      }
       var text = "|>".utf8.contains(first) ? [] : Array(rest.prefix { $0 != 0x0a && $0 != UInt8(ascii: "}") })
       while let end = rest.firstIndex(of: 0x0a) {
         rest = rest[(end + 1)...]
@@ -52,7 +62,7 @@ package struct DatabaseScripts {
         guard line.prefix(indent + 1).allSatisfy({ $0 <= 0x20 }) else { break }
         text += line + [0x0a]
       }
-      return text
+      return (start, text)
     }
   }
 

@@ -124,6 +124,7 @@ struct ExpressionParser {
       return .number
     case ("replacestr", _), ("substr", _), ("charat", _), ("strtolower", _), ("strtoupper", _):
       return .function(name, arguments)
+    case ("duplicate", _): return .function(name, Array(arguments.prefix(1)))
     default: return .result(of: name)
     }
   }

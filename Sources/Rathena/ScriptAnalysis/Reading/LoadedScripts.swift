@@ -75,6 +75,12 @@ package struct LoadedScripts {
   /// Whether there is any NPC or portal by which maps could be grouped.
   package var hasNPCs: Bool { npcs.contains { $0.map != nil } }
 
+  /// Adds code that belongs to no NPC or function, and returns its index in `bodies`.
+  mutating func add(_ body: ScriptBody) -> Int {
+    bodies.append(body)
+    return bodies.count - 1
+  }
+
   private mutating func note(_ text: String, at place: Place) { notes.append(ScriptNote(place: place, text: text)) }
 
   private mutating func load(_ file: ScriptFile, _ path: String) {

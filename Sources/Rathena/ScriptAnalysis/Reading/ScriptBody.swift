@@ -15,8 +15,11 @@ struct ScriptBody {
     let command: String
     let role: ScriptCommands.Role
     let operand: Expression
-    let line: Int
+    var line: Int
     let trigger: Trigger
+    /// The index of the command's token.
+    let position: Int
+    let need: ShardNeed
   }
 
   struct Call {
@@ -24,6 +27,7 @@ struct ScriptBody {
     let arguments: [Expression]
     let line: Int
     let trigger: Trigger
+    let position: Int
   }
 
   struct Access: Hashable {
@@ -48,15 +52,39 @@ struct ScriptBody {
   var hasTimer: Bool = false
   /// It has a label that the map-server runs by itself, at its start or by the clock.
   var startsItself: Bool = false
+  /// From each `sleep` that cannot be avoided to the end of its block.
+  var afterSleeps: [Range<Int>] = []
+
+  var hasClockEvent: Bool {
+    eventLabels.contains { label in
+      label.last?.isNumber == true && BodyParser.clockLabels.contains(where: label.hasPrefix)
+    }
+  }
+
+  /// Whether a run from the label can reach a position before it has slept.
+  func reachBeforeSleep(from label: String) -> (Int) -> Bool {
+    func reaches(_ span: Range<Int>, _ position: Int) -> Bool {
+      span.contains(position) && !afterSleeps.contains { $0.contains(position) && $0.lowerBound >= span.lowerBound }
+    }
+    var (pending, seen, spans) = ([label], Set([label]), [Range<Int>]())
+    while let label = pending.popLast() {
+      guard let span = flow.spans[label] else { continue }
+      spans.append(span)
+      for step in flow.steps where reaches(span, step.position) {
+        if case .jump(let next, _) = step.action, seen.insert(next).inserted { pending.append(next) }
+      }
+    }
+    return { position in spans.contains { reaches($0, position) } }
+  }
 }
 
 /// Collects a `ScriptBody` in one pass over the tokens.
 struct BodyParser {
   static let assigning: Set<String> = ["=", "+=", "-=", "*=", "/=", "%=", "|=", "&=", "^=", "++", "--"]
-  private static let automaticLabels: [String] = [
-    "oninit", "oninterif", "onagit", "onclock", "onminute", "onhour", "onday", "onsun", "onmon", "ontue", "onwed",
-    "onthu", "onfri", "onsat",
+  static let clockLabels: [String] = [
+    "onclock", "onminute", "onhour", "onday", "onsun", "onmon", "ontue", "onwed", "onthu", "onfri", "onsat",
   ]
+  private static let automaticLabels: [String] = ["oninit", "oninterif", "onagit"] + clockLabels
 
   private(set) var body: ScriptBody
   private let tokens: [Token]
@@ -91,6 +119,10 @@ struct BodyParser {
       return label(name, at: index)
     }
     if let positions = ScriptCommands.outputs[name] { assignment(name, positions, at: index) }
+    if ShardNeed.commands.contains(name) { need(of: name, at: index) }
+    if name == "sleep", [";", "{", "}", ":"].contains(where: tokens[index - 1].isSymbol) {
+      body.afterSleeps.append(index..<max(index, parser.after(max(0, tokens[index].parent))))
+    }
     if let operands = ScriptCommands.operands[name] {
       command(name, operands, at: index)
     } else if tokens[index - 1].isSymbol("function") {
@@ -105,7 +137,8 @@ struct BodyParser {
       var arguments = parser.arguments(at: index).map { parser.expression($0) }[...]
       let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)
       body.calls.append(
-        ScriptBody.Call(function: function, arguments: Array(arguments), line: tokens[index].line, trigger: trigger))
+        ScriptBody.Call(
+          function: function, arguments: Array(arguments), line: tokens[index].line, trigger: trigger, position: index))
     }
   }
 
@@ -168,11 +201,33 @@ struct BodyParser {
     let arguments = parser.arguments(at: index)
     for operand in operands where operand.index < arguments.count || operand.role == .server {
       if operand.role == .query { queries.append((index, trigger)) }
+      let need = ShardNeed(of: name, operand: operand) { text(ofArgument: $0, among: arguments) }
+      // Only one shard goes on with a floating NPC's start-up after a `sleep`.
+      let hasSlept: Bool = need.lastsInPlay && trigger == .startup && body.afterSleeps.contains { $0.contains(index) }
       body.uses.append(
         ScriptBody.Use(
           command: name == "getd" && outputs.contains(index) ? "setd" : name, role: operand.role,
           operand: operand.role == .server ? .text(name) : parser.expression(arguments[operand.index]),
-          line: tokens[index].line, trigger: trigger))
+          line: tokens[index].line, trigger: hasSlept ? .other : trigger, position: index, need: need))
     }
+  }
+
+  private mutating func need(of name: String, at index: Int) {
+    let arguments = parser.arguments(at: index)
+    let need = ShardNeed(of: name) { text(ofArgument: $0, among: arguments) }
+    guard need != .never else { return }
+    var operand: Expression = need == .monstersWithEvent ? parser.expression(arguments[1]) : .text("")
+    if need == .createdName, let source = arguments.first {
+      let given: [Expression] = arguments.dropFirst(4).prefix(1).map { parser.expression($0) }
+      operand = .oneOf(given + [.function(name, [parser.expression(source)])])
+    }
+    body.uses.append(
+      ScriptBody.Use(
+        command: name, role: .need, operand: operand, line: tokens[index].line, trigger: trigger, position: index,
+        need: need))
+  }
+
+  private func text(ofArgument index: Int, among arguments: [Range<Int>]) -> String? {
+    index < arguments.count ? tokens[arguments[index]].map(\.text).joined() : nil
   }
 }

@@ -20,6 +20,8 @@ package enum ScriptCommands {
     case atCommand
     /// The command changes one whole map-server; its arguments do not matter.
     case server
+    /// Only the command's `ShardNeed` matters.
+    case need
   }
 
   package struct Operand: Sendable {
@@ -43,6 +45,12 @@ package enum ScriptCommands {
   static func crossesShards(_ command: String, _ role: Role) -> Bool {
     crossing[command]?.contains(role) == true
   }
+
+  /// Whether the command's event runs on the caller's shard, in a copy of its NPC.
+  static func runsInGuest(_ command: String) -> Bool { guestCommands.contains(command) }
+
+  private static let guestCommands: Set<String> = Set(
+    CommandTable.scriptRows.filter { $0.method == .guest && $0.operand == .event }.map(\.name))
 
   /// The arguments to which a command assigns.
   static let outputs: [String: ClosedRange<Int>] = [

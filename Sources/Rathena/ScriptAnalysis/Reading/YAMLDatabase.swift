@@ -12,11 +12,12 @@ struct YAMLDatabase {
   private let fields: [String]
   private let cache: AnalysisCache
 
-  /// - Parameter fields: the keys of an item that are needed, besides `Id`.
-  init(_ path: String, fields: [String], isRenewal: Bool, cache: AnalysisCache = AnalysisCache(), read: TreeReader)
-    throws(ScriptFailure)
-  {
-    self.fields = ["Id"] + fields
+  /// - Parameter fields: the keys of an item that are needed, besides its `id`.
+  init(
+    _ path: String, id: String = "Id", fields: [String], isRenewal: Bool, cache: AnalysisCache = AnalysisCache(),
+    read: TreeReader
+  ) throws(ScriptFailure) {
+    self.fields = [id] + fields
     self.cache = cache
     try include(path, mode: isRenewal ? "Renewal" : "Prerenewal", depth: 0, read)
   }
@@ -38,7 +39,7 @@ struct YAMLDatabase {
     }
     if entries.contains(where: { $0.path == ["Header", "Clear"] && $0.value.lowercased() == "true" }) { items = [] }
     for item in sequence(["Body"]) {
-      guard let id = item.first(where: { $0.path == ["Body", "-", "Id"] })?.value else { continue }
+      guard let id = item.first(where: { $0.path == ["Body", "-", fields[0]] })?.value else { continue }
       items.append(Item(id: id, file: path, entries: item))
     }
     for item in sequence(["Footer", "Imports"]) {

@@ -70,6 +70,8 @@ struct Evaluator {
       let calls = body.subroutineArguments.sorted { $0.key < $1.key }.flatMap(\.value)
       return Self.bounded(given + remembered(" \(index)", calls.compactMap { $0.dropFirst(index).first }))
     case .joined(let parts): return combined(parts, isComplete ? Self.joinAfterSum : Self.join)
+    // rAthena makes up the name of a copy. This one stands for it.
+    case .function("duplicate", let parts) where !isComplete: return values(of: .joined([.text("a copy of ")] + parts))
     case .function(let name, let parts): return combined(parts) { Self.apply(name, $0) ?? NamePattern.anything }
     }
   }

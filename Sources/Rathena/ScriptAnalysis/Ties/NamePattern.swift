@@ -9,6 +9,11 @@ enum NamePattern {
 
   static func shown(_ name: String) -> String { String(decoding: name.utf8.map { $0 <= 3 ? 0x2a : $0 }, as: UTF8.self) }
 
+  /// Whether two names can be the same. Of two patterns, one must cover the other.
+  static func mayEqual(_ one: String, _ other: String) -> Bool {
+    one == other || matches(Array(one.utf8), Array(other.utf8)) || matches(Array(other.utf8), Array(one.utf8))
+  }
+
   static func matches(_ pattern: [UInt8], _ name: [UInt8]) -> Bool {
     // The lengths of the prefixes of `name` that the pattern matches so far, ascending.
     var ends = [0]

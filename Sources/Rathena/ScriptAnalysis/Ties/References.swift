@@ -5,6 +5,8 @@ struct References {
   enum Target {
     case maps(Set<MapName>)
     case floatingNPC(Int)
+    /// A copy that this NPC makes with `duplicate`.
+    case maker(Int)
     case instance(String)
     /// NPC variables are qualified by their body; global variables have none.
     case variable(String, body: Int?, isWrite: Bool)
@@ -26,6 +28,8 @@ struct References {
     /// The script goes on with the ids of the monsters that it summons. That takes a round trip for each command, and
     /// volunteers may not forward most of them.
     var keepsMonsters: Bool = false
+    /// No host can make the command work if its target is on another shard.
+    var isRequired: Bool = false
   }
 
   private(set) var all: [Reference] = []
@@ -33,21 +37,26 @@ struct References {
   private(set) var destinations: [MapName?: Set<MapName>] = [:]
   /// NPCs that serve an `@` command.
   private(set) var boundNPCs: Set<Int> = []
+  /// The NPCs that run each NPC's events on their own shard, in a copy of it.
+  private(set) var guestHosts: [Int: Set<Int>] = [:]
+  let startUpQuestions: [StartUpQuestions.Question]
   private let scripts: LoadedScripts
-  private var mapIndex: NameIndex
-  private var npcIndex: NameIndex
-  private var npcsByLabel: [String: [Int]] = [:]
+  private let tree: TreeTraits
+  private var names: ScriptNames
+  /// The names of the NPCs that `duplicate` makes, as patterns, and their makers.
+  private var createdNames: [(name: String, npc: Int?)] = []
+  /// The names that no loaded NPC has, or that are computed.
+  private var openNames: [(name: String, reference: Reference)] = []
 
-  init(_ scripts: LoadedScripts, maps: [MapName]) {
-    self.scripts = scripts
-    mapIndex = NameIndex(maps.map(\.text))
-    npcIndex = NameIndex(scripts.npcByName.keys)
-    for (index, npc) in scripts.npcs.enumerated() {
-      for label in npc.body.map({ scripts.bodies[$0].eventLabels }) ?? [] {
-        npcsByLabel[label, default: []].append(index)
-      }
+  init(_ loaded: LoadedScripts, maps: [MapName], tree: TreeTraits) {
+    var scripts = loaded
+    let items: [Int] = tree.items.bodies.filter { !$0.calls.isEmpty || $0.uses.contains { $0.need.lastsInPlay } }.map {
+      scripts.add($0)
     }
-    let shared = Evaluator.sharedAssignments(scripts.bodies)
+    (self.scripts, self.tree, names) = (scripts, tree, ScriptNames(scripts, maps: maps))
+    let shared = Evaluator.sharedAssignments(loaded.bodies)
+    var startUp = StartUpQuestions(scripts, names: names, shared: shared, maps: Set(maps))
+    startUpQuestions = startUp.questions()
     var reached: Set<Int> = []
     for (index, npc) in scripts.npcs.enumerated() {
       guard let body = npc.body else { continue }
@@ -58,6 +67,12 @@ struct References {
     for body in scripts.functions.values.sorted() where !reached.contains(body) {
       add(ScriptEffects(body: body, npc: nil, in: scripts, shared: shared), of: nil)
     }
+    for body in items {
+      for effect in ScriptEffects(body: body, npc: nil, in: scripts, shared: shared).effects {
+        for value in effect.values { addRequired(value, effect, of: nil, trigger: .anyPlayer) }
+      }
+    }
+    addUsesOfCreatedNames()
   }
 
   private mutating func add(_ effects: ScriptEffects, of npc: Int?) {
@@ -69,16 +84,71 @@ struct References {
     let readsMonsters = effects.effects.contains { $0.role == .variable && $0.values == ["$@mobid"] }
     for effect in effects.effects {
       let summons = effect.role == .map && ["monster", "areamonster"].contains(effect.command)
-      for value in effect.values where !value.isEmpty {
+      for value in effect.values {
+        addRequired(value, effect, of: npc, trigger: effect.trigger)
+        guard !value.isEmpty else { continue }
+        if effect.need == .createdName { createdNames.append((value, npc)) }
+        if effect.role == .npc { note(npcName: value.before("::"), effect, of: npc) }
         for (target, kind) in resolve(value, effect, home: home) {
           if case .maps(let maps) = target, maps.allSatisfy({ $0 == home }) { continue }
-          let subject = effect.role == .server ? value : "\(effect.command) \(NamePattern.shown(value))"
           all.append(
             Reference(
-              npc: npc, target: target, kind: kind, subject: subject, place: effect.place, trigger: effect.trigger,
-              crossesShards: ScriptCommands.crossesShards(effect.command, effect.role),
+              npc: npc, target: target, kind: kind, subject: effect.subject(value), place: effect.place,
+              trigger: effect.trigger, crossesShards: ScriptCommands.crossesShards(effect.command, effect.role),
               keepsMonsters: summons && readsMonsters))
         }
+      }
+    }
+  }
+
+  private mutating func addRequired(
+    _ value: String, _ effect: ScriptEffects.Effect, of npc: Int?, trigger: ScriptBody.Trigger
+  ) {
+    var targets: [(Target, Tie.Kind)] = []
+    switch effect.need {
+    case .everyMap: targets = [(.server, .call)]
+    case .everyMapInOlderTrees where tree.searchesAllMaps: targets = [(.server, .call)]
+    case .operand where !value.isEmpty: targets = resolve(value, effect, home: nil)
+    case .original:
+      let originals: [NPC] = (names.npcs(like: value) ?? []).map { scripts.npcs[$0] }
+      let barters = tree.barters.maps.filter { value != NamePattern.anything && NamePattern.mayEqual(value, $0.key) }
+      let maps: [MapName] = originals.filter { $0.isMarket || $0.destination != nil }.compactMap(\.map) + barters.values
+      targets = [(.maps(Set(maps)), .call)]
+    default: break
+    }
+    for (target, kind) in targets {
+      switch target {
+      case .maps(let maps) where !maps.isEmpty: break
+      case .server: break
+      default: continue
+      }
+      all.append(
+        Reference(
+          npc: npc, target: target, kind: kind, subject: effect.subject(value), place: effect.place, trigger: trigger,
+          isRequired: true))
+    }
+  }
+
+  private mutating func note(npcName name: String, _ effect: ScriptEffects.Effect, of npc: Int?) {
+    guard let known = scripts.npcByName[name] else {
+      guard name.utf8.count(where: { $0 > 3 }) > 1 else { return }
+      let reference = Reference(
+        npc: npc, target: .unknown, kind: .call, subject: effect.subject(name), place: effect.place,
+        trigger: effect.trigger)
+      return openNames.append((name, reference))
+    }
+    if let npc, npc != known, ScriptCommands.runsInGuest(effect.command) { guestHosts[known, default: []].insert(npc) }
+  }
+
+  /// Only the shard that has made a copy knows its name. `duplicate` itself ties the copy's map to its maker.
+  private mutating func addUsesOfCreatedNames() {
+    for (created, maker) in createdNames where created.utf8.count(where: { $0 > 3 }) > 1 {
+      guard let maker else { continue }
+      for (name, use) in openNames where use.npc != maker && NamePattern.mayEqual(created, name) {
+        all.append(
+          Reference(
+            npc: use.npc, target: .maker(maker), kind: .call, subject: use.subject, place: use.place,
+            trigger: use.trigger, isRequired: true))
       }
     }
   }
@@ -90,7 +160,7 @@ struct References {
 
   /// An event without an NPC's name runs in every NPC that has the label.
   private func listeners(to label: String) -> [(Target, Tie.Kind)] {
-    NamePattern.isExact(label) ? targets(npcsByLabel[label] ?? [], .call) : [(.unknown, .computed)]
+    NamePattern.isExact(label) ? targets(names.npcs(withLabel: label), .call) : [(.unknown, .computed)]
   }
 
   private mutating func resolve(_ value: String, _ effect: ScriptEffects.Effect, home: MapName?) -> [(Target, Tie.Kind)]
@@ -100,22 +170,22 @@ struct References {
     case .map, .castle, .destination:
       if value == NamePattern.local || value == home?.text { return [] }
       let isExact = NamePattern.isExact(value)
-      let maps = (isExact ? [value] : mapIndex.names(like: value))?.compactMap(scripts.loadedMap)
+      let maps = names.maps(like: value)
       if effect.role == .destination {
         destinations[home, default: []].formUnion(maps ?? [])
         return []
       }
       guard let maps, value != "SavePoint", value != "Save" else { return unknown }
       let kind: Tie.Kind = effect.role == .castle ? .castle : .call
-      return [(.maps(Set(maps)), isExact && effect.values.count == 1 ? kind : .computed)]
+      return [(.maps(maps), isExact && effect.values.count == 1 ? kind : .computed)]
     case .npc:
       let name = value.before("::")
       if name.isEmpty { return effect.command == "donpcevent" ? listeners(to: value.dropFirst(2).lowercased()) : [] }
       if name == NamePattern.local || name == NamePattern.number { return [] }
       let isExact = NamePattern.isExact(name)
-      guard let names = isExact ? [name] : npcIndex.names(like: name) else { return unknown }
+      guard let npcs = names.npcs(like: name) else { return unknown }
       let isCertain = isExact && effect.values.allSatisfy { $0 == value || $0.before("::") == name }
-      return targets(names.compactMap { scripts.npcByName[$0] }, isCertain ? .call : .computed)
+      return targets(npcs, isCertain ? .call : .computed)
     case .binding:
       guard let npc = scripts.npcByName[value.before("::")] else { return unknown }
       boundNPCs.insert(npc)
@@ -131,6 +201,7 @@ struct References {
     case .instance: return NamePattern.isExact(value) ? [(.instance(value), .instance)] : unknown
     case .query: return SQLText.needsOperatorDatabase(value) ? [(.database, .query)] : []
     case .atCommand: return unknown
+    case .need: return []
     case .server: return [(.server, .serverWide)]
     }
   }

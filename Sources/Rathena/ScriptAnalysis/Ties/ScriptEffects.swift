@@ -10,6 +10,11 @@ struct ScriptEffects {
     let trigger: ScriptBody.Trigger
     /// The body that contains the command. NPC variables belong to it.
     let body: Int
+    var need: ShardNeed = .never
+
+    func subject(_ value: String) -> String {
+      role == .server || value.isEmpty ? command : "\(command) \(NamePattern.shown(value))"
+    }
   }
 
   private struct Invocation: Hashable {
@@ -26,15 +31,17 @@ struct ScriptEffects {
   private(set) var unknownCalls: [Place] = []
   private(set) var bodies: Set<Int> = []
 
-  init(body: Int, npc: NPC?, in scripts: LoadedScripts, shared: [String: [Expression]]) {
+  /// - Parameter label: only the commands count that a run from there can reach before it has slept.
+  init(body: Int, npc: NPC?, in scripts: LoadedScripts, shared: [String: [Expression]], from label: String? = nil) {
     var pending = [Invocation(body: body)]
     var seen: Set<Invocation> = []
     while let invocation = pending.popLast() {
       let body = scripts.bodies[invocation.body]
       bodies.insert(invocation.body)
       var evaluator = Evaluator(body, npc: npc, arguments: invocation.arguments, shared: shared)
-      collect(body, invocation, &evaluator)
-      for call in body.calls {
+      let isReached = label.map { body.reachBeforeSleep(from: invocation.trigger == nil ? $0 : "") } ?? { _ in true }
+      collect(body.uses.filter { isReached($0.position) }, of: body, invocation, &evaluator)
+      for call in body.calls where isReached(call.position) {
         for name in evaluator.values(of: call.function) {
           guard NamePattern.isExact(name), seen.count < Self.invocationLimit else {
             unknownCalls.append(Place(file: body.file, line: call.line))
@@ -51,13 +58,15 @@ struct ScriptEffects {
     }
   }
 
-  private mutating func collect(_ body: ScriptBody, _ invocation: Invocation, _ evaluator: inout Evaluator) {
-    for use in body.uses {
+  private mutating func collect(
+    _ uses: [ScriptBody.Use], of body: ScriptBody, _ invocation: Invocation, _ evaluator: inout Evaluator
+  ) {
+    for use in uses {
       effects.append(
         Effect(
           command: use.command, role: use.role,
           values: evaluator.values(of: use.operand), place: Place(file: body.file, line: use.line),
-          trigger: invocation.trigger ?? use.trigger, body: invocation.body))
+          trigger: invocation.trigger ?? use.trigger, body: invocation.body, need: use.need))
     }
     for (access, line) in body.accesses {
       effects.append(

@@ -18,6 +18,8 @@ struct ScriptSites {
   private(set) var tying: Set<Int> = []
   /// Floating NPCs that players on any map can start.
   private var roaming: Set<Int>
+  /// Floating NPCs that the clock starts, on whichever shard leads.
+  private var unplaced: Set<Int> = []
   private var called: Set<Int> = []
   private var floating: [Int: Set<MapName>] = [:]
   private let originals: Set<Int>
@@ -60,6 +62,12 @@ struct ScriptSites {
   func runsAnywhere(_ reference: References.Reference) -> Bool {
     guard let npc = reference.npc, isFloating(npc) else { return false }
     return reference.trigger == .anyPlayer || reference.trigger == .other && roaming.contains(npc)
+  }
+
+  /// Whether no map decides where the reference runs. Events of players and commands also run in copies of an NPC.
+  func mayRunOnAnyShard(_ reference: References.Reference) -> Bool {
+    guard reference.trigger == .other, let npc = reference.npc else { return reference.trigger == .anyPlayer }
+    return roaming.contains(npc) || unplaced.contains(npc)
   }
 
   /// False for a floating NPC that nothing starts, or whose code is already accounted for by its duplicates.
@@ -109,8 +117,18 @@ struct ScriptSites {
         stateful.insert(npc)
       }
     }
-    var pending = Array(roaming)
-    while let npc = pending.popLast() { pending += (callees[npc] ?? []).filter { roaming.insert($0).inserted } }
+    func withCallees(_ npcs: Set<Int>) -> Set<Int> {
+      var (all, pending) = (npcs, Array(npcs))
+      while let npc = pending.popLast() { pending += (callees[npc] ?? []).filter { all.insert($0).inserted } }
+      return all
+    }
+    let clocked = scripts.npcs.indices.filter { npc in
+      guard isFloating(npc), runs(npc), let body = scripts.npcs[npc].body.map({ scripts.bodies[$0] }) else {
+        return false
+      }
+      return body.hasClockEvent || !called.contains(npc) && (body.hasTimer || !body.afterSleeps.isEmpty)
+    }
+    (roaming, unplaced) = (withCallees(roaming), withCallees(Set(clocked)))
   }
 
   private mutating func locateFloatingNPCs(_ references: References) {

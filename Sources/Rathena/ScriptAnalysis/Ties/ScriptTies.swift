@@ -1,5 +1,15 @@
 package import WorldData
 
+/// What else in a tree decides whether a script needs one shard.
+package struct TreeTraits {
+  package var items: DatabaseScripts = DatabaseScripts()
+  package var barters: BarterShops = BarterShops()
+  /// `searchstores` without a map searches all maps, as it does in older versions of rAthena.
+  package var searchesAllMaps: Bool = false
+
+  package init() {}
+}
+
 /// The result of the analysis: what the scripts of a tree demand of any division of its maps into shards.
 package struct ScriptTies {
   /// Sorted by place.
@@ -17,14 +27,23 @@ package struct ScriptTies {
     graph.portals.reduce(into: [:]) { $0[graph.maps[$1.one], default: []].insert(graph.maps[$1.other]) }
   }
 
-  package init(_ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>) {
+  package init(
+    _ scripts: LoadedScripts, instances: InstanceDatabase, maps: Set<MapName>, tree: TreeTraits = TreeTraits()
+  ) {
     let sorted = maps.sorted()
-    let references = References(scripts, maps: sorted)
+    let references = References(scripts, maps: sorted, tree: tree)
     let sites = ScriptSites(scripts, references, instances: instances)
-    var collector = TieCollector(sites: sites)
+    var collector = TieCollector(sites: sites, maps: maps)
     instanceMaps = sites.templates.intersection(maps).sorted()
     collector.addDefinitions(scripts)
-    for reference in references.all where sites.runs(reference.npc) { collector.add(reference) }
+    for reference in references.all where sites.runs(reference.npc) {
+      if reference.isRequired {
+        collector.require(reference, alsoRunBy: reference.npc.flatMap { references.guestHosts[$0] } ?? [])
+      } else {
+        collector.add(reference)
+      }
+    }
+    for question in references.startUpQuestions { collector.add(question) }
     let all = collector.finish().sorted(by: Tie.precedes)
     preferences = collector.preferences
     ties = all.filter { !$0.kind.isQuery }
@@ -37,14 +56,19 @@ private struct TieCollector {
   private(set) var preferences: Set<Set<MapName>> = []
   private let sites: ScriptSites
   private let templates: Set<MapName>
+  private let everyMap: Set<MapName>
   private var ties: Set<Tie> = []
   private var variables: VariableTies = VariableTies()
 
-  init(sites: ScriptSites) { (self.sites, templates) = (sites, sites.templates) }
+  init(sites: ScriptSites, maps: Set<MapName>) { (self.sites, templates, everyMap) = (sites, sites.templates, maps) }
 
   mutating func finish() -> Set<Tie> {
     for maps in variables.groups(sites) { prefer(maps) }
-    return ties
+    return ties.filter { tie in
+      var required = tie
+      required.isRequired = true
+      return tie.isRequired || !ties.contains(required)
+    }
   }
 
   mutating func addDefinitions(_ scripts: LoadedScripts) {
@@ -56,7 +80,7 @@ private struct TieCollector {
         if !source.isMarket {
           prefer([npc.map ?? map, map])
         } else if let own = npc.map {
-          tie(.duplicate, subject, npc.place, [own, map])
+          tie(.duplicate, subject, npc.place, [own, map], isRequired: true)
         } else {
           flag(.computed, subject, npc.place)
         }
@@ -83,7 +107,7 @@ private struct TieCollector {
     func need(_ maps: Set<MapName>) {
       if isRepeated { return }
       if isAnywhere { flag(.serverWide, subject, place) } else if own.isEmpty { flag(.computed, subject, place) }
-      tie(kind, subject, place, own.union(maps))
+      tie(kind, subject, place, own.union(maps), isRequired: kind == .instance)
     }
     switch reference.target {
     case .maps(let maps) where reference.crossesShards && reference.keepsMonsters: prefer(own.union(maps))
@@ -98,7 +122,7 @@ private struct TieCollector {
     case .variable(let name, let body, let isWrite): variables.add(reference, name: name, body: body, isWrite: isWrite)
     case .server:
       if !isRepeated, isAnywhere || !own.isEmpty || reference.npc == nil { flag(.serverWide, subject, place) }
-    case .unknown: flag(.computed, subject, place)
+    case .unknown, .maker: flag(.computed, subject, place)
     case .database where isAnywhere: flag(.query, subject, place)
     case .database where own.isEmpty:
       flag(.floatingQuery, subject, place)
@@ -107,10 +131,37 @@ private struct TieCollector {
     }
   }
 
-  private mutating func tie(_ kind: Tie.Kind, _ subject: String, _ place: Place, _ maps: Set<MapName>) {
+  mutating func require(_ reference: References.Reference, alsoRunBy hosts: Set<Int>) {
+    let own = hosts.reduce(into: sites.maps(of: reference.npc)) { $0.formUnion(sites.maps(of: $1)) }
+    var target: Set<MapName>
+    switch reference.target {
+    case .maps(let maps): target = maps
+    case .maker(let npc): target = sites.maps(of: npc)
+    default: target = everyMap
+    }
+    // Every map-server runs the start-up of a floating NPC. Nothing is known to call a function without an NPC.
+    let isRepeated = sites.isFloating(reference.npc) && reference.trigger == .startup
+    guard !isRepeated, !target.isEmpty, reference.npc != nil || reference.trigger == .anyPlayer else { return }
+    if sites.mayRunOnAnyShard(reference), !target.isSubset(of: templates) { target = everyMap }
+    tie(reference.kind, reference.subject, reference.place, own.union(target), isRequired: true)
+  }
+
+  /// Every map-server runs the start-up of floating NPCs and templates, and has the templates' maps.
+  mutating func add(_ question: StartUpQuestions.Question) {
+    let (own, asked) = (sites.maps(of: question.npc), question.maps.subtracting(templates))
+    guard !asked.isEmpty else { return }
+    let isEverywhere = sites.isFloating(question.npc) || own.isSubset(of: templates)
+    tie(.call, question.subject, question.effect.place, isEverywhere ? everyMap : own.union(asked), isRequired: true)
+  }
+
+  private mutating func tie(
+    _ kind: Tie.Kind, _ subject: String, _ place: Place, _ maps: Set<MapName>, isRequired: Bool = false
+  ) {
     guard maps.count > 1 else { return }
     let hosts = sites.hosting(maps)
-    if hosts.count > 1 { ties.insert(Tie(kind: kind, subject: subject, place: place, maps: hosts)) }
+    if hosts.count > 1 {
+      ties.insert(Tie(kind: kind, subject: subject, place: place, maps: hosts, isRequired: isRequired))
+    }
   }
 
   private mutating func prefer(_ maps: Set<MapName>) {

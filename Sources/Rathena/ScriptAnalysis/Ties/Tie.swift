@@ -31,11 +31,14 @@ package struct Tie: Hashable, Sendable {
   package let place: Place
   /// Empty when the maps are unknown, or all maps are concerned.
   package let maps: Set<MapName>
+  /// The script fails on any hosts if the maps are apart. Other ties matter only to volunteers' hosts.
+  package var isRequired: Bool = false
 
   static func precedes(_ left: Tie, _ right: Tie) -> Bool {
     if left.place != right.place { return (left.place.file, left.place.line) < (right.place.file, right.place.line) }
     if left.subject != right.subject { return left.subject < right.subject }
     if left.kind != right.kind { return left.kind.rawValue < right.kind.rawValue }
+    if left.isRequired != right.isRequired { return left.isRequired }
     return left.maps.sorted().lexicographicallyPrecedes(right.maps.sorted())
   }
 }

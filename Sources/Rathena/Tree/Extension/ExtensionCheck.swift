@@ -12,18 +12,9 @@ package struct ExtensionCheck {
 
   /// Whether installing the extension and rebuilding would change nothing that matters.
   package static func isCurrent(in root: String, extensionFolder: String) throws(Fault) -> Bool {
-    try finding(in: root, extensionFolder: extensionFolder).status == .ok
-  }
-
-  /// The commands that would make the extension current.
-  static func fix(in root: String) throws(Fault) -> String? {
-    try finding(in: root, extensionFolder: ExtensionSources.shippedFolder).fix
-  }
-
-  private static func finding(in root: String, extensionFolder: String) throws(Fault) -> Finding {
     let check = TreeCheck(
       root: root, machine: .mapHost, bridge: nil, settings: Settings(), extensionFolder: extensionFolder)
-    return try ExtensionCheck(check).finding()
+    return try ExtensionCheck(check).finding().status == .ok
   }
 
   /// Whether the map-server has the extension, and its next build would not.

@@ -40,7 +40,7 @@ package struct ExtensionPlan: Sendable {
         Change(path: AdapterFile.path, content: adapter.content, lines: features.map { "+ " + $0.definition }))
     }
     var wanted = sources.files
-    wanted[CarriedFields.sourceName] = try ForkFields(root: root).carried.source
+    wanted[CarriedSource.name] = try ForkFields(root: root).source
     try planFiles(installed, wanted: wanted, shipped: wanted)
     let manifest = InstalledExtension.manifest(of: wanted, adapter: adapter)
     let isListed = installed.manifest.map(InstalledExtension.checksum) == InstalledExtension.checksum(manifest)
@@ -84,6 +84,12 @@ package struct ExtensionPlan: Sendable {
     }
     let others = changes.filter { change in !verbs.contains { change.lines == [$0] } }
     return files + others.map { RathenaReply.File(file: "\(root)/\($0.path)", lines: $0.lines) }
+  }
+
+  /// Whether the installed extension is this release's, unedited, apart from the list of the fork's fields.
+  package var changesOnlyFields: Bool {
+    let derived: [String] = [ExtensionPlan.manifestPath, "\(InstalledExtension.folder)/\(CarriedSource.name)"]
+    return paths.allSatisfy { derived.contains($0) || !$0.hasPrefix(InstalledExtension.folder + "/") }
   }
 
   /// The files that change, relative to the tree.

@@ -2,22 +2,23 @@ import Configuration
 package import Control
 import KeyStore
 
-/// The fork's own fields that the operator wants carried: lines of `player: NAME` and `monster: NAME`.
+/// The operator's answers about the fork's own fields: lines such as `player: NAME reset`.
 package struct CarriedFields: Sendable {
   package static let path: String = "conf/mesh_fields.txt"
-  /// In the extension's folder.
-  static let sourceName: String = "carried_fields.inc"
-  /// The extension has the same two limits.
-  private static let countLimit: Int = 200
-  private static let nameLimit: Int = 64
+  /// A line without one of these words means `keep`.
+  private static let answers: [String: FieldTreatment] = ["keep": .keep, "tick": .tick, "unit": .unit, "reset": .reset]
+  private static let countLimit: Int = 2_000
 
-  package enum Owner: String, CaseIterable, Sendable {
+  package enum Owner: String, Sendable {
     case player, monster
+
+    var type: String { self == .player ? "map_session_data" : "mob_data" }
   }
 
   package struct Line: Sendable {
     package let owner: Owner
     package let name: String
+    package let treatment: FieldTreatment
     let number: Int
 
     func fault(_ reason: String) -> Fault { CarriedFields.fault(reason, line: number, text: "\(owner): \(name)") }
@@ -35,35 +36,38 @@ package struct CarriedFields: Sendable {
       guard let entry = line.entry, let owner = Owner(rawValue: entry.key) else {
         throw fault("expected `player: NAME` or `monster: NAME`")
       }
+      let words: [Substring] = entry.value.split(whereSeparator: \.isWhitespace)
       // As the name stands in the fork's code.
-      let name = String(entry.value.trimmingPrefix(owner == .player ? "sd->" : "md->"))
-      guard CarriedFields.isPath(name) else {
-        throw fault("expected the name of one field, with at most \(CarriedFields.nameLimit) characters")
+      let name = String(words.first?.trimmingPrefix(owner == .player ? "sd->" : "md->") ?? "")
+      let answer: String = words.dropFirst().joined(separator: " ").lowercased()
+      guard CarriedFields.isPath(name), let treatment = CarriedFields.answers[answer.isEmpty ? "keep" : answer] else {
+        throw fault("expected the name of one field, and then keep, tick, unit or reset")
       }
-      guard !lines.contains(where: { $0.owner == owner && $0.name == name }) else { continue }
+      if let earlier = lines.first(where: { $0.owner == owner && $0.name == name }) {
+        guard earlier.treatment == treatment else {
+          throw fault("line \(earlier.number) has another answer for this field")
+        }
+        continue
+      }
       guard lines.count < CarriedFields.countLimit else {
-        throw fault("at most \(CarriedFields.countLimit) fields can be carried")
+        throw fault("the file has over \(CarriedFields.countLimit) answers")
       }
-      lines.append(Line(owner: owner, name: name, number: line.number))
+      lines.append(Line(owner: owner, name: name, treatment: treatment, number: line.number))
     }
   }
 
-  /// For the extension. Nil without lines.
-  var source: [UInt8]? {
-    guard !lines.isEmpty else { return nil }
-    let macros = Owner.allCases.map { owner in
-      let fields = lines.filter { $0.owner == owner }.map { " field(\($0.name))" }.sorted()
-      return "#define MESH_\(owner.rawValue.uppercased())_FIELDS(field)\(fields.joined())\n"
-    }
-    return Array(("// Written from \(CarriedFields.path). Edit that file instead.\n" + macros.joined()).utf8)
+  /// Adds a line at the end. The file becomes UTF-8.
+  package static func append(_ line: String, in root: String) throws(Fault) {
+    let file: String = "\(root)/\(path)"
+    let text: [UInt8] = try SavedText.decoded(TypedFile.content(of: file), of: path)
+    try TreeWriter.write(text + Array("\(text.last ?? 0x0a == 0x0a ? "" : "\n")\(line)\n".utf8), to: file, mode: 0o644)
   }
 
   /// Identifiers with dots between them, so that a line cannot put anything else into the source.
   private static func isPath(_ name: String) -> Bool {
-    name.utf8.count <= nameLimit
-      && name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { part in
-        part.first?.isNumber == false && part.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
-      }
+    name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { part in
+      part.first?.isNumber == false && part.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
+    }
   }
 
   private static func fault(_ reason: String, line: Int, text: String) -> Fault {

@@ -29,9 +29,9 @@ package enum KnownFields {
     invincible_timer item_delay.nameid item_delay.tick itemgrouphealrate itemgroupsphealrate itemhealrate itemid
     itemindex itemsphealrate kafraPoints killedgid killedrid killerrid ks_floodprotect_tick langtype
     last_addeditem_index left_weapon login_id1 login_id2 macro_detect mail.changed mail.dest_id mail.inbox
-    mail.item.amount mail.item.index mail.item.nameid mail.pending_slots mail.pending_weight mail.pending_zeny
-    mail.zeny mapindex matk_rate max_weight md mdef2_rate mdef_rate mdef_set_race.* menuskill_id menuskill_val
-    menuskill_val2 message mission_count mission_mobid mres_rate norecover_state_race.* npc_amount npc_id
+    mail.item.amount mail.item.details mail.item.index mail.item.nameid mail.pending_slots mail.pending_weight
+    mail.pending_zeny mail.zeny mapindex matk_rate max_weight md mdef2_rate mdef_rate mdef_set_race.* menuskill_id
+    menuskill_val menuskill_val2 message mission_count mission_mobid mres_rate norecover_state_race.* npc_amount npc_id
     npc_id_dynamic npc_idle_tick npc_idle_timer npc_idle_type npc_item_flag npc_menu npc_menu_npcid npc_ontouch_
     npc_shopid npc_str npc_timer_id num_quests pandas.* party_booking_requests party_creating party_invite
     party_invite_account party_joining partyspy patk_rate pd percent_hp_regen.* percent_sp_regen.* permissions

@@ -141,9 +141,9 @@ final class ScriptScene: ParityScene {
     ScriptScene.checks.enumerated().map { index, check in
       ParityRow(check.name, check.title, .text { [self] in try stage.ask(player, "read\(index) \(stage.round)") })
     } + [
-      // A new world is meant to apply its own OnInit.
+      // A new world and a start apply their own OnInit, which `StartTests` counts.
       ParityRow(
-        "initialised", "a $ variable that OnInit increments", after: Disturbance.brief.union([.restart]),
+        "initialised", "a $ variable that OnInit increments", after: Disturbance.brief,
         .kept { [self] in try stage.ask(player, "starts") }),
       ParityRow("visibility", "NPCs on screen, with their cells and options", .text(npcsOnScreen)),
       ParityRow("market", "market stock before a purchase", .text(buyAtMarket)),

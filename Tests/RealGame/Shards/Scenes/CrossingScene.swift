@@ -51,6 +51,7 @@ final class CrossingScene: ShardScene {
       "timer": #"addtimer atoi(getarg(0)), "ParitySession::OnRing";"#,
       "events": #"return parity_logins + " logins, " + parity_logouts + " logouts";"#,
       "savepoint": #"return getsavepoint(0) + " " + getsavepoint(1) + "," + getsavepoint(2);"#,
+      "bless": "sc_start SC_BLESSING, 600000, 10; sc_start SC_INCREASEAGI, 600000, 10; setquest 1000;",
       "patience": "ignoretimeout 1;",
       "wealth": #"return countitem(909) + " items, " + Zeny + " zeny";"#,
       "journey": """
@@ -65,6 +66,13 @@ final class CrossingScene: ShardScene {
       """,
     ], files: ["conf/motd.txt": "\n\(welcome)\n"])
   static let welcome: String = "Parity welcomes you"
+  /// Packets that a crossing may add, because clients do not announce them: the time, attributes, skills, shortcuts, the
+  /// weight limit, names, and the values of party and guild windows.
+  private static let silent: Set<Int> = [
+    0x007f, 0x00b1, 0x00bd, 0x00be, 0x013a, 0x0b32, 0x0b20, 0x0ade, 0x0a30, 0x0adf, 0x0abd, 0x0b7b,
+  ]
+  /// A client ignores the status change of a unit that it does not see yet.
+  private static let statusChange: Int = 0x0983
 
   var rows: [ShardRow] {
     [
@@ -101,6 +109,20 @@ final class CrossingScene: ShardScene {
         let (ann, bob) = (try cast.player("Ann", at: .prontera), try cast.player("Bob", at: .geffen))
         try cast.stage.warp(ann, to: .geffen)
         return try bob.see("Ann") { $0.unit(named: ann.name) }.name + ", " + cast.ask(bob, "wealth")
+      },
+      ShardRow("packets", "the packets of a warp, for the player and for a party member at the destination") { cast in
+        let (ann, bob) = (try cast.guildMaster("Ann", at: .prontera), try cast.player("Bob", at: .prontera))
+        try ann.createParty("Party\(cast.number)")
+        try cast.join(bob, thenGoTo: .geffen, by: ann.inviteToParty)
+        try cast.ask(ann, "bless")
+        try cast.pause(1)
+        for player in [ann, bob] { player.discardInbox() }
+        try cast.stage.warp(ann, to: .geffen)
+        try cast.pause(1)
+        return [(ann, CrossingScene.silent), (bob, CrossingScene.silent.union([CrossingScene.statusChange]))].map {
+          player, silent in
+          Set(player.takeAll(\.id)).subtracting(silent).sorted().map { String($0, radix: 16) }.joined(separator: " ")
+        }.joined(separator: "; ")
       },
       ShardRow("portal", "`@` variables after walking through a portal") { cast in
         let ann = try cast.player("Ann", at: .init("prontera", 150, 174))

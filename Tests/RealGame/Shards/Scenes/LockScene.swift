@@ -40,7 +40,7 @@ final class LockScene: ShardScene {
         if (killedrid == \(asking)) { .@far = mobcount("payon", "all"); dispbottom "asked=" + killedrid; }
         end;
       OnPCLogoutEvent:
-        if (@lock_counts) $lock_logouts += 2;
+        if (@lock_counts) $lock_logouts = 2 + $lock_logouts;
         end;
       OnShop:
         npcshopattach "LockShop";
@@ -158,7 +158,7 @@ final class LockScene: ShardScene {
             _ = try player.receive(anyOf: [0x00c6, 0x0b77])
           }, start: { $0.send(GamePacket(variable: 0x00c8, .u16(1), .u32(LockScene.apple))) })
       },
-      ShardRow("logout", "a counter in `OnPCLogoutEvent`, which cannot wait", play: LockScene.logouts),
+      ShardRow("logout", "a counter in `OnPCLogoutEvent`", play: LockScene.logouts),
       ShardRow("asking", "a script asks another shard between its read and its write") { cast in
         try TicketRace(cast, towns: [.geffen, .geffen, .prontera]).play(verb: "lock_asking")
       },

@@ -5,10 +5,8 @@ import MeshLab
 /// Sessions and forwarded calls while a shard moves, fails or is away. The single map-server is never disturbed.
 final class OutageScene: ShardScene {
   private static let (dummy, veteran, passer): (Int, Int, Int) = (31_951, 31_952, 31_953)
-  /// Seconds in which a question to a shard that is away must be answered.
-  private static let answerLimit: Double = 5
-  /// Calls that must arrive before, between and after the kills.
-  private static let callsPerStep: Int = 20
+  /// Seconds for which a question's shard stands still.
+  private static let freezeTime: Double = 4
 
   static let name: String = "outage"
   static let content: SceneContent = SceneContent(
@@ -23,6 +21,7 @@ final class OutageScene: ShardScene {
       OnRing:
         dispbottom "timer rang";
       OnCrowd:
+      OnHerd:
         end;
       }
       -\tscript\tParityEarlyCaller\t-1,{
@@ -36,39 +35,19 @@ final class OutageScene: ShardScene {
       \(called(1, on: "prontera"))
       \(called(2, on: "geffen"))
       \(called(3, on: "payon"))
-      payon,181,104,4\tscript\tParitySender\t4_F_KAFRA1,{
-        end;
-      OnStart:
-        freeloop 1;
-        .running = 1;
-        while (.running) {
-          .number++;
-          monster "gef_fild07", 0, 0, "call " + .number, \(dummy), 1;
-          mapannounce "geffen", "numbered call " + .number, bc_map;
-          sleep 50;
-        }
-        end;
-      }
+      \(CallStream.script)
       """,
     verbs: [
       "settle": #"@kept = 41; addtimer 600000, "ParityOutage::OnRing";"#,
       "kept": #"addtimercount -600000, "ParityOutage::OnRing"; return @kept;"#,
       "entries": #"return parity_entries + " logins, " + parity_exits + " logouts";"#,
       "early": #"return $parity_early1 + ", " + $parity_early2 + ", " + $parity_early3;"#,
-      "calltwice": #"donpcevent "ParityCalled2::OnFirst"; donpcevent "ParityCalled2::OnSecond";"#,
-      "called": "return $@parity_called$;",
+      "calltwice":
+        #"donpcevent "ParityCalled2::OnFirst"; donpcevent "ParityCalled2::OnSecond"; return $@parity_called$;"#,
       "store": "$Parity_Away = -55;",
-      "startcalls": #"donpcevent "ParitySender::OnStart";"#,
-      "stopcalls": #"set getvariableofnpc(.running, "ParitySender"), 0;"#,
-      "doubles": """
-      for (.@i = getmapunits(BL_MOB, "gef_fild07", .@name$) - 1; .@i >= 0; .@i--) {
-        if (substr(.@name$[.@i] + "     ", 0, 4) != "call ") continue;
-        .@all++;
-        if (.@seen[atoi(delchar(delchar(delchar(delchar(.@name$[.@i], 0), 0), 0), 0))]++) .@doubles++;
-      }
-      return .@all ? .@doubles : -1;
-      """,
-      "monsters": #"return mobcount(getarg(0), "all");"#,
+      "herd": #"monster "geffen", 0, 0, "Herd", \#(dummy), 5, "ParityOutage::OnHerd";"#,
+      "herd_size": #"return mobcount("geffen", "ParityOutage::OnHerd") + " and " + mobcount("nowhere", "all");"#,
+      "herd_end": #"killmonster "geffen", "ParityOutage::OnHerd";"#,
       // Unlike the script command, this one leaves rAthena's own id to the monster.
       "plain_monster": #"atcommand "@monster " + getarg(0);"#,
       "crowds": """
@@ -79,7 +58,9 @@ final class OutageScene: ShardScene {
       """,
       "fire": #"getmapxy .@map$, .@x, .@y; unitskillusepos atoi(getarg(0)), "AM_DEMONSTRATION", 1, .@x, .@y, -9;"#,
       "dismiss": "unitkill atoi(getarg(0));",
-    ], monsters: [dummy, veteran, passer].map { SceneContent.monster($0) }, files: ["conf/motd.txt": "\n\(welcome)\n"])
+    ], moreVerbs: CallStream.verbs,
+    monsters: [dummy, veteran, passer, CallStream.monster].map { SceneContent.monster($0) },
+    files: ["conf/motd.txt": "\n\(welcome)\n"])
   private static let welcome: String = "Welcome before the outage"
 
   private static func called(_ number: Int, on map: String) -> String {
@@ -131,7 +112,7 @@ final class OutageScene: ShardScene {
         try cast.stage.loop.wait(for: "the row in mapreg", every: 0.3) { try !cast.stage.rathena.query(query).isEmpty }
         return try cast.stage.rathena.query(query).joined()
       },
-      ShardRow("away", "a question to a frozen shard, beside one about an unknown map", play: OutageScene.away),
+      ShardRow("away", "a question to a frozen shard, and one about an unknown map", play: OutageScene.away),
     ]
   }
 
@@ -144,6 +125,9 @@ final class OutageScene: ShardScene {
     guard let mesh = cast.mesh else { return }
     try mesh.settle()
     try cast.arrive(player, on: player.map, upTo: Mesh.loadingLimit) { try action(mesh) }
+    // A pinned shard returns to its host, and a door drops what a client sends during that re-entry.
+    try mesh.settle()
+    _ = try player.insist("zeny")
     try cast.pause()
   }
 
@@ -198,66 +182,42 @@ final class OutageScene: ShardScene {
     return current == id ? "kept" : "changed"
   }
 
-  /// Each call spawns a monster and makes an announcement. A failover may lose calls, but must not repeat one.
   private static func stream(_ cast: ShardCast) throws -> String {
     let (ann, bob) = (try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen))
-    var numbers: [Int] = []
-    func collect() { numbers += bob.takeAll { $0.text(after: "numbered call ").flatMap { Int($0) } } }
-    func awaitCalls() throws {
-      collect()
-      let goal = numbers.count + callsPerStep
-      try bob.wait(for: "call \(goal)") {
-        collect()
-        return numbers.count >= goal
-      }
-    }
-    for (player, shard) in [(ann, "payon"), (bob, "geffen")] {
-      // A standby may load for minutes, in which the calls would use up the sender's budget of monsters.
-      try cast.mesh?.settle()
-      try cast.ask(ann, "startcalls")
-      try awaitCalls()
-      try disturb(player, cast) { try $0.killMapServer(of: shard) }
-      try awaitCalls()
-      _ = try ann.insist("stopcalls")
-      try cast.mesh?.settle()
-      _ = try player.insist("entries")
-      try cast.pause()
-    }
-    collect()
-    if cast.mesh != nil { Report.note("\(Set(numbers).count) of \(numbers.max() ?? 0) announcements arrived") }
-    let doubles = try cast.stage.number(bob, "doubles")
-    guard doubles >= 0 else { throw LabError("no monster was spawned") }
-    return "\(numbers.count - Set(numbers).count) announcements and \(doubles) monsters twice"
+    let stream: CallStream = CallStream(sender: ann, listener: bob, cast)
+    return try [(ann, "payon"), (bob, "geffen")].map { player, shard in
+      try stream.play { try disturb(player, cast) { try $0.killMapServer(of: shard) } }
+    }.joined(separator: "; ")
   }
 
   private static func held(_ cast: ShardCast) throws -> String {
     let ann = try cast.player("Ann", at: .prontera)
-    return try cast.change(of: "called", askedBy: ann) {
-      if let mesh = cast.mesh {
-        try mesh.settle()
-        try mesh.killAllMapServers(of: "geffen")
-        try cast.pause()
-      }
-      try cast.ask(ann, "calltwice")
-      try cast.mesh?.settle()
+    if let mesh = cast.mesh {
+      try mesh.settle()
+      try mesh.killAllMapServers(of: "geffen")
+      try cast.pause()
     }
+    ann.say("@parity called calltwice")
+    try cast.mesh?.settle()
+    return try ann.hear("called=")
   }
 
   private static func away(_ cast: ShardCast) throws -> String {
     let (ann, cat) = (try cast.player("Ann", at: .prontera), try cast.player("Cat", at: .prontera))
-    func ask(about map: String) throws -> String {
-      let start = LabClock.now
-      ann.say("@parity away monsters \(map)")
+    var delay: Double = 0
+    func ask() throws {
+      let start: Double = LabClock.now
+      ann.say("@parity away herd_size")
       try cast.ask(cat, "zeny")
-      let other = LabClock.now - start
-      let answer = try ann.hear("away=")
-      let own = LabClock.now - start
-      if cast.mesh != nil { Report.note("answered after \(own.shown) s, another player after \(other.shown) s") }
-      return "\(answer) \(own < answerLimit ? "within" : "after more than") \(Int(answerLimit)) s; "
-        + "other players are \(other < 0.5 ? "served" : "stalled")"
+      delay = LabClock.now - start
+      if cast.mesh != nil { try cast.pause(freezeTime) }
     }
-    guard let mesh = cast.mesh else { return try ask(about: "nowhere") }
-    try mesh.settle()
-    return try mesh.whileFrozen("geffen") { try ask(about: "geffen") }
+    try cast.mesh?.settle()
+    try cast.ask(ann, "herd")
+    try cast.pause(2)
+    try cast.mesh?.whileFrozen("geffen", ask) ?? ask()
+    let answer: String = try ann.hear("away=")
+    try cast.ask(ann, "herd_end")
+    return "\(answer); other players are \(delay < 0.5 ? "served" : "stalled")"
   }
 }

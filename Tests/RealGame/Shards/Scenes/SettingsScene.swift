@@ -172,13 +172,19 @@ final class SettingsScene: ShardScene {
     return "\(settings), potions \(gains.joined(separator: " "))"
   }
 
-  /// Geffen's shard is away during the changes. Then the shard that made them fails over to a volunteer, and returns.
+  /// Geffen's shard is away when the changes begin. Then the shard that made them fails over to a volunteer, and returns.
   private static func happyHour(_ cast: ShardCast) throws -> String {
     let players = try townsfolk(cast)
     try cast.mesh?.settle()
     let draw = try agreed("draw", by: players, cast)
     try cast.mesh?.killAllMapServers(of: "geffen")
-    for verb in ["happyhour", "festival"] { try cast.ask(players[0], verb) }
+    for verb in ["happyhour", "festival"] {
+      players[0].say("@parity \(verb) \(verb)")
+      // A call to all shards may wait for Geffen's.
+      try cast.stage.loop.wait(for: "the end of \(verb)", upTo: Mesh.loadingLimit) {
+        !players[0].takeAll { $0.text(after: "\(verb)=") }.isEmpty
+      }
+    }
     try cast.pause(1)
     let present = [players[0], players[2]]
     let before = try agreed("settings", by: present, cast)

@@ -109,6 +109,7 @@ enum GameRule: Int {
   case answersGiven = 54
   case transcriptHolds = 55
   case slowIsNotFailed = 56
+  case eventsPair = 57
   case verdictTrue = 60
   case playersCounted = 61
 
@@ -131,6 +132,7 @@ enum GameRule: Int {
     case .answersGiven: "a kept answer reaches its player"
     case .transcriptHolds: "a transcript gets what it expects"
     case .slowIsNotFailed: "a stall causes no recovery"
+    case .eventsPair: "one logout event follows each login event"
     case .batchesWhole: "a trade, drop or kill counts whole or not at all"
     }
   }
@@ -273,6 +275,9 @@ extension Simulation {
 
   /// Scripted runs fail when a fake reports input that would break or confuse the real program.
   func checkReport(_ report: FlatObject, of part: GamePart, _ game: Game) {
+    if report.text("event") == "login without a logout", let account = report.number("account", as: UInt32.self) {
+      failPairing(of: Int(account - Game.firstAccount), game)
+    }
     guard let scenario = game.settings.scenario else { return }
     switch report.text("event") {
     case "redirected" where !scenario.doorKnowsClient || scenario.hasDoorsEverywhere: break
@@ -281,6 +286,13 @@ extension Simulation {
       fail(.protocolKept, "process \(part.number) reports \(report.line)", machine: part.machine)
     default: break
     }
+  }
+
+  /// A session is lost only with its shard's state.
+  private func failPairing(of player: Int, _ game: Game) {
+    guard game.economy.excuse == nil, whole?.ledger.shards.contains(where: { $0.allDownAt != nil }) != true else { return }
+    game.ledger.suspect = player
+    fail(.eventsPair, "a login of player \(player) has ended without its logout event")
   }
 
   /// Once a second.
@@ -387,6 +399,7 @@ extension Simulation {
         return fail(.nobodyLeft, "player \(index) had \(player.zeny) zeny, and \(saved) are saved")
       }
       if server.isPlaying(account: account) { return fail(.nobodyLeft, "player \(index) is online for ever") }
+      if character?.isLoggedIn == true { failPairing(of: index, game) }
     }
     for part in game.parts.values.sorted(by: { $0.number < $1.number }) {
       if let server = part.part as? StockMapServer, !server.playing.isEmpty {

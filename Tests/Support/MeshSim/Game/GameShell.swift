@@ -247,10 +247,14 @@ extension Simulation {
 
   func closeDoor(on machine: Int, _ process: Process<Channel>, _ game: Game) {
     let now = clock(of: machine)
-    let players = process.node.playersToMove(now: now)
-    guard process.whole.mapServers?.doorClosing.isOver(moving: players, now: now) ?? true else {
-      return lookAgain(.doorClosing, machine, process)
+    let (moving, leaving) = (process.node.playersToMove(now: now), process.node.playersToLogOut(now: now))
+    let step = process.whole.mapServers?.doorClosing.next(moving: moving, leaving: leaving, now: now) ?? .stop
+    // The last door has nowhere to send its players.
+    if running.allSatisfy({ $0 == machine || machines[$0].process?.isLeaving == true }) {
+      game.ledger.troubles[machine] = time
     }
+    if step == .dismiss { handle(.rathena(.dismissPlayers), on: machine, process) }
+    guard step == .stop else { return lookAgain(.doorClosing, machine, process) }
     handle(.rathena(.ending), on: machine, process)
     keep(.stopAll, machine, process, game)
   }

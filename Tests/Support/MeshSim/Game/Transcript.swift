@@ -20,6 +20,8 @@ package struct Transcript: Sendable {
     /// Until the char-server has carried out the request of each late answer.
     case awaitLateAnswers
     case awaitBridge
+    /// Until the map-server has the character, and has yet to load the rest.
+    case awaitEntry(Int, onShard: Int)
     case expect(RareBranch)
     case expectPlayer(Int, onShard: Int)
   }
@@ -61,6 +63,9 @@ package struct Transcript: Sendable {
     if matches("wait _ ms"), let span = time(0) { return .wait(span) }
     if matches("wait for the request") { return .awaitLateAnswers }
     if matches("wait for the bridge") { return .awaitBridge }
+    if matches("wait for the entry of player _ on shard _"), let player, let goal = number(1, below: shards) {
+      return .awaitEntry(player, onShard: goal)
+    }
     if matches("expect _") { return RareBranch(rawValue: values[0]).map(Step.expect) }
     if matches("expect player _ on shard _"), let player, let goal = number(1, below: shards) {
       return .expectPlayer(player, onShard: goal)
@@ -137,10 +142,14 @@ extension Simulation {
     case .awaitBridge: expect("no bridge serves", every: 100_000) { servingBridge != nil }
     case .expect(let branch):
       expect("the bridge does not reach \(branch)") { reachedBranches(game).contains(branch) }
-    case .expectPlayer(let player, let shard):
-      expect("player \(player) does not arrive on shard \(shard)") {
-        (mapServer(playing: shard)?.part as? StockMapServer)?.playing[Game.firstAccount + UInt32(player)] != nil
-      }
+    case .awaitEntry(let player, let shard): expect(player, on: shard, every: 20_000)
+    case .expectPlayer(let player, let shard): expect(player, on: shard, every: 100_000_000)
+    }
+  }
+
+  private func expect(_ player: Int, on shard: Int, every interval: UInt64) {
+    expect("player \(player) does not arrive on shard \(shard)", every: interval) {
+      (mapServer(playing: shard)?.part as? StockMapServer)?.playing[Game.firstAccount + UInt32(player)] != nil
     }
   }
 

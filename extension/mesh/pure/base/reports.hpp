@@ -9,7 +9,7 @@
 
 namespace mesh {
 
-/// The node knows reports about limits by their first words, and shows them in `status`, `setup` and `deploy`.
+/// The node knows reports about limits and waits by their first words, and shows them in `status`, `setup` and `deploy`.
 class Reports {
  public:
   static constexpr std::size_t longest = 300;
@@ -31,6 +31,9 @@ class Reports {
     if (exceeded_.empty()) exceeded_ = printable("Beyond a limit: " + text);
   }
 
+  /// Scripts have been waiting for long. Of several, the last counts.
+  void note_wait(const std::string& text) { wait_ = printable("Waiting: " + text); }
+
   /// From 80% on, reports `subject()` with the figures. Of several, the nearest to its limit counts.
   template <typename Subject>
   void measure(std::size_t used, std::size_t limit, const char* unit, Subject subject) {
@@ -44,6 +47,7 @@ class Reports {
   std::vector<std::string> take(std::int64_t now = 0) {
     if (omitted_ > 0) waiting_.push_back(std::to_string(std::exchange(omitted_, 0)) + " more warnings were omitted");
     if (!exceeded_.empty()) waiting_.push_back(std::exchange(exceeded_, {}));
+    if (!wait_.empty()) waiting_.push_back(std::exchange(wait_, {}));
     if (nearest_percent_ > 0 && now >= next_near_) {
       waiting_.push_back(nearest_);
       nearest_percent_ = 0;
@@ -66,6 +70,7 @@ class Reports {
   std::vector<std::string> waiting_;
   std::size_t omitted_ = 0;
   std::string exceeded_;
+  std::string wait_;
   std::string nearest_;
   std::size_t nearest_percent_ = 0;
   std::int64_t next_near_ = 0;

@@ -18,7 +18,7 @@ enum class Origin : std::uint8_t {
   table = 2,
 };
 
-/// How the scripts and maps of this process compare with those of the map-server that wrote the records.
+/// Whether this process has the scripts, the maps and the start of the game of the map-server that wrote the records.
 enum class World { same, different };
 
 /// The records of one kind of script state: those of one type whose names begin with a prefix.

@@ -108,6 +108,9 @@ class Module {
   /// environment and use SQL connections from here on only.
   virtual void configure() {}
 
+  /// After `configure`, when rAthena has read the `mapreg` table, and before OnInit.
+  virtual void before_start_up() {}
+
   /// After OnInit and before any timer. Note what the scripts alone produce, and wrap timers here.
   virtual void baseline() {}
 

@@ -19,6 +19,8 @@ struct Answers {
   std::vector<RelayMessage> replies;
   /// The time ran out, so the request may have been carried out without a reply.
   bool is_late = false;
+  /// The request has not left this host.
+  bool lacks_bridge = false;
 };
 
 /// All handlers run from the main loop while the map-server plays, never inside the call that set them up. A handler
@@ -31,7 +33,7 @@ class Relay {
 
   /// The main loop checks every 100 ms, so a request ends within a second.
   static constexpr std::int64_t timeout = 900;
-  /// How long a request waits for a player who is between two map-servers: by default as long as a door does.
+  /// How long a request waits for a player who is between two map-servers: as long as a door does.
   static constexpr std::int64_t longest_absence = 120000;
   static constexpr std::size_t most_requests = 10000;
   /// Beyond this many open requests, no further one waits for its player.
@@ -41,14 +43,23 @@ class Relay {
   /// The reply if nothing was done, because the addressed character is not there. No other reply starts with a zero.
   static constexpr std::string_view absent{"\0", 1};
   static constexpr std::size_t most_queued_bytes = 32 << 20;
+  /// The class in a receipt that the node gives because it has no bridge.
+  static constexpr std::uint8_t no_bridge = 255;
 
   explicit Relay(Reports& reports) : reports_(reports) {}
 
   /// Whether this map-server can act on a character now.
   std::function<bool(std::uint32_t)> has_character = [](std::uint32_t) { return true; };
 
+  /// Whether a request must wait although its character is here. The next `player` message makes its sender repeat it.
+  std::function<bool(const RelayMessage&)> is_untimely = [](const RelayMessage&) { return false; };
+
   /// Sees each message as it arrives, even before the map-server plays. If it returns true, no handler gets the message.
   std::function<bool(const RelayMessage&)> first_reader = [](const RelayMessage&) { return false; };
+
+  /// For `CallReceipts`. If one returns true, no handler gets the request, or the reply is not sent.
+  std::function<bool(const RelayMessage&)> is_repetition = [](const RelayMessage&) { return false; };
+  std::function<bool(const RelayMessage&, std::string_view)> takes_reply = [](auto&, auto) { return false; };
 
   /// Also for topics `hello`, `ready` and `leader`. At `hello`, forget what other shards have published: the bridge
   /// repeats what is still true before `ready`.
@@ -56,14 +67,7 @@ class Relay {
 
   /// Like `on`, and sends the result as the reply if the sender awaits one.
   void serve(Topic topic, Responder responder) {
-    on(topic, [this, responder = std::move(responder)](const RelayMessage& message) {
-      try {
-        reply(message, responder(message));
-      } catch (const BadRecord&) {
-        reply(message, {});
-        throw;
-      }
-    });
+    on(topic, [this, responder = std::move(responder)](const RelayMessage& asked) { reply(asked, responder(asked)); });
   }
 
   /// Shows `takes` each message of the topic first. If it returns true, the handlers run only at `resume`.
@@ -72,7 +76,9 @@ class Relay {
   void resume(const RelayMessage& message) {
     const auto handlers = handlers_.find(message.topic);
     if (handlers == handlers_.end()) return reply(message, {});
-    for (const Handler& handler : handlers->second) guarded(message.topic, [&] { handler(message); });
+    for (const Handler& handler : handlers->second) {
+      if (!guarded(message.topic, [&] { handler(message); })) reply(message, {});
+    }
   }
 
   /// Calls `flush(true)` before each message that may depend on shared state, possibly inside a script, and
@@ -96,24 +102,30 @@ class Relay {
     return enqueue(topic, to, body, actor, 0);
   }
 
-  /// Calls `done` exactly once: when every receiver has replied, or after the timeout. Returns false, and never calls
-  /// `done`, if the request could not be sent. A request to an absent character is repeated for up to `patience` ms.
-  bool ask(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, Completion done,
-           std::int64_t patience = longest_absence) {
+  /// Calls `done` exactly once: when every receiver has replied, or after `limit` ms. Returns the request's number, or
+  /// 0 if it could not be sent, and then never calls `done`. A request to an absent character is repeated.
+  std::uint32_t ask(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, Completion done,
+                    std::int64_t limit = timeout, bool has_effect = true) {
     if (requests_.size() == most_requests) return refuse("10,000 requests are waiting for answers");
     if (++last_request_ == 0) ++last_request_;
     const bool follows = to.route == Route::character;
     // What is flushed first may ask too.
     const std::uint32_t number = last_request_ | (follows ? repeatable : 0);
-    if (!enqueue(topic, to, body, actor, number)) return false;
-    requests_[number].done = std::move(done);
-    if (follows) requests_[number].retry = {topic, read_little_endian(to.target), std::string(body), actor, patience};
-    return true;
+    if (!enqueue(topic, to, body, actor, number, has_effect)) return 0;
+    Request& request = requests_[number];
+    request.done = std::move(done);
+    request.limit = limit;
+    if (follows) request.retry = {topic, read_little_endian(to.target), std::string(body), actor};
+    return number;
   }
+
+  /// Its completion is not called.
+  void cancel(std::uint32_t request) { requests_.erase(request); }
 
   /// Like `send`, but reaches a character who is between two map-servers.
   void tell(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor = 0) {
-    to.route == Route::character ? ask(topic, to, body, actor, [](const Answers&) {}) : send(topic, to, body, actor);
+    if (to.route == Route::character) return void(ask(topic, to, body, actor, [](const Answers&) {}));
+    send(topic, to, body, actor);
   }
 
   /// Awaits no replies. Returns the `request` of the receipt, which goes to the handlers of that topic and shows the
@@ -130,6 +142,13 @@ class Relay {
   /// Does nothing if the sender awaits no reply.
   void reply(const RelayMessage& to, std::string_view body, std::uint32_t actor = 0) {
     if (to.request == 0 || to.route == Route::variable) return;
+    bool is_taken = false;
+    guarded(to.topic, [&] { is_taken = takes_reply(to, body); });
+    if (!is_taken) send_reply(to, body, actor);
+  }
+
+  /// For a reply that `takes_reply` has kept back.
+  void send_reply(const RelayMessage& to, std::string_view body, std::uint32_t actor = 0) {
     enqueue(to.topic, {Route::reply, little_endian(to.source)}, body, actor, to.request);
   }
 
@@ -199,11 +218,14 @@ class Relay {
         if (!advance_retry(number, request, now)) overdue.push_back(number);
         continue;
       }
-      if (!request.deadline) request.deadline = now + timeout;
+      if (!request.deadline) request.deadline = now + request.limit;
       request.answers.is_late = now >= *request.deadline;
       if (request.answers.is_late) overdue.push_back(number);
     }
-    for (const std::uint32_t number : overdue) finish(number);
+    // A completion may cancel other requests.
+    for (const std::uint32_t number : overdue) {
+      if (requests_.count(number) > 0) finish(number);
+    }
   }
 
   /// The link to the node is lost. Unsent messages are dropped, so that none arrives long after its time.
@@ -235,7 +257,6 @@ class Relay {
     std::uint32_t character;
     std::string body;
     std::uint32_t actor;
-    std::int64_t patience;
     std::optional<std::int64_t> deadline = {};
     bool is_waiting = false;
     /// Since the request was last sent, a map-server has described the character.
@@ -246,6 +267,7 @@ class Relay {
   struct Request {
     std::optional<Retry> retry;
     Completion done;
+    std::int64_t limit = timeout;
     Answers answers;
     bool has_receipt = false;
     std::optional<std::int64_t> deadline;
@@ -254,7 +276,7 @@ class Relay {
   /// Returns false if the request is over.
   bool advance_retry(std::uint32_t number, Request& request, std::int64_t now) {
     Retry& retry = *request.retry;
-    if (!retry.deadline) retry.deadline = now + retry.patience;
+    if (!retry.deadline) retry.deadline = now + longest_absence;
     // An empty reply means "not found". No reply at all counts as a missed call.
     if (retry.has_logged_out) request.answers.replies.emplace_back();
     if (retry.has_logged_out || now >= *retry.deadline) return false;
@@ -284,13 +306,14 @@ class Relay {
     is_flushing_ = false;
   }
 
-  bool enqueue(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, std::uint32_t request) {
+  bool enqueue(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, std::uint32_t request,
+               bool has_effect = true) {
     if (!is_open_) return false;
     if (to.route != Route::player && to.route != Route::shard) flush(true);
-    return push({topic, to.route, actor, request, 0, 0, 0, 0, {}, to.target, std::string(body)});
+    return push({topic, to.route, actor, request, 0, 0, 0, 0, {}, to.target, std::string(body)}, has_effect);
   }
 
-  bool push(const RelayMessage& message) {
+  bool push(const RelayMessage& message, bool has_effect = true) {
     if (!message.fits()) {
       reports_.exceeded("a message of topic " + std::to_string(static_cast<int>(message.topic)) + " for '" +
                         message.target.substr(0, 60) + "' has more than 60,000 bytes, and is not sent");
@@ -298,16 +321,20 @@ class Relay {
     }
     if (outgoing_bytes_ > most_queued_bytes) return refuse("32 MiB are waiting");
     outgoing_bytes_ += outgoing_.emplace_back(MessageKind::relay, message.encoded()).second.size();
-    needs_checkpoint_ |= message.route != Route::player && message.route != Route::shard;
+    needs_checkpoint_ |= has_effect && message.route != Route::player && message.route != Route::shard;
     note_presence(message);
     return true;
   }
 
   void handle(const RelayMessage& message) {
     if (message.topic == Topic::receipt || message.route == Route::reply) return collect(message);
+    bool is_repeated = false;
+    if (message.request != 0) guarded(message.topic, [&] { is_repeated = is_repetition(message); });
+    if (is_repeated) return;
     const bool can_wait =
         message.route == Route::character && message.target.size() == 4 && (message.request & repeatable) != 0;
-    if (can_wait && !has_character(read_little_endian(message.target))) return reply(message, absent);
+    if (can_wait && (!has_character(read_little_endian(message.target)) || is_untimely(message)))
+      return reply(message, absent);
     note_presence(message);
     if (message.topic == Topic::hello) {
       self_ = message.source;
@@ -341,6 +368,7 @@ class Relay {
       if (request.answers.replies.size() < most_replies) request.answers.replies.push_back(message);
     } else if (message.body.size() == 2) {
       request.has_receipt = true;
+      request.answers.lacks_bridge = message.trust_class == no_bridge;
       request.answers.receivers = read_little_endian(message.body + std::string(2, '\0'));
     }
     if (request.has_receipt && request.answers.replies.size() >= request.answers.receivers) finish(message.request);
@@ -353,13 +381,15 @@ class Relay {
     guarded(topic, [&] { request.done(request.answers); });
   }
 
+  /// Returns whether the action has succeeded.
   template <typename Action>
-  void guarded(Topic topic, Action action) {
+  bool guarded(Topic topic, Action action) {
     try {
-      action();
+      return action(), true;
     } catch (const BadRecord& error) {
       reports_.add("Dropped a message of topic " + std::to_string(static_cast<int>(topic)) +
                    " from another shard: " + error.what());
+      return false;
     }
   }
 

@@ -1,4 +1,4 @@
-// The node's request to reload: a number and the names of databases on the first line, then one script's path per line.
+// The node's request to reload: a number and the names of texts on the first line, then one script's path per line.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,8 @@ struct ReloadRequest {
   static constexpr std::size_t most_paths = 32;
 
   std::string number;
-  std::vector<std::string> databases;
+  /// The messages and the message of the day.
+  bool has_texts = false;
   std::vector<std::string> paths;
 
   static std::optional<ReloadRequest> parse(std::istream& input) {
@@ -27,7 +28,9 @@ struct ReloadRequest {
         request.number.find_first_not_of("0123456789") != std::string::npos) {
       return std::nullopt;
     }
-    for (std::string name; words >> name;) request.databases.push_back(name);
+    for (std::string name; words >> name; request.has_texts = true) {
+      if (name != "messages" && name != "motd") return std::nullopt;
+    }
     for (std::string path; std::getline(input, path);) {
       if (request.paths.size() == most_paths) return std::nullopt;
       request.paths.push_back(path);
@@ -36,8 +39,6 @@ struct ReloadRequest {
   }
 
   std::string answer(bool is_done) const { return std::string(1, is_done ? 1 : 0) + number; }
-  /// Asks the node to wait for the answer.
-  std::string notice_of_start() const { return std::string(1, 2) + number; }
 
   /// Whether `file`, as a script list spells it, is one of the normalized `paths`.
   static bool names(const std::vector<std::string>& paths, const std::string& file) {

@@ -2,6 +2,7 @@
 // so a record can supply computed values but never a command, a label or a position of its own choice.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -40,11 +41,20 @@ struct CallSite {
   std::vector<Instruction> arguments;
 };
 
-/// The call that ends at `position`, or nothing if a script cannot resume there.
-inline std::optional<CallSite> call_ending_at(const std::vector<Instruction>& code, std::int32_t position) {
+/// What the open calls have on the stack at a position between two instructions.
+struct StackShape {
+  /// From the bottom.
+  std::vector<Instruction> entries;
+  /// Where each call starts in `entries`.
+  std::vector<std::size_t> open_calls;
+};
+
+/// Nothing if no instruction starts at `position`.
+inline std::optional<StackShape> shape_at(const std::vector<Instruction>& code, std::int32_t position) {
   using Kind = Instruction::Kind;
   std::vector<Instruction> stack;
   std::vector<std::size_t> open_calls;
+  std::int32_t reached = 0;
   bool keeps_left = false;
   const auto compute = [&](std::size_t operands) {
     if (open_calls.empty() || stack.size() < open_calls.back() + 2 + operands) return false;
@@ -54,25 +64,19 @@ inline std::optional<CallSite> call_ending_at(const std::vector<Instruction>& co
   };
   for (const Instruction& instruction : code) {
     if (instruction.next > position) break;
+    reached = instruction.next;
     switch (instruction.kind) {
       case Kind::arguments:
         if (stack.empty() || stack.back().kind != Kind::name) return std::nullopt;
         open_calls.push_back(stack.size() - 1);
         stack.push_back(instruction);
         break;
-      case Kind::call: {
+      case Kind::call:
         if (open_calls.empty()) return std::nullopt;
-        const auto start = stack.begin() + static_cast<std::ptrdiff_t>(open_calls.back());
-        if (instruction.next == position) {
-          if (keeps_left) return std::nullopt;
-          const auto outermost = stack.begin() + static_cast<std::ptrdiff_t>(open_calls.front());
-          return CallSite{{outermost, start}, *start, {start + 2, stack.end()}};
-        }
-        stack.erase(start, stack.end());
+        stack.resize(open_calls.back());
         open_calls.pop_back();
         if (!open_calls.empty()) stack.push_back({Kind::computed});
         break;
-      }
       case Kind::unary:
         if (!compute(1)) return std::nullopt;
         break;
@@ -92,7 +96,21 @@ inline std::optional<CallSite> call_ending_at(const std::vector<Instruction>& co
       default: stack.push_back(instruction);
     }
   }
-  return std::nullopt;
+  if (reached != position) return std::nullopt;
+  const std::size_t outermost = open_calls.empty() ? stack.size() : open_calls.front();
+  for (std::size_t& start : open_calls) start -= outermost;
+  return StackShape{{stack.begin() + static_cast<std::ptrdiff_t>(outermost), stack.end()}, std::move(open_calls)};
+}
+
+/// The call that ends at `position`, or nothing if a script cannot resume there. A call is one byte long.
+inline std::optional<CallSite> call_ending_at(const std::vector<Instruction>& code, std::int32_t position) {
+  const auto is_before = [position](const Instruction& instruction) { return instruction.next < position; };
+  const auto last = std::partition_point(code.begin(), code.end(), is_before);
+  if (last == code.end() || last->next != position || last->kind != Instruction::Kind::call) return std::nullopt;
+  const std::optional<StackShape> shape = shape_at(code, position - 1);
+  if (!shape || shape->open_calls.empty()) return std::nullopt;
+  const auto start = shape->entries.begin() + static_cast<std::ptrdiff_t>(shape->open_calls.back());
+  return CallSite{{shape->entries.begin(), start}, *start, {start + 2, shape->entries.end()}};
 }
 
 }  // namespace mesh

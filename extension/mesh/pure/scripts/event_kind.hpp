@@ -10,7 +10,6 @@ enum class EventKind {
   /// The caller uses the script's effects as soon as it returns.
   immediate,
   npc_timer,
-  login,
   /// Follows from what a player does, so no successor runs it again.
   player_action,
 };
@@ -18,15 +17,13 @@ enum class EventKind {
 /// Start-up and logout events are recognised by their circumstances, because they often share their code with others.
 inline EventKind kind_of_event(std::string_view label) {
   const std::string name = lower_case(label);
-  if (name == "onpcloginevent") return EventKind::login;
-  if (name == "onpclogoutevent" || !begins_with(name, "on")) return EventKind::other;
+  if (name == "onpcloginevent" || name == "onpclogoutevent" || !begins_with(name, "on")) return EventKind::other;
   for (const char* known : {"onpcdieevent", "onpckillevent", "onnpckillevent", "onpcloadmapevent", "onpcbaselvupevent",
                             "onpcjoblvupevent", "onpcidentifyevent", "ontouch", "ontouch_"}) {
     if (name == known) return EventKind::player_action;
   }
   // Any other player event is a fork's, such as OnPCStatCalcEvent.
-  for (const char* start : {"onpc", "onbuyitem", "onsellitem", "ontimerquit", "oninstanceinit", "oninstancedestroy",
-                            "onagitstart", "onagitend", "onguildbreak"}) {
+  for (const char* start : {"onpc", "ontimerquit", "oninstancedestroy"}) {
     if (begins_with(name, start)) return EventKind::immediate;
   }
   // Pandas has these.

@@ -149,8 +149,6 @@ class Outlook {
   unsigned traits = 0;
   std::set<std::string> used;
   std::set<std::string> assigned;
-  /// The literal targets of `donpcevent`.
-  std::set<std::string> events;
 
   static Steps::const_iterator step_after(const Steps& code, std::int32_t position) {
     return std::partition_point(code.begin(), code.end(), [&](const Step& step) { return step.next <= position; });
@@ -239,7 +237,6 @@ class Outlook {
     }
     if (std::count(std::begin(drawing_commands), std::end(drawing_commands), step.command) > 0) traits |= draws;
     if (step.command == "return") traits |= returns;
-    if (step.command == "donpcevent" && step.is_literal && step.text) events.insert(*step.text);
     if (is(step, {"setd", "getd"})) traits |= computes_names | shares_state;
     if (is(step, {"getunitdata", "getunitname", "getunittype", "unitexists", "rid2name"})) traits |= reads_unit;
     if (is(step, {"disablenpc", "hideonnpc", "cloakonnpc", "unloadnpc", "movenpc", "monster", "areamonster"})) {

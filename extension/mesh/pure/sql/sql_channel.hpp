@@ -51,6 +51,12 @@ struct SqlAnswer {
   std::uint32_t id = 0;
   std::uint32_t columns = 0;
   std::uint32_t rows = 0;
+  /// The cause of the failure can pass, so the statement is worth another attempt.
+  bool is_passing = false;
+
+  static SqlAnswer passing(std::string reason, bool may_have_run) {
+    return {Kind::lost, std::move(reason), may_have_run, 0, 0, 0, true};
+  }
 
   bool is_failure() const { return kind == Kind::failed || kind == Kind::lost; }
 
@@ -76,7 +82,9 @@ struct SqlAnswer {
     } else if (answer.kind == Kind::error) {
       take_bytes(body, 2);
     } else if (answer.kind == Kind::failed) {
-      answer.may_have_run = take_bytes(body, 1).front() != 0;
+      const char flags = take_bytes(body, 1).front();
+      answer.may_have_run = (flags & 1) != 0;
+      answer.is_passing = (flags & 2) != 0;
     } else if (answer.kind != Kind::slow) {
       throw BadMessage("an answer is of an unknown kind");
     }
@@ -110,7 +118,7 @@ class SqlChannel {
   /// Fails the open queries and ends all turns.
   void close(const std::string& reason) {
     for (const auto& entry : std::exchange(open_, {})) {
-      answers_.emplace(entry.first, SqlAnswer{SqlAnswer::Kind::lost, reason, true});
+      answers_.emplace(entry.first, SqlAnswer::passing(reason, true));
     }
     is_open_ = false;
     turns_.clear();
@@ -122,7 +130,10 @@ class SqlChannel {
   std::uint32_t ask(std::uint32_t& turn, const SqlQuery& query) {
     if (!is_open_) return refuse("the node's SQL proxy cannot be reached");
     if (turn != 0 && turns_.count(turn) == 0) return refuse("its turn was lost with the connection to the SQL proxy");
-    if (query.statement.size() > SqlQuery::longest_statement) return refuse("the statement has more than 1 MiB");
+    if (query.statement.size() > SqlQuery::longest_statement) {
+      const SqlAnswer refusal{SqlAnswer::Kind::lost, "the statement has more than 1 MiB"};
+      return answers_.emplace(next_id(), refusal).first->first;
+    }
     if (open_.size() == most_open || output_.size() > most_unsent) return refuse("4,096 queries or 64 MiB are waiting");
     const std::uint32_t id = next_id();
     if (turn == 0) turns_.insert(turn = id);
@@ -136,9 +147,9 @@ class SqlChannel {
     return id;
   }
 
-  /// Returns the id of a query that has failed without being sent.
+  /// Returns the id of a query that cannot be sent now.
   std::uint32_t refuse(const std::string& reason) {
-    return answers_.emplace(next_id(), SqlAnswer{SqlAnswer::Kind::lost, reason}).first->first;
+    return answers_.emplace(next_id(), SqlAnswer::passing(reason, false)).first->first;
   }
 
   void release(std::uint32_t turn) {

@@ -1,4 +1,4 @@
-// Lets home recognise the statements that a crashed map-server has sent after its last replicated checkpoint.
+// Lets home recognise a statement that it has already run, for this map-server or for one that has crashed.
 #pragma once
 
 #include <algorithm>
@@ -25,21 +25,32 @@ class SqlMarks {
   /// No earlier statement has a later time. Belongs in each checkpoint.
   std::uint64_t time() const { return time_; }
 
-  /// Empty if home would have no use for it. Only a run that `is_overdue` may get the answers of a lost run.
-  std::string next(std::uint64_t source, std::uint64_t minute, bool needs_receipt, bool is_overdue, std::uint64_t now) {
+  /// For a script that cannot wait. Only a run that `is_overdue` may get the answers of a lost run.
+  std::string next(std::uint64_t source, std::uint64_t minute, bool is_overdue, std::uint64_t now) {
     if (now >= caught_up_at_) restored_ = 0;
     const std::uint64_t restored = is_overdue ? restored_ : 0;
-    if (!needs_receipt && restored == 0 && minute == 0) return {};
     time_ = std::max(time_ + 1, now);
-    std::string mark;
-    for (const std::uint64_t number : {source, author_, time_, restored, minute}) {
-      mark +=
-          little_endian(static_cast<std::uint32_t>(number)) + little_endian(static_cast<std::uint32_t>(number >> 32));
-    }
-    return mark + static_cast<char>(needs_receipt | is_doubtful_ << 1);
+    return encode({source, author_, time_, restored, minute}, needs_receipt | is_doubtful_ << 1);
+  }
+
+  /// For a statement that may be sent again, by this map-server or a successor. `source` is unique in the game.
+  std::string ticket(std::uint64_t source, bool is_repeated, std::uint64_t now) {
+    time_ = std::max(time_ + 1, now);
+    return encode({source, author_ + time_, time_, is_repeated, 0}, needs_receipt | is_ticket);
   }
 
  private:
+  enum Flag { needs_receipt = 1, is_ticket = 4 };
+
+  static std::string encode(std::initializer_list<std::uint64_t> numbers, int flags) {
+    std::string mark;
+    for (const std::uint64_t number : numbers) {
+      mark +=
+          little_endian(static_cast<std::uint32_t>(number)) + little_endian(static_cast<std::uint32_t>(number >> 32));
+    }
+    return mark + static_cast<char>(flags);
+  }
+
   std::uint64_t author_;
   std::uint64_t restored_;
   std::uint64_t caught_up_at_;

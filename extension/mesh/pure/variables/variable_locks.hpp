@@ -1,6 +1,7 @@
 // Locks on shared variables, between shards. docs/internals/locks.md describes the design.
 #pragma once
 
+#include "../base/containers.hpp"
 #include "../relay/relay.hpp"
 #include "variable_set.hpp"
 
@@ -10,24 +11,25 @@ namespace mesh {
 /// once all earlier claims that conflict with it are gone. It stays until a later claim asks for its variables.
 class VariableLocks {
  public:
-  /// How long the earlier claims of one shard may delay a claim.
-  static constexpr std::int64_t operator_patience = 10000;
+  /// How long the earlier claims of a volunteer's shard may delay a claim. Those of class 0 never expire.
   static constexpr std::int64_t volunteer_patience = 3000;
   /// For a volunteer whose claim has expired, or whose delays beyond this time have added up to `volunteer_patience`,
   /// within `probation`.
   static constexpr std::int64_t short_patience = 500;
   static constexpr std::int64_t probation = 60000;
-  /// After this time without an answer from the bridge, variables that no other shard has claimed count as held.
-  static constexpr std::int64_t longest_silence = 2000;
   static constexpr std::int64_t longest_outage = 5000;
-  /// A process that has stood still for longer cannot know whether its claims have expired.
+  /// A volunteer's process that has stood still for longer cannot know whether its claims have expired.
   static constexpr std::int64_t longest_stall = 2000;
   static constexpr std::size_t most_claims = 1024;
+
+  /// Whether a map-server other than `source` serves the map.
+  std::function<bool(const std::string& map, std::uint32_t source)> is_taken_over = [](auto&, auto) { return false; };
 
   VariableLocks(Relay& link, Reports& warnings) : relay_(link), reports_(warnings) {
     relay_.on(Topic::hello, [this](const RelayMessage&) {
       own_.clear();
       foreign_.clear();
+      for (auto& [map, use] : uses_) use.source = 0, use.awaits_others = false;
       late_.clear();
       excesses_.clear();
       unanswered_since_.reset();
@@ -40,10 +42,35 @@ class VariableLocks {
   /// Whether a script may use the variables now. If not, they are claimed; ask again in each round.
   bool acquire(const VariableSet& names, std::int64_t now) {
     notice_stall(now);
-    if (holds(names)) return true;
-    const auto is_under_way = [&](auto& entry) { return !entry.second.is_held() && entry.second.names.covers(names); };
+    if (holds(names)) return !is_used_elsewhere(names, false);
+    const auto is_under_way = [&](auto& entry) {
+      const Own& own = entry.second;
+      return !own.is_held() && own.names.covers(names) &&
+             (is_used_elsewhere(names, true) || !is_used_elsewhere(own.names, true));
+    };
     if (std::none_of(own_.begin(), own_.end(), is_under_way)) claim(names, now);
-    return holds(names);
+    return false;
+  }
+
+  /// Tells other shards what this shard's waiting runs have locked. Unlike a claim, this outlasts the map-server and the
+  /// bridge, until the next map-server of `map` has spoken. With `awaits_others`, one of the runs waits for a script.
+  void announce(const std::string& map, const VariableSet& in_use, bool awaits_others) {
+    if (relay_.trust_class() != 0) return;
+    if (announced_ && announced_->names.names() == in_use.names() && announced_->awaits_others == awaits_others) return;
+    announced_ = {in_use, 0, awaits_others};
+    relay_.flush_shared_state();
+    const Writer rest = Writer().text(3, map).flag(4, awaits_others);
+    relay_.publish(Topic::lock, std::string(use_key), in_use.within_limit().encoded() + rest.bytes());
+  }
+
+  /// Whether a waiting run of another shard has one of the variables. With `in_turn_waiting`, only if it waits for a
+  /// script too, which may be a deadlock.
+  bool is_used_elsewhere(const VariableSet& names, bool in_turn_waiting) const {
+    return std::any_of(uses_.begin(), uses_.end(), [&](const auto& entry) {
+      const Use& use = entry.second;
+      return (use.awaits_others || !in_turn_waiting) && use.names.conflicts(names) &&
+             !is_taken_over(entry.first, use.source);
+    });
   }
 
   bool holds(const std::string& name, bool is_written) const {
@@ -60,7 +87,7 @@ class VariableLocks {
     });
   }
 
-  /// Waiting for another shard's locks is useless.
+  /// No other shard has been reached for a while.
   bool is_cut_off(std::int64_t now) const { return unanswered_since_ && now - *unanswered_since_ >= longest_outage; }
 
   /// Whether a shard's write comes from a claim that has expired, and this shard has the variable now.
@@ -98,17 +125,20 @@ class VariableLocks {
       Own& own = entry->second;
       const bool was_held = own.is_held();
       if (own.state == State::unsent) send(entry->first, own);
-      own.state == State::queued ? wait(own, elapsed, now) : presume(own, now);
+      if (own.state == State::queued) wait(own, elapsed, now);
       has_granted |= own.is_held() && !was_held;
-      needs_probe |= own.state == State::queued && own.overdue_since;
+      needs_probe |= own.state == State::queued && now - own.made_at >= retry_interval;
       // A script that still waits will claim the variables again.
-      if (own.state == State::unheard && !own.is_presumed && now - own.made_at >= retry_interval) {
+      const bool is_lost = own.state == State::sent && now - own.made_at >= 2 * longest_outage;
+      if (is_lost || may_block_event(own) ||
+          (own.state == State::unheard && !own.is_presumed && now - own.made_at >= retry_interval)) {
         own.names = {};
         tell(entry->first, own);
       }
       entry = own.names.empty() ? own_.erase(entry) : std::next(entry);
     }
     if (needs_probe) probe(now);
+    erase_where(uses_, [this](const auto& entry) { return is_taken_over(entry.first, entry.second.source); });
     return has_granted;
   }
 
@@ -117,6 +147,8 @@ class VariableLocks {
 
  private:
   static constexpr std::string_view key_prefix = "lock\t";
+  /// It sorts before the key of a shard's maps, so it reaches each bridge first.
+  static constexpr std::string_view use_key = "lock\tuse";
   static constexpr std::int64_t longest_step = 200;
   static constexpr std::int64_t retry_interval = 500;
   static constexpr std::size_t most_probes = 64;
@@ -135,7 +167,7 @@ class VariableLocks {
     std::int64_t made_at;
     State state = State::unsent;
     std::uint32_t request = 0;
-    /// Held without the bridge's word, because no rival is known.
+    /// Held although the bridge has shown it to nobody, because no rival is known.
     bool is_presumed = false;
     /// Held since the last `yield`, so the scripts that have waited for it go before any rival.
     bool is_fresh = true;
@@ -146,6 +178,7 @@ class VariableLocks {
     /// By source.
     std::map<std::uint32_t, std::int64_t> delays = {};
     std::optional<std::int64_t> overdue_since = {};
+    std::int64_t reminded_at = 0;
 
     bool is_held() const { return state == State::held || is_presumed; }
     void ask_all() {
@@ -159,6 +192,12 @@ class VariableLocks {
     std::uint64_t number;
     std::uint8_t trust_class;
     bool has_expired = false;
+  };
+
+  struct Use {
+    VariableSet names;
+    std::uint32_t source;
+    bool awaits_others;
   };
 
   struct Excess {
@@ -180,15 +219,10 @@ class VariableLocks {
   }
 
   void claim(const VariableSet& names, std::int64_t now) {
-    Own& own = own_.emplace(++last_serial_, Own{names, now}).first->second;
-    if (names.names().size() > VariableSet::most_names) {
-      own.names = {};
-      for (const char* all : {"$*", ".*"}) own.names.add(all, true);
-    }
+    Own& own = own_.emplace(++last_serial_, Own{names.within_limit(), now}).first->second;
     if (!unanswered_since_) unanswered_since_ = now;
     next_probe_ = std::max(next_probe_, now + retry_interval);
     send(last_serial_, own);
-    presume(own, now);
   }
 
   void send(std::uint64_t serial, Own& own) {
@@ -221,9 +255,17 @@ class VariableLocks {
     return true;
   }
 
-  void presume(Own& own, std::int64_t now) {
-    const bool is_silent = unanswered_since_ && now - *unanswered_since_ >= longest_silence;
-    if (own.is_held() || (own.state != State::unheard && !is_silent)) return;
+  /// The claim waits for a run that waits for a script, which may be behind this claim for another variable.
+  bool may_block_event(const Own& own) const {
+    if (own.state != State::queued || own.asked.empty() || !is_used_elsewhere(own.names, true)) return false;
+    return std::any_of(own.asked.names().begin(), own.asked.names().end(), [this](const auto& entry) {
+      VariableSet name;
+      name.add(entry.first, true);
+      return !is_used_elsewhere(name, true);
+    });
+  }
+
+  void presume(Own& own) {
     const auto& names = own.names.names();
     own.is_presumed =
         std::none_of(names.begin(), names.end(), [this](auto& use) { return has_rival(use.first, use.second); });
@@ -252,10 +294,13 @@ class VariableLocks {
     const auto first = obstacle(own);
     if (first == foreign_.end()) return advance(own);
     const std::uint32_t source = first->first.first;
+    if (now - std::max(own.made_at, own.reminded_at) >= retry_interval) {
+      own.reminded_at = now;
+      relay_.send(Topic::lock, Destination::server(source), first->first.second);
+    }
+    if (first->second.trust_class == 0) return own.overdue_since.reset();
     const auto late = late_.find(source);
-    const std::int64_t patience = first->second.trust_class == 0              ? operator_patience
-                                  : late != late_.end() && now < late->second ? short_patience
-                                                                              : volunteer_patience;
+    const std::int64_t patience = late != late_.end() && now < late->second ? short_patience : volunteer_patience;
     const std::int64_t delay = own.delays[source] += elapsed;
     if (delay > short_patience && patience == volunteer_patience) charge(source, elapsed, now);
     if (delay < patience) return own.overdue_since.reset();
@@ -294,6 +339,7 @@ class VariableLocks {
     if (!maintained_at_ || now - *maintained_at_ <= longest_stall) return;
     maintained_at_ = now;
     if (unanswered_since_) unanswered_since_ = now;
+    if (relay_.trust_class() == 0) return;
     has_lost_claims_ = true;
     for (auto& [serial, own] : own_) own.ask_all();
   }
@@ -306,7 +352,9 @@ class VariableLocks {
     const auto sent = probes_.extract(receipt.request);
     if (entry == own_.end() && !sent) return;
     if (receipt.body.find_first_not_of('\0') == std::string::npos) {
-      if (entry != own_.end()) entry->second.state = State::unheard;
+      if (entry == own_.end()) return;
+      entry->second.state = State::unheard;
+      if (receipt.trust_class != Relay::no_bridge) presume(entry->second);
       return;
     }
     if (sent) reached_at_ = std::max(reached_at_, sent.mapped());
@@ -331,10 +379,28 @@ class VariableLocks {
     }
   }
 
+  /// A volunteer could keep a lock for ever in this way.
+  void note_use(const RelayMessage& message, VariableSet names) {
+    if (message.trust_class != 0) return;
+    const Reader body(message.body);
+    if (!message.body.empty()) uses_[body.text(3, RelayMessage::longest_name)] = {names, message.source, body.flag(4)};
+    // Until the successor is there, its runs wait for nobody.
+    for (auto& [map, use] : uses_) use.awaits_others &= !message.body.empty() || use.source != message.source;
+  }
+
+  /// A claim that was on its way at `hello` has reached the new bridge, although this shard has forgotten it.
+  void answer_reminder(const std::string& key) {
+    require(begins_with(key, key_prefix) && key != use_key, "it names no claim");
+    const auto is_named = [&](const auto& entry) { return key_of(entry.first).target == key; };
+    if (std::none_of(own_.begin(), own_.end(), is_named)) relay_.send(Topic::lock, {Route::shard, key}, {});
+  }
+
   void receive(const RelayMessage& message) {
+    if (message.route == Route::server) return answer_reminder(message.body);
     require(message.route == Route::shard && begins_with(message.target, key_prefix), "it is no claim");
     VariableSet names = VariableSet::decode(Reader(message.body));
-    if (relay_.is_ready()) reach_others();
+    if (relay_.is_ready() && !message.body.empty()) reach_others();
+    if (message.target == use_key) return note_use(message, std::move(names));
     const ForeignClaims::key_type key{message.source, message.target};
     const auto known = foreign_.find(key);
     if (names.empty()) {
@@ -361,6 +427,9 @@ class VariableLocks {
   /// By serial.
   std::map<std::uint64_t, Own> own_;
   ForeignClaims foreign_;
+  /// By a map of the shard.
+  std::map<std::string, Use> uses_;
+  std::optional<Use> announced_;
   /// By source: when its probation ends.
   std::map<std::uint32_t, std::int64_t> late_;
   std::map<std::uint32_t, Excess> excesses_;

@@ -27,9 +27,19 @@ class VariableOffers {
            values_.get(mark_prefix + shard) == std::to_string(world);
   }
 
-  /// A value that no script has changed during play yields to an edited OnInit, and to the operator's table.
-  void renew(const std::string& key, const std::string& own, std::uint64_t scripts) {
-    if (is_outdated(key, scripts) && values_.get(key) != own) renewals_.emplace_back(key, own);
+  /// A value that no script has changed during play yields to a new OnInit, and to the operator's table. An equal result
+  /// of OnInit is offered too, or a later map-server would replace it.
+  void renew(const std::string& key, const std::string& own, std::uint64_t scripts, bool is_from_table = false) {
+    if (is_outdated(key, scripts) && (!is_from_table || values_.get(key) != own)) renewals_.push_back({key, own});
+  }
+
+  /// Whether the bridge has what the operator had edited before this start of the game.
+  bool has_edits(std::uint64_t start) const { return values_.get(edits_key) == std::to_string(start); }
+  void begin_edits(std::uint64_t start) { edits_ = start; }
+
+  /// Replaces the value that the bridge has now, even if it comes from play.
+  void edit(const std::string& key, const std::string& own) {
+    renewals_.push_back({key, own, values_.find(key)->version});
   }
 
   /// Looks through the assumed values again, after more were added or the bridge has changed.
@@ -43,8 +53,10 @@ class VariableOffers {
     const std::size_t room = relay_.trust_class() == 0 ? group_size : volunteer_group_size;
     std::size_t sent = 0;
     for (; sent < room && !renewals_.empty(); ++sent, renewals_.pop_front()) {
-      const auto& [key, own] = renewals_.front();
-      if (is_outdated(key, scripts)) values_.propose(key, own, scripts);
+      const auto& [key, own, version] = renewals_.front();
+      const SharedValues::Entry* entry = values_.find(key);
+      const bool is_due = version != 0 ? entry != nullptr && entry->version == version : is_outdated(key, scripts);
+      if (is_due) values_.propose(key, own, scripts);
     }
     const auto offer = [&](const std::string& key, const SharedValues::Entry& entry) {
       if (sent == room) return false;
@@ -60,6 +72,7 @@ class VariableOffers {
       return false;
     }
     next_key_.reset();
+    if (const auto start = std::exchange(edits_, std::nullopt)) mark(edits_key, std::to_string(*start));
     if (relay_.trust_class() != 0 || has_refusal()) return true;
     mark(mark_prefix + shard, std::to_string(world));
     if (!is_table_private) mark(mark_prefix, "1");
@@ -67,6 +80,14 @@ class VariableOffers {
   }
 
  private:
+  struct Renewal {
+    std::string key;
+    std::string own;
+    /// Of the value that an edit replaces, or 0.
+    std::uint32_t version = 0;
+  };
+
+  static constexpr const char* edits_key = "edits";
   static constexpr const char* mark_prefix = "offered\t";
   static constexpr const char* echo_key = "offer";
   static constexpr std::size_t group_size = 4000;
@@ -101,7 +122,8 @@ class VariableOffers {
 
   SharedValues& values_;
   const Relay& relay_;
-  std::deque<std::pair<std::string, std::string>> renewals_;
+  std::deque<Renewal> renewals_;
+  std::optional<std::uint64_t> edits_;
   /// Where the search for assumed values goes on. Nothing once all are offered.
   std::optional<std::string> next_key_ = "";
 };

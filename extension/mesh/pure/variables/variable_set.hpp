@@ -23,6 +23,10 @@ class VariableSet {
     return std::any_of(names_.begin(), names_.end(), [](const auto& entry) { return entry.second; });
   }
 
+  bool has_reads() const {
+    return std::any_of(names_.begin(), names_.end(), [](const auto& entry) { return !entry.second; });
+  }
+
   void add(const std::string& name, bool is_written) {
     const auto [entry, is_new] = names_.try_emplace(name, is_written);
     entry->second |= is_written;
@@ -60,6 +64,14 @@ class VariableSet {
     if (other.names_.size() > names_.size()) return other.conflicts(*this);
     return std::any_of(other.names_.begin(), other.names_.end(),
                        [this](auto& use) { return conflicts(use.first, use.second); });
+  }
+
+  /// A set with too many names stands for all variables.
+  VariableSet within_limit() const {
+    if (names_.size() <= most_names) return *this;
+    VariableSet all;
+    for (const char* pattern : {"$*", ".*"}) all.add(pattern, true);
+    return all;
   }
 
   /// Field 1 lists the names that are only read, and field 2 the others.

@@ -17,6 +17,8 @@ struct VariableUse {
   /// It calls a function whose name is known only then.
   bool calls_computed = false;
   bool writes_sql = false;
+  /// It runs an event whose code this shard cannot see.
+  bool calls_far = false;
   /// Each is `NPC::Label`, or `::Label` where the NPC's name is computed.
   std::set<std::string> events;
 
@@ -73,6 +75,7 @@ struct VariableUse {
     writes_computed |= other.writes_computed;
     calls_computed |= other.calls_computed;
     writes_sql |= other.writes_sql;
+    calls_far |= other.calls_far;
     overwritten_.add(other.overwritten_);
     examined_.insert(other.examined_.begin(), other.examined_.end());
     passed_.insert(other.passed_.begin(), other.passed_.end());

@@ -40,7 +40,7 @@ namespace mesh {
 // mesh-ctl reads this list to explain the compiler's errors.
 // clang-format off
 enum class Adapted {
-  achievement_db_reload, achievement_update_objective, add_str, add_timer, add_timer_func_list, add_timer_interval,
+  achievement_update_objective, add_str, add_timer, add_timer_func_list, add_timer_interval,
   battle_config_read, battle_get_master, battle_get_value, battle_set_value, bg_queue_clear, bg_queue_join_multi,
   bg_queue_leave, bg_queue_on_accept_invite, bg_search_name, bg_search_queue, bg_send_dot_remove, bg_team_join,
   buyingstore_close, buyingstore_create, buyingstore_getdb, buyingstore_searchall,
@@ -111,6 +111,7 @@ enum class Adapted {
   status_calc_bl, status_calc_bl_, status_change_end, status_change_start, status_get_sc, status_get_status_data,
   status_set_viewdata, storage_exists, storage_guild_additem2, storage_guild_delete, storage_guild_log_read_sub,
   storage_guild_storageclose, storage_guild_storageopen, storage_premiumStorage_load, storage_storageopen, strnlen,
+  trade_tradecancel,
   unit_addshadowscar, unit_attack, unit_bl2ud, unit_free, unit_free_pc, unit_remove_map_pc, unit_stop_walking,
   unit_warp,
   vending_closevending, vending_getdb, vending_openvending, vending_searchall,

@@ -13,6 +13,9 @@ namespace mesh {
 /// the moment when the main loop is about to call it.
 class ClientHolds {
  public:
+  /// Called when a player's connection has closed and nothing holds it. It may begin a new hold.
+  std::function<void(map_session_data&)> before_logout;
+
   /// Call from `Module::baseline`. A client waits for as long as any `is_held` says so.
   void install(std::function<bool(const map_session_data&)> is_held) {
     reasons_.push_back(std::move(is_held));
@@ -42,6 +45,15 @@ class ClientHolds {
     session[parsing_]->rdata_size -= hidden_;
   }
 
+  /// The players who have sent something that waits.
+  std::vector<const map_session_data*> waiting_players() const {
+    std::vector<const map_session_data*> players;
+    for (const int32 fd : behind_) {
+      if (session_isValid(fd) && is_held(fd)) players.push_back(player_of(fd));
+    }
+    return players;
+  }
+
   /// Whether a client that has been released has something waiting.
   bool has_backlog() const {
     return std::any_of(behind_.begin(), behind_.end(),
@@ -52,8 +64,10 @@ class ClientHolds {
   /// rAthena disconnects a client that fills its buffer.
   static constexpr std::size_t most_held_bytes = 64 << 10;
 
+  static map_session_data* player_of(int32 fd) { return static_cast<map_session_data*>(session[fd]->session_data); }
+
   bool is_held(int32 fd) const {
-    const auto* sd = static_cast<const map_session_data*>(session[fd]->session_data);
+    const map_session_data* sd = player_of(fd);
     return sd != nullptr && std::any_of(reasons_.begin(), reasons_.end(), [sd](auto& holds) { return holds(*sd); });
   }
 
@@ -92,6 +106,10 @@ class ClientHolds {
     const std::size_t before = RFIFOREST(fd);
     // Every round parses every session. A look at each idle player would cost more than the round itself.
     if ((before > 0 || session[fd]->flag.eof) && is_held(fd)) return hold(fd);
+    if (session[fd]->flag.eof && player_of(fd) != nullptr && before_logout) {
+      before_logout(*player_of(fd));
+      if (is_held(fd)) return hold(fd);
+    }
     parsing_ = fd;
     const int32 result = stock_parse_(fd);
     parsing_ = 0;

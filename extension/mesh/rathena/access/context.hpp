@@ -26,16 +26,26 @@ enum class Stage {
 };
 
 class AtCommandWrappers;
+class CallReceipts;
 class ClientHolds;
 class GuestNpcs;
 class OtherShards;
 class Outlooks;
 class ScriptRuns;
-class ScriptWaits;
+class SentCalls;
 class SharedVariables;
 class SqlLink;
+class StartUp;
 class SuspendedRuns;
 struct FarInstance;
+
+struct WarpGoal {
+  uint16 map;
+  int16 x;
+  int16 y;
+  clr_type effect;
+  bool checks_cell = false;
+};
 
 /// The state that many modules use, in the order of its construction.
 struct Context {
@@ -58,7 +68,13 @@ struct Context {
   std::vector<int16> own_maps;
   /// The indices of the other shards' maps. They are known before any shard runs.
   std::vector<uint16> other_maps;
-  /// A template's, set before the modules are installed. It runs once, when the quests have been loaded.
+  /// The maps of this shard that rAthena could not load.
+  std::vector<std::string> missing_maps;
+  /// By character: warps that wait for the player's suspended script.
+  std::map<std::uint32_t, WarpGoal> postponed_warps;
+  /// The characters of restored shops, until the char-server has answered their entries.
+  std::set<std::uint32_t> shops_to_enter;
+  /// Set before the modules are installed. It runs once, when the quests have been loaded.
   std::function<void()> after_quests;
 
   // To use one of these, a header must include its type, which the layers may forbid.
@@ -66,18 +82,22 @@ struct Context {
   ClientHolds& client_holds;
   OtherShards& other_shards;
   Outlooks& outlooks;
+  SentCalls& calls;
+  CallReceipts& receipts;
   SqlLink& sql_link;
   SuspendedRuns& suspended_runs;
   ScriptRuns& script_runs;
-  ScriptWaits& waits;
+  StartUp& start_up;
   GuestNpcs& guests;
   /// By id.
   std::map<int32, FarInstance>& far_instances;
 
   // Modules, which their rows set before any hook runs.
   SharedVariables* shared_variables = nullptr;
-  /// From `StartUpDraws`: the seed of the running command's draw, in a start-up event that all shards run.
-  std::function<std::uint64_t(const script_state&)> common_seed;
+  /// From `RecordedRuns`: ends the waiting runs of a player who crosses, and describes them in at most so many bytes.
+  std::function<Writer(const map_session_data&, std::size_t)> take_runs;
+  /// Continues them, from the main loop. Throws `BadRecord`.
+  std::function<void(const Reader&)> continue_runs;
 };
 
 /// units/start.hpp constructs it, before any module.

@@ -69,5 +69,6 @@
 #include <map/skill.hpp>
 #include <map/status.hpp>
 #include <map/storage.hpp>
+#include <map/trade.hpp>
 #include <map/unit.hpp>
 #include <map/vending.hpp>

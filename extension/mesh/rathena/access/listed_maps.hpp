@@ -12,6 +12,7 @@ namespace mesh {
 inline void read_listed_maps() {
   context.own_maps.clear();
   context.other_maps.clear();
+  context.missing_maps.clear();
   std::vector<bool> is_listed(map_num);
   std::ifstream file(MAP_CONF_NAME);
   for (std::string line; std::getline(file, line);) {
@@ -20,6 +21,7 @@ inline void read_listed_maps() {
     const uint16 index = mapindex_name2idx(line.c_str() + line.find(": ") + 2, nullptr);
     if (is_far && index != 0) context.other_maps.push_back(index);
     const int16 id = map_mapindex2mapid(index);
+    if (!is_far && id < 0 && index != 0) context.missing_maps.emplace_back(mapindex_id2name(index));
     if (id < 0 || is_listed[id]) continue;
     is_listed[id] = true;
     if (!is_far) context.own_maps.push_back(id);

@@ -32,6 +32,7 @@ class PlayLink {
   /// Call once per round, before rAthena waits for packets. Returns whether that wait must be short.
   bool begin_round() {
     patience_ = Budget(longest_wait);
+    last_round_ = last_tick;
     return sessions_.catch_up() || !outbox_.waiting().empty();
   }
 
@@ -79,6 +80,7 @@ class PlayLink {
 
   int32 receive(int32 fd) {
     if (!session_isActive(fd)) return 0;
+    if (last_tick - last_round_ > 1) sessions_.excuse_silence(last_tick - last_round_);
     char buffer[65536];
     const ssize_t count = recv(fd, buffer, sizeof buffer, MSG_DONTWAIT);
     if (count <= 0) {
@@ -110,6 +112,8 @@ class PlayLink {
   std::string unread_;
   int32 fd_ = -1;
   t_tick next_connect_ = 0;
+  /// When rAthena last read its sockets.
+  time_t last_round_ = 0;
 };
 
 }  // namespace mesh

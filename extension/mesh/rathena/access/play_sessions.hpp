@@ -38,6 +38,13 @@ class PlaySessions {
     if (player.has_left || !player.input.empty()) behind_.insert(fd);
   }
 
+  /// After a pause, a quiet player's packet may be far behind in the link, and rAthena would time that player out.
+  void excuse_silence(time_t seconds) {
+    for (const auto& [connection, fd] : descriptors_) {
+      if (is_open(fd)) session[fd]->rdata_tick = std::min(last_tick, session[fd]->rdata_tick + seconds);
+    }
+  }
+
   /// The link is gone.
   void close_all() {
     for (const auto& [connection, fd] : descriptors_) {

@@ -77,7 +77,7 @@ class BattlePauses : public Module {
 
   static void delay(const char* name, const Condition& misses_member) {
     wrap_script_command(name, [name, misses_member](ScriptCommand original, script_state* st) {
-      if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+      if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
       if (!misses_member(st)) return original(st);
       // A call of another shard has no code.
       const bool can_wait = st->script->script_size > 0 && context.script_runs.can_wait(context.script_runs.of(*st));
@@ -89,7 +89,7 @@ class BattlePauses : public Module {
 
   static int32 await(ScriptCommand command, script_state* st, const Condition& misses_member) {
     if (!misses_member(st)) return command(st);
-    run_later(step, [command, misses_member, wake = context.waits.wait(st)] {
+    run_later(step, [command, misses_member, wake = ScriptWaits::wait(st, "a member of a battleground team")] {
       wake([command, misses_member](script_state* woken) { return await(command, woken, misses_member); });
     });
     return SCRIPT_CMD_SUCCESS;

@@ -68,9 +68,10 @@ class FarPartners {
   /// Asks the shard of `player`, and continues the script with the answer. Without an answer, `rest` gets nothing.
   static int32 ask(script_state* st, const RemotePlayer& player, const char* command, std::int64_t operand,
                    std::function<int64(std::optional<int64>)> rest) {
-    const auto finish = [command, rest, name = player.name](script_state* woken, const Answers& answers) -> int32 {
+    const auto finish = [command, rest, name = player.name](script_state* woken,
+                                                            const ScriptWaits::Replies& replies) -> int32 {
       std::optional<int64> result;
-      const std::string body = answers.replies.empty() ? std::string() : answers.replies.front().body;
+      const std::string body = replies.empty() ? std::string() : replies.front();
       try_or_report(std::string("Dropped another shard's answer to ") + command, [&] {
         const Outcome outcome = Outcome::decode(Reader(body));
         if (outcome.is_found) result = outcome.result.number;
@@ -79,8 +80,8 @@ class FarPartners {
       return push_result(woken, rest(result));
     };
     const Call call{command, {}, {Argument::of(operand), Argument::of(player.character)}};
-    return context.waits.await_answers(st, Topic::player_call, Destination::character(player.character),
-                                       call.encode().bytes(), finish);
+    return ScriptWaits::await_replies(
+        st, {Topic::player_call, Destination::character(player.character), call.encode().bytes()}, finish);
   }
 
   void receive(const RelayMessage& message) {
@@ -102,7 +103,7 @@ class FarPartners {
   }
 
   static int32 marry(ScriptCommand original, script_state* st) {
-    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+    if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
     const map_session_data* sd = map_id2sd(st->rid);
     const RemotePlayer* partner = find_remote_player(argument_at(st, 0)->text);
     if (sd == nullptr || partner == nullptr || !Weddings::is_free(*sd)) return original(st);
@@ -121,7 +122,7 @@ class FarPartners {
   }
 
   static int32 add_member(ScriptCommand original, script_state* st) {
-    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+    if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
     const int32 party = script_getnum(st, 2);
     const int32 character = script_getnum(st, 3);
     const RemotePlayer* remote = find_remote_character(character);
@@ -131,7 +132,7 @@ class FarPartners {
     }
     const Whereabouts members = Whereabouts::of(CommandRow::Operand::party, Argument::of(party), nullptr);
     if (members.kind != Kind::elsewhere) return original(st);
-    with_party(party, [original, wake = context.waits.wait(st)] { wake(original); });
+    with_party(party, [original, wake = ScriptWaits::wait(st)] { wake(original); });
     return SCRIPT_CMD_SUCCESS;
   }
 

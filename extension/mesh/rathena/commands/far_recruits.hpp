@@ -23,7 +23,7 @@ class FarRecruits {
   };
 
   static int32 join(ScriptCommand original, script_state* st) {
-    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+    if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
     const std::optional<Argument> id = argument_at(st, 4);
     const RemotePlayer* player = id ? find_remote_character(id->number) : nullptr;
     const map_data* arena = player != nullptr ? map_named(argument_at(st, 1)->text.c_str()) : nullptr;
@@ -31,18 +31,18 @@ class FarRecruits {
     if (player->battleground != 0 || !map_getmapflag(arena->m, MF_BATTLEGROUND)) return refuse(st);
     const Recruit recruit{original, player->character, player->name, gettick() + longest_wait};
     const Call warp{"warp", {}, {Argument::of(arena->name), *argument_at(st, 2), *argument_at(st, 3), *id}};
-    const auto rest = [recruit](script_state* woken, const Answers& answers) {
-      return answers.receivers > 0 ? await(woken, recruit) : give_up(woken, recruit);
+    const auto rest = [recruit](script_state* woken, const ScriptWaits::Replies& replies) {
+      return !replies.empty() ? await(woken, recruit) : give_up(woken, recruit);
     };
     const Destination to = Destination::character(recruit.character);
-    return context.waits.await_answers(st, Topic::trusted_call, to, warp.encode().bytes(), rest);
+    return ScriptWaits::await_replies(st, {Topic::trusted_call, to, warp.encode().bytes()}, rest);
   }
 
   static int32 await(script_state* st, const Recruit& recruit) {
     const map_session_data* sd = map_charid2sd(recruit.character);
     if (sd != nullptr && block(*sd).prev != nullptr) return recruit.join(st);
     if (gettick() >= recruit.deadline) return give_up(st, recruit);
-    run_later(poll_interval, [recruit, wake = context.waits.wait(st)] {
+    run_later(poll_interval, [recruit, wake = ScriptWaits::wait(st, "a member of a battleground team")] {
       wake([recruit](script_state* woken) { return await(woken, recruit); });
     });
     return SCRIPT_CMD_SUCCESS;

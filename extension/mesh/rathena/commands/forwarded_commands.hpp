@@ -1,9 +1,9 @@
 // Runs an `@` or `#` command on the shard that has its operand, and shows the answers to whoever gave it.
 #pragma once
 
+#include "../runs/start_up.hpp"
 #include "../social/presence.hpp"
 #include "../travel/travel_commands.hpp"
-#include "../world/start_up_draws.hpp"
 #include "command_answers.hpp"
 #include "named_players.hpp"
 #include "player_likeness.hpp"
@@ -280,7 +280,7 @@ class ForwardedCommands : public Module {
   /// For a command that also runs here, so the giver sees only this shard's answer.
   static void spread(const Order& order) {
     // Every shard runs the start-up events itself.
-    if (!playing() || (order.script != nullptr && StartUpDraws::is_common_start_up(*order.script))) return;
+    if (!playing() || (order.script != nullptr && StartUp::is_common(*order.script))) return;
     context.relay.send(topic_of(order), Destination::all(), encode(order), actor_in(order));
   }
 

@@ -6,14 +6,14 @@
 
 namespace mesh {
 
-/// Clock events follow the leader. Timers and sleeping scripts stay on one shard, whose records carry them across a
-/// failover: the shard that started them, or the home shard for those that OnInit starts everywhere.
+/// Each of these stays on one shard, whose records carry it across a failover. The clock moves to the leader's shard.
+/// Timers and sleeping scripts belong to the shard that started them, or to the home shard if OnInit did.
 class MaplessNpcs {
  public:
   explicit MaplessNpcs(ClockEvents& clock) : clock_(clock) {
     clock.npcs_with_clock = [this](std::int64_t minute) {
       if (!is_alone()) return LabelFilter::Npcs::with_map;
-      claim(minute);
+      hold_clock(minute, OtherShards::own_map());
       return LabelFilter::Npcs::all;
     };
   }
@@ -21,7 +21,8 @@ class MaplessNpcs {
   void install(Forwarding& forwarding) {
     context.shared_values.on(clock_key, [this](const std::string&, const std::string& value) {
       const auto minute = Reader(value).number<std::int64_t>(1);
-      if (minute <= current_minute() + 1) last_minute_ = std::max(last_minute_, minute);
+      if (minute <= ClockEvents::current_minute() + 1) last_minute_ = std::max(last_minute_, minute);
+      clock_holder_ = Reader(value).text(2, MAP_NAME_LENGTH);
     });
     context.shared_values.on(timer_prefix, [](const std::string& key, const std::string&) {
       if (npc_data* npc = npc_name2id(key.substr(strlen(timer_prefix)).c_str())) yield_timer(*npc);
@@ -44,7 +45,7 @@ class MaplessNpcs {
     add_timer_interval(gettick() + clock_interval, tick, 0, 0, clock_interval);
   }
 
-  void begin_playing() { playing_since_ = gettick(); }
+  void begin_playing() { playing_since_ = leading_since_ = gettick(); }
 
   /// A script of such an NPC starts.
   void started(const script_state& st) {
@@ -89,10 +90,10 @@ class MaplessNpcs {
   static constexpr const char* home_key = "home";
   static constexpr const char* timer_prefix = "timer\t";
   static constexpr t_tick clock_interval = 100;
-  /// A bridge of the last release sends no `hello`.
+  /// The shard that has the clock may be down, or may have run events of which no other shard knows yet.
+  static constexpr t_tick longest_wait_for_clock = 30000;
+  /// A trial gets no `hello`.
   static constexpr t_tick longest_wait_for_hello = 3000;
-
-  static std::int64_t current_minute() { return unix_now() / 60000; }
 
   static bool has_home() {
     const Whereabouts home = Whereabouts::of_map(context.shared_values.get(home_key));
@@ -104,19 +105,28 @@ class MaplessNpcs {
            (!context.other_shards.exist() || gettick() - playing_since_ > longest_wait_for_hello);
   }
 
-  void claim(std::int64_t minute) {
+  void hold_clock(std::int64_t minute, std::string holder) {
     last_minute_ = minute;
-    context.shared_values.write(clock_key, Writer().number(1, minute).bytes());
+    clock_holder_ = std::move(holder);
+    context.shared_values.write(clock_key, Writer().number(1, minute).text(2, clock_holder_).bytes());
   }
 
   void run_clock() {
-    if (!context.relay.is_ready() || !context.relay.is_leader()) return;
-    for (const std::int64_t minute : due_minutes(last_minute_, current_minute())) {
+    const bool leads = context.relay.is_ready() && context.relay.is_leader();
+    if (!leads) leading_since_ = gettick();
+    const bool holds = find_map(clock_holder_) != nullptr;
+    if (!context.relay.is_ready() || (!holds && !leads)) return;
+    if (!holds && Whereabouts::of_map(clock_holder_).kind != Whereabouts::Kind::unknown &&
+        gettick() - leading_since_ < longest_wait_for_clock) {
+      return;
+    }
+    for (const std::int64_t minute : due_minutes(last_minute_, ClockEvents::current_minute())) {
       const std::int64_t before = last_minute_;
-      claim(minute);
+      hold_clock(minute, OtherShards::own_map());
       const ScopedValue running(clock_.world_minute, minute);
       ClockEvents::run_labels(before, minute, LabelFilter::Npcs::without_map);
     }
+    if (holds != leads) hold_clock(last_minute_, leads ? OtherShards::own_map() : "");
   }
 
   static const std::string& owner_of_timer(const npc_data& npc) {
@@ -175,7 +185,10 @@ class MaplessNpcs {
   std::set<uint32> start_up_scripts_;
   /// The latest minute whose events some shard has run.
   std::int64_t last_minute_ = 0;
+  /// A map of the shard that runs the events, or empty if it has let the clock go.
+  std::string clock_holder_;
   t_tick playing_since_ = 0;
+  t_tick leading_since_ = 0;
   bool is_restoring_ = false;
 };
 

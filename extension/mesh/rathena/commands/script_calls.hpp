@@ -16,8 +16,8 @@ namespace mesh {
 
 class ScriptCalls : public Module {
  public:
-  ScriptCalls(ClockEvents& clock, std::vector<int32>& renumbered_monsters)
-      : monster_ids_(renumbered_monsters), forwarding_(monster_ids_), mapless_(clock) {}
+  ScriptCalls(ClockEvents& clock, Module& runs, std::vector<int32>& renumbered_monsters)
+      : runs_(runs), monster_ids_(renumbered_monsters), forwarding_(monster_ids_), mapless_(clock) {}
 
   void install() override {
     context.guests.install();
@@ -46,6 +46,7 @@ class ScriptCalls : public Module {
   }
 
   void around_file_reload(const std::function<void()>& reload) {
+    runs_.before_reload();
     before_reload();
     reload();
     duplicates_.settle();
@@ -56,10 +57,7 @@ class ScriptCalls : public Module {
 
   void baseline() override {
     on_script_start([this](script_state& st) { started(st); });
-    on_script_end([this](uint32 id) {
-      context.waits.ended(id);
-      mapless_.ended(id);
-    });
+    on_script_end([this](uint32 id) { mapless_.ended(id); });
     context.other_shards.npcs();
     duplicates_.mark();
     mapless_.baseline();
@@ -80,7 +78,6 @@ class ScriptCalls : public Module {
   void scan(const Budget&) override {
     if (gettick() < next_completion_) return;
     next_completion_ = gettick() + completion_interval;
-    forwarding_.release_held_calls();
     forwarding_.start_up_answers.clear();
     if (context.relay.is_ready()) context.guests.complete();
   }
@@ -136,6 +133,7 @@ class ScriptCalls : public Module {
     if (is_excluded || (playing() && is_guest(*npc) && leaves_to_home(*npc, st))) st.state = END;
   }
 
+  Module& runs_;
   MonsterIds monster_ids_;
   SplitDuplicates duplicates_;
   FarPartners partners_;

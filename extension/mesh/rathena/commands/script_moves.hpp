@@ -19,7 +19,7 @@ class ScriptMoves {
 
   static void wrap(const char* name, int32 (*command)(ScriptCommand, script_state*)) {
     wrap_script_command(name, [command](ScriptCommand original, script_state* st) {
-      if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+      if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
       const bool has_arrived = std::exchange(st->state, RUN) == RERUNLINE;
       return has_arrived || !context.other_shards.exist() || context.other_shards.is_starting() ? original(st)
                                                                                                 : command(original, st);
@@ -32,12 +32,11 @@ class ScriptMoves {
 
   static int32 attach(ScriptCommand original, script_state* st) {
     const Whereabouts player = Whereabouts::of(CommandRow::Operand::account, argument_at(st, 0), nullptr);
-    if (player.kind != Whereabouts::Kind::elsewhere) return original(st);
-    const auto rest = [original, name = player.name](script_state* woken, const Answers& answers) -> int32 {
-      const bool has_moved = !answers.replies.empty() && !answers.replies.front().body.empty();
-      if (answers.replies.empty()) report_miss(*woken, "attachrid", name);
-      // Without an answer the script may be running there, and must not go on twice.
-      if (has_moved || answers.is_late) {
+    if (player.kind != Whereabouts::Kind::elsewhere && !ScriptWaits::has_called(st)) return original(st);
+    const auto rest = [original, name = player.name](script_state* woken,
+                                                     const ScriptWaits::Replies& replies) -> int32 {
+      if (replies.empty()) report_miss(*woken, "attachrid", name);
+      if (!replies.empty() && !replies.front().empty()) {
         woken->state = END;
         return SCRIPT_CMD_SUCCESS;
       }
@@ -46,7 +45,7 @@ class ScriptMoves {
       return original(woken);
     };
     const std::optional<std::string> body = describe(st, "attachrid");
-    return body ? context.waits.await_answers(st, Topic::script_move, player.shard, *body, rest) : rest(st, {});
+    return body ? ScriptWaits::await_replies(st, {Topic::script_move, player.shard, *body}, rest) : rest(st, {});
   }
 
   static int32 add(ScriptCommand original, script_state* st) {
@@ -58,11 +57,12 @@ class ScriptMoves {
     if (type == same_map || type == area || (!is_elsewhere && target.kind != Whereabouts::Kind::everywhere)) {
       return original(st);
     }
-    const auto check = [npc = caller_of(*st), name = target.name](const Answers& got) {
-      if (got.replies.empty()) report_miss(npc, "addrid", name);
-    };
-    const std::optional<std::string> body = describe(st, "addrid");
-    if (!body || !context.relay.ask(Topic::script_move, target.shard, *body, 0, check)) check({});
+    if (const std::optional<std::string> body = describe(st, "addrid")) {
+      context.calls.add(
+          {Topic::script_move, target.shard, *body, 0, true, false, false, caller_of(*st), "addrid", target.name});
+    } else {
+      report_miss(*st, "addrid", target.name);
+    }
     if (!is_elsewhere) return original(st);
     if (st->rid < 1) st->state = END;
     return push_result(st, 1);

@@ -79,11 +79,7 @@ class SpecialRoutes {
     const std::string name = argument_at(st, 0)->text;
     const npc_data* npc = npc_name2id(name.c_str());
     const bool has_guests = npc != nullptr && (is_guest(*npc) || context.shared_variables->is_exported(name));
-    // A call to all shards is lost for one that is away, but the NPC's own shard must get it.
-    const bool is_home_away =
-        npc != nullptr && is_guest(*npc) && !RemoteMaps::is_served(Whereabouts::of_npc(name).shard.target);
-    return has_guests && !is_home_away && !context.other_shards.is_starting() ? Whereabouts{Kind::everywhere, {}, name}
-                                                                              : Whereabouts{};
+    return has_guests && !context.other_shards.is_starting() ? Whereabouts{Kind::everywhere, {}, name} : Whereabouts{};
   }
 
   static Whereabouts set(script_state* st) {
@@ -146,7 +142,14 @@ class SpecialRoutes {
     if (destination == "SavePoint" && sd != nullptr) {
       return aim(sd->status.save_point.map, sd->status.save_point.x, sd->status.save_point.y);
     }
-    if (destination == "RandomAll") report_miss(*st, "warpparty", member.name);
+    if (destination == "RandomAll" && is_party && sd != nullptr) {
+      const int16 map_id = block(*sd).m;
+      int16 x = 0, y = 0;
+      const bool is_barred = map_getmapflag(map_id, MF_NOWARP) || map_getmapflag(map_id, MF_NOTELEPORT);
+      if (!is_barred && map_search_freecell(nullptr, map_id, &x, &y, -1, -1, 1)) {
+        return aim(map_getmapdata(map_id)->name, x, y);
+      }
+    }
     if (destination == "RandomAll" || destination == "SavePoint") return Whereabouts::here();
     const party_data* party = is_party && destination == "Leader" ? party_search(id) : nullptr;
     for (int32 index = 0; party != nullptr && index < MAX_PARTY; ++index) {

@@ -102,9 +102,6 @@ class Dialogue {
                          : has_changed_ || possessions_ != possessions_fingerprint(sd);
   }
 
-  /// The mesh has suspended the script in the middle of a run.
-  bool is_suspended(const map_session_data& sd) const { return step_of(sd) == DialogueStep::lost; }
-
   void set_shop(std::optional<ShopWindow> shop) {
     shop_ = shop;
     is_stale_ = true;
@@ -184,7 +181,8 @@ class Dialogue {
     if (is_changing_maps(sd)) return DialogueStep::none;
     if (st == nullptr) return last_speaker_ && sd.npc_id == 0 ? DialogueStep::ended : DialogueStep::none;
     if (is_asking(sd)) return DialogueStep::asking;
-    return WaitingScripts::is_in_sleep(*st) ? DialogueStep::sleeping : DialogueStep::lost;
+    const bool sleeps = WaitingScripts::is_in_sleep(*st) || context.suspended_runs.contains(*st);
+    return sleeps ? DialogueStep::sleeping : DialogueStep::lost;
   }
 
   Writer encode(const map_session_data& sd, DialogueStep step, NpcDirectory& directory) {
@@ -192,7 +190,7 @@ class Dialogue {
     Writer value;
     if (step != DialogueStep::none) {
       try {
-        require(step != DialogueStep::lost, "it was waiting for the database or another shard");
+        require(step != DialogueStep::lost, "it cannot wait at that command");
         if (step == DialogueStep::asking) {
           require(question_->problem.empty(), question_->problem.c_str());
           value = question_->fields;
@@ -224,10 +222,10 @@ class Dialogue {
     script_state& st = *script_;
     const npc_data* npc = map_id2nd(st.oid);
     require(npc == fake_nd || (npc != nullptr && npc->subtype == NPCTYPE_SCRIPT), "its NPC is gone");
-    const script_code& root = npc == fake_nd ? outermost_code(st) : *npc->u.scr.script;
+    const script_code& root = npc == fake_nd ? *frames_of(st).back().code : *npc->u.scr.script;
     const bool has_bar = stands_at(st, "progressbar");
     Writer value = StackWriter(st, root, scripts_).encode(!has_bar);
-    if (npc == fake_nd) value.number(field::item, item_with(root, sd));
+    if (npc == fake_nd) value.number(field::item, item_with(root, sd.itemid));
     if (has_bar) {
       const char* colour = script_getstr(&st, 2);
       value.message(field::progress_bar, Writer().text(1, colour).number(2, to_unix(sd.progressbar.timeout)));
@@ -243,23 +241,6 @@ class Dialogue {
     value.number(field::touches, (has_npc(sd.areanpc) ? 1 : 0) | (has_npc(sd.npc_ontouch_) ? 2 : 0));
     value.number(field::blocked_actions, sd.state.block_action & ~PCBLOCK_IMMUNE);
     value.flag(field::has_changed, is_halfway(sd)).flag(field::ignores_timeout, sd.state.ignoretimeout);
-  }
-
-  static const script_code& outermost_code(const script_state& st) {
-    for (int32 index = 0; index < st.stack->sp; ++index) {
-      const script_data& entry = st.stack->stack_data[index];
-      if (entry.type == C_RETINFO) return *entry.u.ri->script;
-    }
-    return *st.script;
-  }
-
-  /// The item whose script this is, which is usually the last one that the player has used.
-  static t_itemid item_with(const script_code& code, const map_session_data& sd) {
-    if (const auto used = item_db.find(sd.itemid); used != nullptr && used->script == &code) return sd.itemid;
-    for (const auto& [id, definition] : item_db) {
-      if (definition->script == &code) return id;
-    }
-    throw BadRecord("its script belongs to neither an NPC nor an item");
   }
 
   static constexpr std::size_t room_for_other_fields = 2000;

@@ -36,7 +36,7 @@ enum class DialogueStep : std::uint8_t {
   none,
   /// It waits for the player, and the record has its stack.
   asking,
-  /// It waits for a timer. The record has only the page, because the script has a record of its own.
+  /// It sleeps, or the mesh has suspended it. The record has only the page, because the script has a record of its own.
   sleeping,
   /// It cannot be continued from here, for the reason in `problem`.
   lost,
@@ -64,6 +64,26 @@ inline npc_data& require_partner(const Reader& value, const NpcDirectory& direct
   if (npc == nullptr && name.place.find('#') == std::string::npos) npc = context.guests.load(name.name);
   require(npc != nullptr, "the NPC does not exist");
   return *npc;
+}
+
+/// The item whose script this is, which is usually the last one that the player has used. Throws `BadRecord`.
+inline t_itemid item_with(const script_code& code, t_itemid last_used) {
+  if (const auto used = item_db.find(last_used); used != nullptr && used->script == &code) return last_used;
+  for (const auto& [id, definition] : item_db) {
+    if (definition->script == &code) return id;
+  }
+  throw BadRecord("its script belongs to neither an NPC nor an item");
+}
+
+/// The code of an NPC, or for `fake_nd` that of the item. Throws `BadRecord`.
+inline script_code& root_of(const npc_data& npc, t_itemid item_id) {
+  script_code* code = npc.subtype == NPCTYPE_SCRIPT ? npc.u.scr.script : nullptr;
+  if (&npc == fake_nd) {
+    const auto definition = item_db.find(item_id);
+    code = definition != nullptr ? definition->script : nullptr;
+  }
+  if (code == nullptr) throw BadRecord("its script no longer exists");
+  return *code;
 }
 
 }  // namespace mesh

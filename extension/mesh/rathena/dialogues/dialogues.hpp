@@ -4,6 +4,7 @@
 #include "../../pure/players/player_key.hpp"
 #include "../players/session_listeners.hpp"
 #include "../travel/door_changes.hpp"
+#include "dialogue_progress.hpp"
 #include "edited_scripts.hpp"
 #include "replaced_npc_ids.hpp"
 #include "returning_dialogue.hpp"
@@ -12,7 +13,7 @@ namespace mesh {
 
 /// Each checkpoint records the dialogues together with the saves, so a script continues from the very state that the
 /// character was saved in.
-class Dialogues : public Module {
+class Dialogues : public Module, public DialogueProgress {
  public:
   Dialogues(ScriptParts& scripts, DoorChanges& doors) : scripts_(scripts) {
     doors.before_crossing = [this](map_session_data& sd) { put_aside(sd, false); };
@@ -94,17 +95,31 @@ class Dialogues : public Module {
 
   void after_reload() override { open_.forget_code(); }
 
-  /// A record cannot describe a script in the middle of a run.
-  bool delays_exit() override {
-    return open_.any([](const Dialogue& dialogue, const map_session_data& sd) { return dialogue.is_suspended(sd); });
-  }
-
   /// The successor loads the files that are on the disk now.
   bool wants_more_play() override { return has_unfinished(edited_at_exit_); }
 
-  /// Whether a dialogue that has changed its character could not be continued with the edited scripts.
+  bool is_asking(const script_state& st) override {
+    const map_session_data* sd = map_id2sd(st.rid);
+    const Dialogue* dialogue = sd != nullptr ? open_.find(*sd) : nullptr;
+    return dialogue != nullptr && dialogue->script_of(*sd) == &st && dialogue->is_asking(*sd);
+  }
+
+  bool may_have_taken(const ScriptRun& run) override {
+    const script_state& st = *run.st;
+    const map_session_data* sd = map_id2sd(st.rid);
+    if (run.has_taken || st.rid == 0) return true;
+    if (sd == nullptr || run.awaited == ScriptRun::Awaited::restore) return !run.is_restored;
+    const Dialogue* dialogue = open_.find(*sd);
+    const bool is_halfway = dialogue != nullptr && dialogue->script_of(*sd) == &st && dialogue->is_halfway(*sd);
+    const std::optional<std::uint64_t> before = run.is_restored ? run.possessions : open_.possessions_at_start(st);
+    return is_halfway || before != possessions_fingerprint(*sd);
+  }
+
+  /// Whether a waiting run, or a dialogue that has changed its character, could not be continued with the edited scripts.
   bool has_unfinished(EditedScripts& edited) const {
-    return open_.any([&](const Dialogue& dialogue, const map_session_data& sd) {
+    bool has_run = false;
+    context.suspended_runs.each_begun([&](const ScriptRun& run) { has_run = has_run || edited.contains(*run.st); });
+    return has_run || open_.any([&](const Dialogue& dialogue, const map_session_data& sd) {
       return dialogue.is_halfway(sd) && edited.contains(*dialogue.script_of(sd));
     });
   }
@@ -200,13 +215,13 @@ class Dialogues : public Module {
     const auto absent = absent_.find(dialogue_key(sd));
     if (absent == absent_.end()) return true;
     if (!sd.state.active || !sd.state.pc_loaded || block(sd).prev == nullptr || sd.npc_id != 0) return false;
-    // A suspended event could still open a dialogue of its own, which would end this one.
-    if (context.suspended_runs.holds(block(sd).id)) return false;
     if (absent->second.dialogue.is_sleeping()) {
       if (script_state* sleeper = find_sleeper(absent->second.dialogue, sd)) return join_sleeper(*sleeper, sd);
       if (!absent->second.arrival) absent->second.arrival = gettick();
       if (gettick() < *absent->second.arrival + longest_wait_for_sleeper) return false;
     }
+    // A suspended event could still open a dialogue of its own, which would end this one.
+    if (context.suspended_runs.holds(block(sd).id)) return false;
     const ReturningDialogue dialogue = take(absent);
     dialogue.continue_script(sd, open_, scripts_);
     dialogue.open_rest(sd, open_, scripts_);

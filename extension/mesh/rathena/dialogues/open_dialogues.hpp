@@ -126,6 +126,12 @@ class OpenDialogues {
     of(sd).adopt(st, sd, std::move(page), has_changed);
   }
 
+  /// The fingerprint of the player with whom the script has started, if it is known.
+  std::optional<std::uint64_t> possessions_at_start(const script_state& st) const {
+    const Script* script = find_value(scripts_, st.id);
+    return script != nullptr ? script->possessions : std::nullopt;
+  }
+
   /// Leaves the record as it is.
   void release(const map_session_data& sd) { dialogues_.erase(block(sd).id); }
 

@@ -104,7 +104,7 @@ class ReturningDialogue {
     check_author();
     const Reader value(record_);
     npc_data& npc = value.has(field::item) ? *fake_nd : require_partner(value.message(field::npc), scripts.directory());
-    script_code& root = root_of(npc, value);
+    script_code& root = root_of(npc, value.number<t_itemid>(field::item));
     CompiledScripts compiled;
     const StackPlan plan(value, root, compiled,
                          {std::begin(OpenDialogues::questions), std::end(OpenDialogues::questions)}, true);
@@ -149,16 +149,6 @@ class ReturningDialogue {
     if (has_bar) sd.progressbar.timeout = gettick() + left;
     sd.state.disable_atcommand_on_npc &= forbids_commands;
     restore_rules(sd);
-  }
-
-  static script_code& root_of(const npc_data& npc, const Reader& value) {
-    script_code* code = npc.subtype == NPCTYPE_SCRIPT ? npc.u.scr.script : nullptr;
-    if (&npc == fake_nd) {
-      const auto definition = item_db.find(value.number<t_itemid>(dialogue_field::item));
-      code = definition != nullptr ? definition->script : nullptr;
-    }
-    if (code == nullptr) throw BadRecord("its script no longer exists");
-    return *code;
   }
 
   /// What the script has set for as long as it runs.

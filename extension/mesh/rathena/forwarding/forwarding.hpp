@@ -1,13 +1,13 @@
 // Runs a script command on the shard of its operand, as commands.inc prescribes.
 #pragma once
 
-#include "../../pure/commands/held_calls.hpp"
 #include "../runs/script_waits.hpp"
 #include "../scripts/call_arguments.hpp"
 #include "../scripts/label_filter.hpp"
 #include "../scripts/outlooks.hpp"
 #include "../travel/remote_maps.hpp"
 #include "../travel/warp_guard.hpp"
+#include "event_callers.hpp"
 #include "operands.hpp"
 #include "start_up_answers.hpp"
 #include "start_up_calls.hpp"
@@ -26,8 +26,6 @@ class Forwarding {
   /// Call after all other modules have wrapped commands, so that they see the calls of other shards.
   void install();
 
-  void release_held_calls() { held_.release(gettick()); }
-
   void route(const char* name, Router router, Acceptor acceptor = nullptr) {
     const auto command = commands_.find(name);
     if (command == commands_.end()) return;
@@ -37,7 +35,7 @@ class Forwarding {
 
   /// Makes a call that no script made in these words.
   static void send(const Call& call, const Destination& to, std::uint32_t actor = 0) {
-    context.relay.tell(Topic::call, to, call.encode().bytes(), actor);
+    context.calls.add({Topic::call, to, call.encode().bytes(), actor, true, false, false, call.npc, call.command});
   }
 
   StartUpCalls start_up;
@@ -61,7 +59,7 @@ class Forwarding {
 
   int32 dispatch(script_state* st) {
     const Command& command = command_of(*st);
-    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+    if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
     // `progressbar_npc` waits by itself.
     const bool is_local =
         st->state == RERUNLINE || (playing() && !context.other_shards.are_expected()) || stays_here(*st);
@@ -90,6 +88,8 @@ class Forwarding {
     Whereabouts target = command.router ? command.router(st) : Whereabouts{};
     if (target.kind == Kind::unknown) target = follow_rows(command, st);
     if (target.kind == Kind::elsewhere) return forward(command, st, target);
+    // The target has come to this shard since an earlier map-server made the call.
+    if (target.kind != Kind::everywhere && playing() && ScriptWaits::has_called(st)) return await(command, st, target);
     if (const std::optional<int32> result = prepare_guests(command, st)) return *result;
     return run_here(command, st, target);
   }
@@ -109,10 +109,15 @@ class Forwarding {
     if (target.kind != Kind::everywhere || (playing() && !context.other_shards.exist())) {
       return command.local.function(st);
     }
-    send_unawaited(command, st, {Kind::everywhere, Destination::all(), target.name});
-    if (command.local.name != "donpcevent") return command.local.function(st);
-    LabelFilter::run(argument_at(st, 0)->text.substr(2), LabelFilter::Npcs::all);
-    return push_result(st, 1);
+    const Whereabouts others{Kind::everywhere, Destination::all(), target.name};
+    const auto run_own = [&command](script_state* caller, const ScriptWaits::Replies& = {}) {
+      if (command.local.name != "donpcevent") return command.local.function(caller);
+      LabelFilter::run(argument_at(caller, 0)->text.substr(2), LabelFilter::Npcs::all);
+      return push_result(caller, 1);
+    };
+    if (awaits_event(command, st)) return ScriptWaits::await_replies(st, sent_call_of(command, st, others), run_own);
+    send_unawaited(command, st, others);
+    return run_own(st);
   }
 
   /// `everywhere` means here and on all other shards.
@@ -165,15 +170,24 @@ class Forwarding {
         context.guests.want(name->text);
         continue;
       }
-      context.guests.want(name->text, [&command, target = name->text, wake = context.waits.wait(st)] {
-        wake([&command, target](script_state* woken) {
-          if (context.guests.is_needed(target)) report_miss(*woken, command.local.name, target);
-          return command.local.function(woken);
-        });
-      });
-      return SCRIPT_CMD_SUCCESS;
+      const auto load = [&command, target = name->text](script_state* waiting, const ScriptWaits::Replies& = {}) {
+        return await_guest(command, waiting, target);
+      };
+      const std::optional<SentCall> request = GuestNpcs::request_for_variables(name->text);
+      return request ? ScriptWaits::await_replies(st, *request, load) : load(st);
     }
     return std::nullopt;
+  }
+
+  static int32 await_guest(const Command& command, script_state* st, const std::string& target) {
+    run_later(0, [&command, target, wake = ScriptWaits::wait(st)] {
+      context.guests.load(npc_of_event(target));
+      wake([&command, target](script_state* woken) {
+        if (context.guests.is_needed(target)) report_miss(*woken, command.local.name, target);
+        return command.local.function(woken);
+      });
+    });
+    return SCRIPT_CMD_SUCCESS;
   }
 
   static Call call_of(const Command& command, script_state* st) {
@@ -198,8 +212,31 @@ class Forwarding {
     return command.has(Method::trusted) || !call.is_within_limits();
   }
 
-  static Topic topic_of(const Command& command, const Call& call) {
-    return needs_trust(command, call) ? Topic::trusted_call : Topic::call;
+  static bool runs_event(const Command& command) {
+    return command.local.name == "donpcevent" || command.local.name == "cmdothernpc";
+  }
+
+  /// On one server, the event has run when the command returns.
+  static bool awaits_event(const Command& command, script_state* st) {
+    if (!runs_event(command) || context.other_shards.is_starting()) return false;
+    const ScriptRun& run = context.script_runs.of(*st);
+    const bool is_last = run.variables.reserved.empty() && run.callers.ids.empty() && !is_result_used(st) &&
+                         context.outlooks.ends_after_command(*st);
+    return !is_last && context.script_runs.can_wait(run);
+  }
+
+  static SentCall sent_call_of(const Command& command, script_state* st, const Whereabouts& target) {
+    const Call call = call_of(command, st);
+    const Topic topic = needs_trust(command, call) ? Topic::trusted_call : Topic::call;
+    // `duplicate` is the only question that changes something.
+    const bool has_effect = command.rows.front()->kind != CommandRow::Class::answered || call.command == "duplicate";
+    SentCall sent{topic, target.shard, call.encode().bytes(), actor_in(*st), has_effect, false,
+                  false, call.npc,     call.command,          target.name};
+    if (!awaits_event(command, st)) return sent;
+    ScriptRun& run = context.script_runs.of(*st);
+    sent.body += EventCallers::encode(run);
+    sent.is_in_turn = !run.variables.locked.empty();
+    return sent;
   }
 
   void add_start_up_call(const Command& command, script_state* st, std::uint32_t first_serial = 0,
@@ -242,17 +279,14 @@ class Forwarding {
 
   void send_unawaited(const Command& command, script_state* st, const Whereabouts& target) {
     if (context.other_shards.is_starting()) return add_start_up_call(command, st);
-    const Call call = call_of(command, st);
-    const auto miss = [name = call.command, npc = call.npc, target = target.name] { report_miss(npc, name, target); };
-    const auto send = [miss, topic = topic_of(command, call), to = target.shard, bytes = call.encode().bytes(),
-                       actor = actor_in(*st)] {
-      const auto check = [miss](const Answers& answers) {
-        if (answers.replies.empty()) miss();
-      };
-      if (!context.relay.ask(topic, to, bytes, actor, check)) miss();
+    context.calls.add(sent_call_of(command, st, target));
+  }
+
+  int32 await(const Command& command, script_state* st, const Whereabouts& target) {
+    const auto rest = [this, &command, target](script_state* woken, const ScriptWaits::Replies& replies) {
+      return finish(command, woken, target, replies);
     };
-    const auto map = target.shard.route == Route::map ? OtherShards::foreign_map(target.shard.target) : std::nullopt;
-    map ? held_.send_or_hold(*map, gettick(), send) : send();
+    return ScriptWaits::await_replies(st, sent_call_of(command, st, target), rest);
   }
 
   int32 forward(const Command& command, script_state* st, const Whereabouts& target) {
@@ -267,7 +301,7 @@ class Forwarding {
     }
     // Without the item, `delitem` ends the script before it can give a reward.
     const bool must_wait = is_result_used(st) || is_question || name.find("delitem") != std::string::npos ||
-                           awaits_monsters(command, st, target);
+                           awaits_monsters(command, st) || awaits_event(command, st);
     if (is_starting && skips_at_start_up(command, st, must_wait)) {
       return is_result_used(st) ? push_result(st, 0) : SCRIPT_CMD_SUCCESS;
     }
@@ -275,34 +309,35 @@ class Forwarding {
       send_unawaited(command, st, target);
       return SCRIPT_CMD_SUCCESS;
     }
-    if (is_starting) return command.local.function(st);
-    const Call call = call_of(command, st);
-    const auto rest = [&command, target = target.name](script_state* woken, const Answers& answers) {
-      return finish(command, woken, target, answers);
-    };
-    return context.waits.await_answers(st, topic_of(command, call), target.shard, call.encode().bytes(), rest);
+    return is_starting ? command.local.function(st) : await(command, st, target);
   }
 
-  /// Empties `$@mobid`, whose old ids would aim the script at other monsters. A call to a shard that is away is held.
-  static bool awaits_monsters(const Command& command, script_state* st, const Whereabouts& target) {
+  /// Empties `$@mobid`, whose old ids would aim the script at other monsters.
+  static bool awaits_monsters(const Command& command, script_state* st) {
     if (!command.local.summons()) return false;
     const std::uint32_t count = command.local.monsters_in(command.local.read_call(st));
     for (std::uint32_t index = 0; index < count; ++index) mapreg_setreg(reference_uid(add_str("$@mobid"), index), 0);
-    return !context.other_shards.is_starting() && (context.outlooks.traits_of(*st) & Outlook::reads_results) != 0 &&
-           RemoteMaps::is_served(target.name) && context.outlooks.scan(frames_of(*st)).used.count("$@mobid") > 0;
+    return !context.other_shards.is_starting() && context.outlooks.results_read(*st, true).count("$@mobid") > 0;
   }
 
-  static int32 finish(const Command& command, script_state* st, const std::string& target, const Answers& answers) {
-    for (const RelayMessage& reply : answers.replies) {
+  int32 finish(const Command& command, script_state* st, const Whereabouts& asked,
+               const ScriptWaits::Replies& replies) {
+    const std::string& target = asked.name;
+    for (const std::string& reply : replies) {
       Outcome outcome;
       try_or_report("Dropped another shard's answer to " + command.local.name,
-                    [&] { outcome = Outcome::decode(Reader(reply.body)); });
+                    [&] { outcome = Outcome::decode(Reader(reply)); });
       if (!outcome.is_found) continue;
       MonsterIds::screen(command.local.name, target, outcome);
       apply(command.local, st, outcome);
       return SCRIPT_CMD_SUCCESS;
     }
-    if (answers.replies.empty()) report_miss(*st, command.local.name, target);
+    // Another member may speak for the party or guild of a player who has left.
+    const bool has_left = asked.shard.route == Route::character &&
+                          context.directory.find_character(read_little_endian(asked.shard.target)) == nullptr;
+    const auto names_group = [](auto* row) { return row->operand == Operand::party || row->operand == Operand::guild; };
+    if (has_left && std::any_of(command.rows.begin(), command.rows.end(), names_group)) return run(command, st);
+    if (replies.empty()) report_miss(*st, command.local.name, target);
     // rAthena gives its own answer for "not found".
     const int32 result = command.local.function(st);
     if (command.local.name.find("delitem") != std::string::npos && result != SCRIPT_CMD_SUCCESS) st->state = END;
@@ -338,14 +373,16 @@ class Forwarding {
     require(call.fits(command.local.signature), "the arguments do not fit the command");
     const npc_data* caller = npc_name2id(call.npc.c_str());
     if (command.acceptor ? !command.acceptor(call) : !has_operand(command, call, caller)) return {};
+    // The sender would count a call without a target again.
+    const Outcome reported{true};
     if (!is_trusted && command.has(Method::guarded) && !may_warp(call, from.actor)) {
       const bool names_map = command.rows.front()->operand == Operand::map;
       report_miss(call.npc, call.command, names_map ? call.arguments[0].text : OtherShards::own_map());
-      return {};
+      return reported;
     }
     if (!is_trusted && spawns_on_crowded_map(call)) {
       report_miss(call.npc, call.command, call.arguments[0].text);
-      return {};
+      return reported;
     }
     for (const CommandRow* row : command.rows) {
       if (row->method != Method::guest || row->argument >= call.arguments.size()) continue;
@@ -385,7 +422,6 @@ class Forwarding {
   std::map<std::string, Command> commands_;
   /// By the id of the command's name.
   std::vector<const Command*> by_id_;
-  HeldCalls held_{[](const std::string& map) { return context.relay.is_ready() && RemoteMaps::is_served(map); }};
 };
 
 }  // namespace mesh

@@ -20,14 +20,11 @@ void Forwarding::install() {
   }
   for (const Topic topic : {Topic::call, Topic::trusted_call}) {
     context.relay.serve(topic, [this](const RelayMessage& message) {
-      return execute(Call::decode(Reader(message.body)), message).encode().bytes();
+      const Call call = Call::decode(Reader(message.body));
+      return EventCallers::serve(message, [&] { return execute(call, message); }).encode().bytes();
     });
   }
   start_up.install([this](const Call& call, const RelayMessage& from) { return execute(call, from).is_found; });
-  // `RemoteMaps` is installed earlier, so it has seen the message.
-  for (const Topic topic : {Topic::map_rules, Topic::ready}) {
-    context.relay.on(topic, [this](const RelayMessage&) { release_held_calls(); });
-  }
 }
 
 }  // namespace mesh

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../pure/commands/call.hpp"
-#include "../scripts/other_shards.hpp"
+#include "../runs/start_up.hpp"
 
 namespace mesh {
 
@@ -35,12 +35,12 @@ class StartUpCalls {
     chunks.back().message(1, encoded);
   }
 
-  /// OnInit may use random numbers, so with the same scripts the calls of the shard's first map-server stand.
+  /// OnInit may use random numbers, so the calls of the shard's first map-server stand while their version lasts.
   void restore(Restoration& restoration) {
     std::map<std::string, std::pair<Topic, std::string>> earlier;
     for (const Key& key : context.records.keys_named(RecordType::world, published_prefix)) {
       restoration.one(key, [&](const Key&, const Reader& value) {
-        if (value.number(1) == context.other_shards.scripts_checksum()) {
+        if (value.number(1) == context.start_up.version()) {
           earlier[key.name] = {topics[value.flag(2)], std::string(value.bytes(3))};
         }
       });
@@ -81,9 +81,8 @@ class StartUpCalls {
       std::size_t number = 0;
       for (const Writer& chunk : std::exchange(chunks_[is_trusted], {})) {
         const std::string name = published_prefix + std::string(is_trusted ? "t" : "") + std::to_string(number++);
-        context.records.put(
-            {RecordType::world, {}, name},
-            Writer().number(1, context.other_shards.scripts_checksum()).flag(2, is_trusted).text(3, chunk.bytes()));
+        context.records.put({RecordType::world, {}, name},
+                            Writer().number(1, context.start_up.version()).flag(2, is_trusted).text(3, chunk.bytes()));
         context.relay.publish(topics[is_trusted], name, chunk.bytes());
         current.insert(name);
       }

@@ -6,8 +6,8 @@
 #include "../access/debug_messages.hpp"
 #include "../access/seeded_draw.hpp"
 #include "../fights/references.hpp"
+#include "../runs/start_up.hpp"
 #include "../scripts/call_arguments.hpp"
-#include "../scripts/other_shards.hpp"
 
 namespace mesh {
 
@@ -51,7 +51,7 @@ class MonsterIds {
 
   /// For the monsters that the running start-up event summons. Never 0.
   static std::uint32_t start_up_seed(const script_state& st) {
-    return static_cast<std::uint32_t>(runs_everywhere(st) ? context.common_seed(st) : rnd()) | 1;
+    return static_cast<std::uint32_t>(runs_everywhere(st) ? context.start_up.next_seed(st) : rnd()) | 1;
   }
 
   static void change_id(mob_data& monster, int32 id) {
@@ -124,9 +124,9 @@ class MonsterIds {
     std::uint32_t serial = std::exchange(first_serial_, 0);
     std::uint32_t seed = std::exchange(seed_, 0);
     const bool lists_ids = command == "monster" || command == "areamonster";
-    if (serial == 0 && context.other_shards.is_starting() && runs_everywhere(*st)) {
+    if (serial == 0 && context.other_shards.is_starting()) {
       serial = promised.promise(caller_of(*st), map->index, count_of(command, st));
-      if (count_of(command, st) > 0 && lists_ids) seed = start_up_seed(*st);
+      if (count_of(command, st) > 0 && lists_ids && runs_everywhere(*st)) seed = start_up_seed(*st);
     }
     const auto users = std::exchange(map->users, 0);
     // The rate also scales the skills of a new clone, which has none for its appearance.

@@ -14,11 +14,11 @@ class GuildStorageCommands : public Module {
   void install() override {
     for (const Access& access : accesses) {
       wrap_script_command(access.name, [this, &access](ScriptCommand original, script_state* st) {
-        return context.waits.is_waiting(st) ? context.waits.proceed(st) : use(access, original, st, can_wait(*st));
+        return ScriptWaits::is_waiting(st) ? ScriptWaits::proceed(st) : use(access, original, st, can_wait(*st));
       });
     }
     wrap_script_command("guildopenstorage", [this](ScriptCommand original, script_state* st) {
-      return context.waits.is_waiting(st) ? context.waits.proceed(st) : open(original, st);
+      return ScriptWaits::is_waiting(st) ? ScriptWaits::proceed(st) : open(original, st);
     });
     wrap_command("guildstorage", Verb::open);
     wrap_command("cleargstorage", Verb::use);
@@ -46,8 +46,6 @@ class GuildStorageCommands : public Module {
   };
 
   static constexpr int32 command_failed_message = 154;
-  /// The calling shard waits `Relay::timeout` for the answer.
-  static constexpr t_tick patience_of_callers = 700;
 
   /// Not the calculation of a player's stats, and not another shard's call.
   static bool can_wait(const script_state& st) { return st.oid != 0 && st.script->script_buf != nullptr; }
@@ -71,9 +69,12 @@ class GuildStorageCommands : public Module {
         script_hasdata(st, argument) ? player(access, script_getnum(st, argument)) : map_id2sd(st->rid);
     if (!must_wait(sd)) return original(st);
     if (may_wait) {
-      const auto rest = [this, &access, original](script_state* woken) { return use(access, original, woken, false); };
-      storages_.borrow(sd->status.guild_id, Verb::use, sd->status.char_id,
-                       [wake = context.waits.wait(st), rest](Outcome) { wake(rest); });
+      const auto go_on = [this, &access, original, wake = ScriptWaits::wait(st)](Outcome outcome) {
+        wake([this, &access, original, outcome](script_state* woken) {
+          return use(access, original, woken, outcome != Outcome::gone);
+        });
+      };
+      storages_.borrow(sd->status.guild_id, Verb::use, sd->status.char_id, go_on);
       return SCRIPT_CMD_SUCCESS;
     }
     report_failure(access.name, sd->status.guild_id);
@@ -91,7 +92,7 @@ class GuildStorageCommands : public Module {
       return push_result(woken, GSTORAGE_ALREADY_OPEN);
     };
     storages_.borrow(sd->status.guild_id, Verb::open, sd->status.char_id,
-                     [wake = context.waits.wait(st), rest](Outcome) { wake(rest); });
+                     [wake = ScriptWaits::wait(st), rest](Outcome) { wake(rest); });
     return SCRIPT_CMD_SUCCESS;
   }
 
@@ -141,8 +142,10 @@ class GuildStorageCommands : public Module {
       if (call.command != access.name || access.player >= call.arguments.size()) continue;
       const map_session_data* sd = player(access, call.arguments[access.player].number);
       if (!must_wait(sd)) return false;
-      const auto resume = [message](Outcome) { context.relay.resume(message); };
-      storages_.borrow(sd->status.guild_id, Verb::use, sd->status.char_id, resume, patience_of_callers);
+      const auto resume = [this, message](Outcome outcome) {
+        if (outcome != Outcome::late || !postpones(message)) context.relay.resume(message);
+      };
+      storages_.borrow(sd->status.guild_id, Verb::use, sd->status.char_id, resume);
       return true;
     }
     return false;

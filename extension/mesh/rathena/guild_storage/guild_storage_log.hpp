@@ -57,7 +57,7 @@ class GuildStorageLog : public Module {
   }
 
   static int32 show_all(ScriptCommand original, script_state* st) {
-    if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+    if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
     map_session_data* sd = script_hasdata(st, 2) ? map_charid2sd(script_getnum(st, 2)) : map_id2sd(st->rid);
     if (sd == nullptr || sd->status.guild_id <= 0 || !playing() || !context.other_shards.exist()) return original(st);
     const std::uint32_t character = sd->status.char_id;
@@ -70,7 +70,7 @@ class GuildStorageLog : public Module {
     };
     if (!context.relay.ask(Topic::guild_storage_log, Destination::all(), {}, character, done)) return original(st);
     if (!can_wait) return push_result(st, GUILDSTORAGE_LOG_FINAL_SUCCESS);
-    *wake = context.waits.wait(st);
+    *wake = ScriptWaits::wait(st);
     return SCRIPT_CMD_SUCCESS;
   }
 

@@ -26,9 +26,8 @@ class GuildStorages : public Module {
   }
 
   /// Calls `done` later, from the main loop. The loan lasts until the next checkpoint, or while a member has it open.
-  void borrow(int32 guild, Verb verb, std::uint32_t character, std::function<void(Outcome)> done,
-              t_tick longest_wait = patience) {
-    loans_.want(guild, {verb, character, gettick_nocache() + longest_wait, std::move(done)});
+  void borrow(int32 guild, Verb verb, std::uint32_t character, std::function<void(Outcome)> done) {
+    loans_.want(guild, {verb, character, gettick_nocache() + patience, std::move(done)});
   }
 
   /// Whether rAthena's own checks let the player open the storage, which must not be on loan.

@@ -59,7 +59,7 @@ class InstanceCommands {
 
   void wrap(const char* name, int32 (InstanceCommands::*command)(ScriptCommand, script_state*)) {
     wrap_script_command(name, [this, command](ScriptCommand original, script_state* st) {
-      if (context.waits.is_waiting(st)) return context.waits.proceed(st);
+      if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
       return context.other_shards.are_expected() ? (this->*command)(original, st) : original(st);
     });
   }

@@ -33,7 +33,13 @@ class InstanceLists {
     const bool is_trusted = message.trust_class == 0;
     require(is_trusted || !RemoteMaps::is_operators(list.gate), "it names a map of a class 0 host");
     if (!is_trusted) shorten(list);
-    erase_where(shards_, [&](auto& shard) { return shard.second.deadline && shard.second.list.shard == list.shard; });
+    const auto is_listed = [&](const auto& instance) { return list.instances.count(instance.first) > 0; };
+    erase_where(shards_, [&](auto& shard) {
+      const InstanceList& old = shard.second.list;
+      // After a join, the instances are listed under the heir's name.
+      const bool is_taken_over = is_trusted && std::any_of(old.instances.begin(), old.instances.end(), is_listed);
+      return shard.second.deadline && (old.shard == list.shard || is_taken_over);
+    });
     shards_[message.source] = {std::move(list), is_trusted, std::nullopt};
   }
 

@@ -29,24 +29,20 @@ class InstanceRequests {
   /// Runs a command on the shard of the instance.
   static void send(int32 id, const InstanceOwner& owner, const Call& call, const Values& values = {}) {
     const std::string gate = context.far_instances.at(id).gate;
-    const auto check = [call, gate](const Answers& answers) {
-      if (reply_in(answers) == nullptr) report_miss(call.npc, call.command, gate);
-    };
     const std::vector<map_session_data*> members = owner.local_members();
     const std::uint32_t actor = members.empty() ? 0 : members.front()->status.char_id;
-    if (!context.relay.ask(Topic::instance_request, Destination::map(gate), encode(id, call, values), actor, check)) {
-      check({});
-    }
+    context.calls.add({Topic::instance_request, Destination::map(gate), encode(id, call, values), actor, true, false,
+                       false, call.npc, call.command, gate});
   }
 
   /// The same on any shard, for a script that needs the answer. `rest` gets null if there is none.
   static int32 ask(script_state* st, int32 id, const Destination& to, const Call& call,
                    std::function<int32(script_state*, const Reader*)> rest) {
-    const auto finish = [rest, call, target = to.route == Route::map ? to.target : "a player"](script_state* woken,
-                                                                                               const Answers& answers) {
+    const auto finish = [rest, call, target = to.route == Route::map ? to.target : "a player"](
+                            script_state* woken, const ScriptWaits::Replies& replies) {
       try {
-        if (const std::string* reply = reply_in(answers)) {
-          const Reader fields(*reply);
+        if (!replies.empty() && !replies.front().empty()) {
+          const Reader fields(replies.front());
           return rest(woken, &fields);
         }
       } catch (const BadRecord& error) {
@@ -56,7 +52,8 @@ class InstanceRequests {
       return rest(woken, nullptr);
     };
     if (!can_wait(*st)) return finish(st, {});
-    return context.waits.await_answers(st, Topic::instance_request, to, encode(id, call, {}), finish);
+    const bool has_effect = call.command == "instance_enter";
+    return ScriptWaits::await_replies(st, {Topic::instance_request, to, encode(id, call, {}), 0, has_effect}, finish);
   }
 
   static Argument result_in(const Reader& reply) { return Argument::decode(reply.message(2), Argument::Kind::text); }
@@ -101,6 +98,8 @@ class InstanceRequests {
     }
     const auto finish = [this, owner, rest](script_state* woken, const Answers& answers) {
       claims_.erase(owner);
+      // A shard that has not heard the claim may be creating the instance too.
+      if (answers.is_late || answers.lacks_bridge) return claim(woken, owner, rest);
       const std::vector<const RemotePlayer*> members = owner.far_members();
       const auto objects = [&](const RelayMessage& reply) {
         const auto is_there = [&](const RemotePlayer* member) { return member->server == reply.source; };
@@ -109,7 +108,14 @@ class InstanceRequests {
       return rest(woken, std::none_of(answers.replies.begin(), answers.replies.end(), objects));
     };
     claims_[owner] = gettick() + longest_claim;
-    return context.waits.await_answers(st, Topic::instance_request, Destination::all(), encode(0, call, {}), finish);
+    const auto done = [finish, wake = ScriptWaits::wait(st)](const Answers& answers) {
+      run_later(answers.lacks_bridge ? Relay::timeout : 0,
+                [=] { wake([=](script_state* woken) { return finish(woken, answers); }); });
+    };
+    if (!context.relay.ask(Topic::instance_request, Destination::all(), encode(0, call, {}), actor_in(*st), done)) {
+      done({0, {}, false, true});
+    }
+    return SCRIPT_CMD_SUCCESS;
   }
 
  private:
@@ -127,10 +133,6 @@ class InstanceRequests {
     body.number(1, id).message(2, call.encode());
     add(body, values);
     return body.bytes();
-  }
-
-  static const std::string* reply_in(const Answers& answers) {
-    return !answers.replies.empty() && !answers.replies.front().body.empty() ? &answers.replies.front().body : nullptr;
   }
 
   void forget_old_claims() {

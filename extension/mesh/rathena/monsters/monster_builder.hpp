@@ -106,7 +106,7 @@ class MonsterBuilder {
       set_look(*monster_.vd, *record_.look);
     }
     record_.extras.apply(monster_);
-    for (const std::string& problem : record_.own_fields.apply(monster_)) report(problem);
+    for (const std::string& problem : record_.own_fields.apply(monster_, field_translation())) report(problem);
     if (record_.stats) {
       if (monster_.base_status == nullptr) CREATE(monster_.base_status, status_data, 1);
       monster_.status = *monster_.base_status = *record_.stats;

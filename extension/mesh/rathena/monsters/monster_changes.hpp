@@ -59,7 +59,8 @@ inline std::uint64_t state_fingerprint(mob_data& monster) {
   print.add_bytes(monster.name, sizeof monster.name);
   if (monster.base_status != nullptr) print.add_bytes(monster.base_status, sizeof(status_data));
   if (has_own_look(monster)) print.add_bytes(look_of(*monster.vd).data(), sizeof(MonsterLook));
-  print.add_text(MonsterExtras::encode(monster).bytes()).add_text(MonsterFields::encode(monster).bytes());
+  print.add_text(MonsterExtras::encode(monster).bytes())
+      .add_text(encode_fork_fields<carried::Monster>(monster).bytes());
   if (monster.guardian_data != nullptr) print.add(monster.guardian_data->guild_id);
   if (is_on_scripted_walk(monster)) print.add(monster.ud.to_x, monster.ud.to_y);
   return print.value();

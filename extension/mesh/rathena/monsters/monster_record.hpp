@@ -208,7 +208,7 @@ class MonsterEncoder {
     }
     if (has_own_look(monster_)) value_.message(field::look, encode_monster_look(look_of(*monster_.vd)));
     value_.text(field::extras, MonsterExtras::encode(monster_).bytes());
-    value_.text(field::own_fields, MonsterFields::encode(monster_).bytes());
+    value_.text(field::own_fields, encode_fork_fields<carried::Monster>(monster_).bytes());
     if (const guardian_data* guard = monster_.guardian_data) {
       value_.message(field::guardian,
                      Writer().integer(1, guard->number).number(2, guard->guild_id).number(3, guard->guardup_lv));

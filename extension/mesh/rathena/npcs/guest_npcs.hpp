@@ -1,6 +1,7 @@
 // Copies of other shards' NPCs, so that their events can run with a player of this shard.
 #pragma once
 
+#include "../../pure/relay/sent_calls.hpp"
 #include "../variables/shared_variables.hpp"
 
 namespace mesh {
@@ -44,24 +45,23 @@ class GuestNpcs {
     return definition != nullptr && (npc == nullptr || !has_variables(*definition));
   }
 
-  /// Loads the copy soon, if one is needed. `done` runs from the main loop within a second.
-  void want(const std::string& event, std::function<void()> done = [] {}) {
-    if (!is_needed(event)) return run_later(0, std::move(done));
+  /// Asks the original's shard to share its variables. Nothing if it does already.
+  static std::optional<SentCall> request_for_variables(const std::string& event) {
+    const NpcDefinition& definition = *context.other_shards.foreign_npc(npc_of_event(event));
+    if (has_variables(definition)) return std::nullopt;
+    const NpcDefinition& original = context.other_shards.npcs().original_of(definition);
+    return SentCall{Topic::export_npc, Destination::map(original.map), Writer().text(1, original.name).bytes(), 0,
+                    false};
+  }
+
+  /// Loads the copy soon, if one is needed.
+  void want(const std::string& event) {
+    if (!is_needed(event)) return;
     const std::string name = npc_of_event(event);
     if (!playing()) return static_cast<void>(wanted_at_start_.insert(name));
-    const NpcDefinition& definition = *context.other_shards.foreign_npc(name);
-    const std::string home = context.other_shards.npcs().original_of(definition).map;
-    const auto finish = [this, name, done] {
-      load(name);
-      done();
-    };
-    if (has_variables(definition) ||
-        !context.relay.ask(Topic::export_npc, Destination::map(home), request_for(definition), 0,
-                           [finish](const Answers&) { finish(); })) {
-      run_later(0, finish);
-    } else {
-      run_later(0, [this, name] { load(name); });
-    }
+    if (const auto request = request_for_variables(name))
+      context.relay.send(request->topic, request->to, request->body);
+    run_later(0, [this, name] { load(name); });
   }
 
   /// Call outside scripts: rAthena may be walking the table of events that this changes.
@@ -128,10 +128,6 @@ class GuestNpcs {
   static bool has_variables(const NpcDefinition& definition) {
     const NpcDefinition& original = context.other_shards.npcs().original_of(definition);
     return !OtherShards::foreign_map(original.map) || context.shared_variables->is_exported(original.name);
-  }
-
-  static std::string request_for(const NpcDefinition& definition) {
-    return Writer().text(1, context.other_shards.npcs().original_of(definition).name).bytes();
   }
 
   static void adopt(npc_data& npc) {

@@ -57,7 +57,10 @@ class Players : public Module {
     // A fork's bot may have no entry frame.
     if (const map_session_data* sd = entering_player(frame); sd != nullptr && is_clientless(*sd)) begin_stay(*sd, true);
     if (frame.command() == command::save_character) changed_.push_back(frame.u32(4));
-    if (frame.command() == command::save_statuses && is_sealing_) remove_statuses_that_end_at_logout(frame);
+    if (frame.command() != command::save_statuses) return;
+    // This list would erase the true one, which the node may have sent just as the client has left.
+    if (const map_session_data* sd = map_id2sd(frame.u32(4)); sd != nullptr && !sd->state.pc_loaded) frame.truncate(0);
+    if (is_sealing_) remove_statuses_that_end_at_logout(frame);
   }
 
   /// A record changes with its character's save, so a used potion and its effect are kept together or not at all.

@@ -1,6 +1,7 @@
 // Withholds what rAthena shows and does at a login or logout from a player who only changes map-servers.
 #pragma once
 
+#include "../fights/status.hpp"
 #include "../social/channel_definition.hpp"
 #include "../social/friend_notices.hpp"
 
@@ -45,12 +46,21 @@ class QuietEntries {
 
   void withhold_guild_notice(const map_session_data& sd) { guild_notices_.push_back(sd.fd); }
 
+  /// rAthena tells the party of a login as of a new member.
+  void withhold_party_notice(const map_session_data& sd) { party_notices_.push_back(sd.status.account_id); }
+
   void withhold_friend_notices(const map_session_data& sd, bool is_online) {
     friend_notices_.emplace_back(sd.status.account_id, sd.status.char_id, is_online);
   }
 
-  /// The player's party and guild are not told that the player is offline.
-  void depart(const map_session_data& sd) {
+  /// The player's party and guild are not told that the player is offline, nor the client that its status changes end.
+  void depart(map_session_data& sd) {
+    each_status(block(sd), [&](sc_type type, const status_change_entry&) {
+      if (!StatusRules::of(type).stands_alone) return;
+      const std::string icon = little_endian(status_db.getIcon(type)).substr(0, 2);
+      status_ends_.emplace_back(sd.fd,
+                                little_endian(status_icon).substr(0, 2) + icon + little_endian(block(sd).id) + '\0');
+    });
     // A friend may have crossed earlier in this round, and this player will be gone at its end.
     take_back_friend_notices();
     withhold_friend_notices(sd, false);
@@ -65,7 +75,9 @@ class QuietEntries {
   /// Before rAthena sends what it has written in this round.
   void end_round() {
     departed_.clear();
+    for (const auto& [fd, packet] : std::exchange(status_ends_, {})) unsend_packet(fd, packet, packet.size());
     take_back_friend_notices();
+    for (const std::uint32_t account : std::exchange(party_notices_, {})) take_back_party_notice(account);
     for (const int32 fd : std::exchange(guild_notices_, {})) {
       auto* sd = session_isValid(fd) ? static_cast<map_session_data*>(session[fd]->session_data) : nullptr;
       // Older trees call `clif_guild_notice` only for a member of a guild.
@@ -77,10 +89,21 @@ class QuietEntries {
   }
 
  private:
+  static constexpr std::uint16_t status_icon = 0x196;
   static constexpr std::uint16_t friend_list = 0x201;
   static constexpr std::uint16_t friend_state = 0x206;
   static constexpr std::uint16_t party_member_state = 0x3025;
   static constexpr std::uint16_t guild_member_state = 0x3035;
+
+  static void take_back_party_notice(std::uint32_t account) {
+    const map_session_data* sd = map_id2sd(account);
+    const party_data* party = sd != nullptr ? party_search(sd->status.party_id) : nullptr;
+    if (party == nullptr) return;
+    const std::string start = little_endian(partymemberinfo).substr(0, 2) + little_endian(account);
+    for (const party_member_data& member : party->data) {
+      if (member.sd != nullptr) unsend_packet(member.sd->fd, start, sizeof(PACKET_ZC_ADD_MEMBER_TO_GROUP));
+    }
+  }
 
   void take_back_friend_notices() {
     for (const auto& [account, character, is_online] : std::exchange(friend_notices_, {})) {
@@ -93,6 +116,9 @@ class QuietEntries {
   std::optional<int32> guild_skill_delay_;
   std::vector<std::string> automatic_channels_;
   std::vector<int32> guild_notices_;
+  /// Accounts.
+  std::vector<std::uint32_t> party_notices_;
+  std::vector<std::pair<int32, std::string>> status_ends_;
   std::vector<std::tuple<std::uint32_t, std::uint32_t, bool>> friend_notices_;
   std::unordered_set<std::uint32_t> departed_;
 };

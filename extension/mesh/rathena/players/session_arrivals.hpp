@@ -7,7 +7,7 @@
 namespace mesh {
 
 namespace carry_field {
-enum : std::uint32_t { session = 1, player, checks_cell, online_friends, scripts, author, output };
+enum : std::uint32_t { session = 1, player, checks_cell, online_friends, scripts, author, output, receipts, runs };
 }
 
 /// Who has written the session in a `carry` message. A player who crosses again at once takes along the one that came.
@@ -74,7 +74,7 @@ class SessionArrivals {
 
   /// After an entry that has failed.
   void give_back(const Key& key, Arrival arrival) {
-    arrival.deadline = gettick() + longest_entry;
+    arrival.deadline = gettick() + longest_absence;
     restored_.emplace(key, std::move(arrival));
   }
 

@@ -1,10 +1,10 @@
 // What lasts from a login to its logout and is saved nowhere.
 #pragma once
 
-#include "../access/fork_fields.hpp"
 #include "../npcs/guest_npcs.hpp"
 #include "../social/channel_definition.hpp"
 #include "attached_timer.hpp"
+#include "fork_timers.hpp"
 #include "session_fights.hpp"
 #include "session_grants.hpp"
 #include "session_look.hpp"
@@ -18,8 +18,9 @@ namespace mesh {
 class SessionState {
  public:
   /// `stated_group` is the group with which the player has entered. `stays` is false during a warp.
-  /// `has_script`: a script may yet lift the player's blocks.
-  static Writer encode(map_session_data& sd, int32 stated_group, bool stays, bool has_script, const Writer& fights) {
+  /// `has_script`: a script may yet lift the player's blocks. `timers` comes from `ForkTimers`.
+  static Writer encode(map_session_data& sd, int32 stated_group, bool stays, bool has_script, const Writer& fights,
+                       const Writer& timers) {
     Writer value;
     value.message(switches, SessionSwitches::encode(sd, has_script));
     value.number(expiry, std::max<time_t>(sd.expiration_time, 0));
@@ -39,8 +40,11 @@ class SessionState {
       value.message(timer, Writer().text(1, event).number(2, to_unix(running->tick)));
     }
     if (const auto attached = AttachedTimer::encode(sd)) value.message(timer, *attached);
-    value.text(own_fields, PlayerFields::encode(sd).bytes());
-    value.message(variables, SessionVariables::encode(sd, most_bytes - std::min(value.size(), most_bytes)));
+    value.text(own_timers, timers.bytes());
+    const std::string own_values = encode_own_fields(sd);
+    const std::size_t used = value.size() + own_values.size();
+    value.message(variables, SessionVariables::encode(sd, most_bytes - std::min(used, most_bytes)));
+    if (stays) value.text(own_fields, own_values);
     value.message(look, SessionLook::encode(sd)).message(grants, SessionGrants::encode(sd, stated_group));
     const Writer on_map = stays && block(sd).prev != nullptr ? Stay::encode(sd) : Writer();
     if (value.size() + on_map.size() > most_bytes_with_stay) {
@@ -60,13 +64,22 @@ class SessionState {
     return value;
   }
 
+  /// To be appended to the session of a warp, once the fork's code has seen the player leave the map.
+  static std::string encode_after_warp(const map_session_data& sd) {
+    return Writer().text(own_fields, encode_own_fields(sd)).bytes() +
+           encode_warp(sd, sd.mapindex, block(sd).x, block(sd).y);
+  }
+
   /// To be appended to an encoded session.
   static std::string encode_warp(const map_session_data& sd, uint16 index, int16 x, int16 y) {
     return Writer().message(warp, UnfinishedWarp::encode(sd, index, x, y)).bytes();
   }
 
+  /// To be appended to the session of a player whose logout events have begun.
+  static std::string encode_logout() { return Writer().flag(logout, true).bytes(); }
+
   /// Changes with whatever must be recorded in the same batch as its effects, except variables.
-  static std::uint64_t signs(const map_session_data& sd) {
+  static std::uint64_t signs(const map_session_data& sd, const Writer& timers) {
     Fingerprint print;
     for (int32 slot = 0; sd.eventcount > 0 && slot < MAX_EVENTTIMER; ++slot) {
       if (const TimerData* running = get_timer(sd.eventtimer[slot])) print.add(slot, running->tick);
@@ -75,7 +88,8 @@ class SessionState {
     print.add(sd.macro_detect.retry, sd.state.block_action, sd.roulette.stage, sd.roulette.claimPrize);
     print.add(sd.state.block_action != 0 && SessionSwitches::is_in_script(sd));
     if (const auto* to = Departures::destination_of(sd)) print.add(to->map, to->x, to->y);
-    SessionFights::add_signs(sd, print.add_text(PlayerFields::encode(sd).bytes()));
+    PlayerFields::add_signs(sd, print);
+    SessionFights::add_signs(sd, print.add_text(timers.bytes()));
     Stay::add_signs(sd, print.add(SessionLook::changed_job(sd)));
     return print.value();
   }
@@ -115,7 +129,9 @@ class SessionState {
     const Reader value(bytes);
     variables_ = SessionVariables(value.message(variables));
     own_fields_ = PlayerFields(value.message(own_fields));
+    own_timers_ = value.bytes(own_timers);
     fights_ = value.bytes(fight);
+    has_logged_out_ = value.flag(logout);
     expiry_ = value.number<std::uint32_t>(expiry);
     for (const Reader& entry : value.messages(timer, MAX_EVENTTIMER + 1)) {
       if (AttachedTimer::describes(entry)) {
@@ -137,6 +153,9 @@ class SessionState {
 
   const std::string& bytes() const { return bytes_; }
   SessionSource source() const { return source_; }
+  bool has_logged_out() const { return has_logged_out_; }
+  /// Null for a player who was between two maps.
+  const map_data* map() const { return stay_ ? stay_->map() : nullptr; }
 
   /// Null unless the player re-enters the same map.
   const Stay* stay_of(const map_session_data& sd) const { return stay_ && stay_->is_on_map_of(sd) ? &*stay_ : nullptr; }
@@ -144,10 +163,23 @@ class SessionState {
   /// When the char-server has accepted the player, before any script runs.
   void apply(map_session_data& sd) const {
     variables_.give_to(sd);
-    for (const std::string& problem : own_fields_.apply(sd)) report(problem);
     grants_.apply(sd, source_);
     switches_.apply(sd, source_);
     if (attached_timer_) attached_timer_->load_npc();
+  }
+
+  /// When the variables have arrived, with which a fork sets its fields for a login. No script has run yet.
+  void apply_own_fields(map_session_data& sd) const {
+    for (const std::string& problem : own_fields_.apply(sd, field_translation(is_believed(source_)))) report(problem);
+  }
+
+  /// When rAthena and the fork have finished with the first map.
+  void apply_after_first_map(map_session_data& sd, ForkTimers& timers) const {
+    own_fields_.apply(sd, field_translation(is_believed(source_)), [](const char* name, const auto&) {
+      return std::count(carried::login_fields.begin(), carried::login_fields.end(), name) > 0;
+    });
+    try_or_report(std::string("Dropped the fork's timers of ") + sd.status.name,
+                  [&] { timers.arrive(sd, Reader(own_timers_)); });
   }
 
   /// When the character's data have arrived, before the player appears on the map.
@@ -193,7 +225,9 @@ class SessionState {
     captcha,
     warp,
     fight,
-    own_fields
+    own_fields,
+    own_timers,
+    logout
   };
 
   /// Leaves room in a message for the player's status changes.
@@ -207,6 +241,10 @@ class SessionState {
     bool is_bound;
     std::optional<ChannelDefinition> definition;
   };
+
+  static std::string encode_own_fields(const map_session_data& sd) {
+    return encode_fork_fields<carried::Player>(sd).bytes();
+  }
 
   static void join(map_session_data& sd, const Membership& membership) {
     if (membership.definition && channel_config.private_channel.allow) membership.definition->create();
@@ -229,11 +267,13 @@ class SessionState {
   SessionGrants grants_;
   SessionVariables variables_;
   PlayerFields own_fields_;
+  std::string own_timers_;
   std::optional<AttachedTimer> attached_timer_;
   std::optional<SessionCaptcha> captcha_;
   std::optional<Stay> stay_;
   std::optional<UnfinishedWarp> warp_;
   time_t expiry_ = 0;
+  bool has_logged_out_ = false;
   std::vector<std::pair<std::string, std::int64_t>> timers_;
   std::vector<Membership> channels_;
 };

@@ -1,6 +1,7 @@
 // Continues a player's login across a crossing, a change of doors, a planned move and a failover.
 #pragma once
 
+#include "../../pure/relay/call_receipts.hpp"
 #include "../access/debug_messages.hpp"
 #include "../access/event_gate.hpp"
 #include "../script_state/script_parts.hpp"
@@ -10,6 +11,7 @@
 #include "../travel/door_changes.hpp"
 #include "../travel/free_cell.hpp"
 #include "../travel/warp_output.hpp"
+#include "late_logouts.hpp"
 #include "login_effects.hpp"
 #include "players.hpp"
 #include "quiet_entries.hpp"
@@ -31,8 +33,14 @@ class Sessions : public Module {
     logout_gate_.install();
     same_map_.install();
     arrivals_.install();
+    late_logouts_.install();
+    fork_timers_.install();
     // An earlier crossing of the same round may have removed its player's NPC, and with it the gates.
     Departures::before_crossing.emplace_back([this] { arm(); });
+  }
+
+  void baseline() override {
+    logouts_.baseline([this] { arm(); });
   }
 
   void restore(Phase phase, Restoration& restoration) override {
@@ -45,7 +53,10 @@ class Sessions : public Module {
 
   void before_timers(std::int64_t) override {
     arm();
+    logouts_.follow_timers();
+    late_logouts_.advance(logouts_);
     same_map_.finish();
+    finish_first_maps();
     for (const std::uint32_t character : std::exchange(returned_, {})) {
       if (const map_session_data* sd = map_charid2sd(character)) LoginEffects::take_back_pet_greeting(*sd);
     }
@@ -56,6 +67,8 @@ class Sessions : public Module {
     same_map_.finish();
     return false;
   }
+
+  bool wants_more_play() override { return logouts_.hasten(); }
 
   void after_timers() override { quiet_.end_round(); }
 
@@ -70,6 +83,11 @@ class Sessions : public Module {
     } else if (frame.command() == command::statuses) {
       map_session_data* sd = is_arriving(frame.u32(4)) ? map_id2sd(frame.u32(4)) : nullptr;
       if (sd != nullptr && !sd->state.pc_loaded) present_.at(frame.u32(4)).arrival->state.apply_loaded(*sd);
+    } else if (frame.command() == command::party) {
+      for (const auto& [account, session] : present_) {
+        const map_session_data* sd = session.arrival ? map_id2sd(account) : nullptr;
+        if (sd != nullptr) quiet_.withhold_party_notice(*sd);
+      }
     } else if (frame.command() == command::guild && frame.size() == 4 + sizeof(mmo_guild)) {
       const auto& guild = *reinterpret_cast<const mmo_guild*>(frame.data() + 4);
       if (guild_search(guild.guild_id) != nullptr) return;
@@ -84,6 +102,7 @@ class Sessions : public Module {
     quiet_.end_frame();
     login_effects_.after_frame(frame);
     if (frame.command() == command::entry_accepted) finish_entry(frame.u32(4));
+    if (const std::uint32_t account = std::exchange(activating_, 0)) give_own_fields(account);
     if (const std::uint32_t account = std::exchange(early_login_, 0)) block_guild_skills(account);
   }
 
@@ -105,12 +124,14 @@ class Sessions : public Module {
 
   /// A timer that has fired leaves the record in the batch that has its effects, so it never fires twice.
   void checkpoint() override {
+    finish_first_maps();
+    fork_timers_.look();
     for (auto entry = present_.begin(); entry != present_.end();) {
       map_session_data* sd = map_id2sd(entry->first);
       const auth_node* node = sd == nullptr ? chrif_search(entry->first) : nullptr;
       if (sd != nullptr && !sd->state.autotrade) {
         record(*sd, entry->second);
-      } else if (node == nullptr || node->state != ST_LOGIN) {
+      } else if (node == nullptr || node->state == ST_LOGOUT) {
         entry = forget(entry);
         continue;
       }
@@ -169,13 +190,15 @@ class Sessions : public Module {
 
   void depart(map_session_data& sd, Session& session, bool stays) {
     same_map_.cancel(sd);
+    finish_first_maps();
+    const Writer timers = fork_timers_.depart(sd);
     SessionState::schedule_queued_events(sd);
     Departure& departure = session.departure.emplace();
     // The player is in the logout gate's script, which lifts no block. The next map-server records these bytes.
     departure.session =
         session.arrival
             ? session.arrival->state.bytes()
-            : SessionState::encode(sd, session.stated_group, stays, false, fights_.depart(sd, stays)).bytes();
+            : SessionState::encode(sd, session.stated_group, stays, false, fights_.depart(sd, stays), timers).bytes();
     if (stays) departure.player = PlayerState::encode(sd);
     if (!stays) CompanionState::leave_map(sd);
     SessionState::stop_timers(sd);
@@ -187,9 +210,9 @@ class Sessions : public Module {
     if (!session.is_on_map && !session.arrival) return;
     if (!session.departure) depart(sd, session, false);
     Departure departure = *std::exchange(session.departure, std::nullopt);
-    if (!departure.player && !session.arrival) {
-      departure.session += SessionState::encode_warp(sd, sd.mapindex, block(sd).x, block(sd).y);
-    }
+    if (!departure.player && !session.arrival) departure.session += SessionState::encode_after_warp(sd);
+    // If this map-server ends before the bridge has granted the crossing, the player re-enters here.
+    if (!session.arrival) SessionArrivals::put(session.key, departure.session, SessionSource::record);
     Writer value;
     value.element(carry_field::session, departure.session);
     const bool is_own = !session.arrival || is_believed(session.arrival->state.source());
@@ -199,6 +222,12 @@ class Sessions : public Module {
     }
     value.flag(carry_field::checks_cell, Departures::wants_free_cell());
     value.text(carry_field::online_friends, online_friends_of(sd));
+    value.text(carry_field::receipts, context.receipts.of_character(sd.status.char_id).bytes());
+    // Only class 0 continues a run, and only that of class 0.
+    if (context.relay.trust_class() == 0 && !departure.player &&
+        RemoteMaps::is_operators(mapindex_id2name(sd.mapindex))) {
+      value.text(carry_field::runs, context.take_runs(sd, RelayMessage::longest_body - 16 - value.size()).bytes());
+    }
     value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
     const std::size_t room = RelayMessage::longest_body - std::min(value.size() + 8, RelayMessage::longest_body);
     value.text(carry_field::output, output_.take(sd, carried_output(session), room).bytes());
@@ -227,10 +256,22 @@ class Sessions : public Module {
     session.key = SessionArrivals::key_of(account, character.char_id, frame.u32(8));
     const bool is_changing_servers = frame.u8(24) != 0;
     session.arrival = arrivals_.claim(session.key, character.char_id, is_changing_servers);
+    const bool is_late = LateLogouts::is_late(*node->sd);
+    const bool has_logged_out = session.arrival && session.arrival->state.has_logged_out();
+    // Without its variables, a logout event would save wrong values.
+    if (is_late && !(session.arrival && LateLogouts::place(*session.arrival, character))) return drop_entry(*node->sd);
+    logouts_.begin(character.char_id, is_late && has_logged_out);
+    if (has_logged_out && !is_late) session.arrival.reset();
     if (!session.arrival) return;
     session.carried_guild = static_cast<int32>(character.guild_id);
     quiet_.begin_entry(*node->sd);
     if (Reader(session.arrival->message).flag(carry_field::checks_cell)) find_free_cell(*node->sd, character);
+  }
+
+  /// rAthena then ignores the entry frame. Frees the player.
+  static void drop_entry(map_session_data& sd) {
+    chrif_char_offline(&sd);
+    chrif_auth_delete(sd.status.account_id, sd.status.char_id, ST_LOGIN);
   }
 
   void finish_entry(std::uint32_t account) {
@@ -245,6 +286,8 @@ class Sessions : public Module {
     arrival->state.apply(*sd);
     const Reader message(arrival->message);
     show_changed_friends(*sd, message.bytes(carry_field::online_friends));
+    try_or_report(std::string("Dropped the receipts of calls to ") + sd->status.name,
+                  [&] { context.receipts.adopt(message.message(carry_field::receipts)); });
     try {
       const bool is_outdated = arrival->is_repeated && players_.has_state_for(*sd);
       const std::string_view player = message.bytes(carry_field::player);
@@ -257,9 +300,26 @@ class Sessions : public Module {
 
   /// The last frame of variables makes the player active.
   void begin_variables(std::uint32_t account) {
-    if (is_arriving(account)) return quiet_.begin_activation();
     const map_session_data* sd = find_player(account);
-    if (sd != nullptr && !sd->state.active && !sd->state.connect_new) early_login_ = account;
+    const bool is_inactive = sd != nullptr && !sd->state.active;
+    if (is_arriving(account)) {
+      if (is_inactive) activating_ = account;
+      return quiet_.begin_activation();
+    }
+    if (is_inactive && !sd->state.connect_new) early_login_ = account;
+  }
+
+  void give_own_fields(std::uint32_t account) {
+    map_session_data* sd = find_player(account);
+    if (sd != nullptr && sd->state.active && is_arriving(account))
+      present_.at(account).arrival->state.apply_own_fields(*sd);
+  }
+
+  /// A fork's code for a login may stand before or after the login event, so this follows the whole packet.
+  void finish_first_maps() {
+    for (const auto& [account, state] : std::exchange(on_first_map_, {})) {
+      if (map_session_data* sd = map_id2sd(account)) state.apply_after_first_map(*sd, fork_timers_);
+    }
   }
 
   /// rAthena omits a login's block if it knows the guild and the client loads its map before the variables arrive. Here
@@ -290,6 +350,7 @@ class Sessions : public Module {
     if (!session.arrival) return true;
     session.arrival->state.apply_on_map(sd, fights_);
     quiet_.withhold_friend_notices(sd, true);
+    quiet_.withhold_party_notice(sd);
     const Stay* stay = session.arrival->state.stay_of(sd);
     if (stay != nullptr) same_map_.begin(sd, *stay);
     const bool is_warp = stay == nullptr && !session.arrival->message.empty() && !session.arrival->is_repeated;
@@ -298,13 +359,23 @@ class Sessions : public Module {
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
     const std::string_view sleepers = Reader(session.arrival->message).bytes(carry_field::scripts);
     CarriedScripts::resume_soon(sd, std::string(sleepers), is_trusted);
+    if (const std::string runs(Reader(session.arrival->message).bytes(carry_field::runs));
+        is_trusted && !runs.empty()) {
+      run_later(0, [runs] {
+        try_or_report("Did not continue a waiting script of another shard",
+                      [&] { context.continue_runs(Reader(runs)); });
+      });
+    }
     output_.show(sd, carried_output(session));
+    on_first_map_.emplace_back(sd.status.account_id, std::move(session.arrival->state));
     session.arrival.reset();
     return false;
   }
 
   /// rAthena is about to remove the player. Returns whether the logout events run.
   bool on_leaving(map_session_data& sd) {
+    if (logouts_.take_early_call()) return true;
+    const bool has_run_events = logouts_.forget(sd);
     // A logout closes the connection first. The maps prove nothing, because leaving a team is a warp inside the warp.
     const bool is_crossing = sd.state.warping && session_isActive(sd.fd) && !sd.state.autotrade;
     const auto& listeners = is_crossing ? SessionListeners::on_departure : SessionListeners::on_logout;
@@ -313,7 +384,7 @@ class Sessions : public Module {
     if (sd.state.warping) take_pet_loot(sd);
     if (!is_crossing) {
       SessionCaptcha::excuse_logout(sd);
-      return true;
+      return !has_run_events;
     }
     const auto entry = present_.find(sd.status.account_id);
     if (entry != present_.end()) depart(sd, entry->second, DoorChanges::is_under_way());
@@ -335,14 +406,18 @@ class Sessions : public Module {
 
   void record(map_session_data& sd, Session& session) {
     if (!session.is_on_map) return;
-    const std::uint64_t signs = SessionState::signs(sd);
+    const Writer timers = fork_timers_.encode(sd);
+    const bool has_logged_out = logouts_.has_run_events(sd);
+    const std::uint64_t signs = SessionState::signs(sd, timers) + has_logged_out;
     const bool has_changed = std::exchange(session.signs, signs) != signs;
     if (std::exchange(session.is_due, false) || has_changed || changed_tables_.count(sd.regs.vars) > 0) {
       const bool has_script = SessionSwitches::is_in_script(sd);
-      std::string state = SessionState::encode(sd, session.stated_group, true, has_script, fights_.encode(sd)).bytes();
+      std::string state =
+          SessionState::encode(sd, session.stated_group, true, has_script, fights_.encode(sd), timers).bytes();
       if (const auto* to = Departures::destination_of(sd)) {
         state += SessionState::encode_warp(sd, to->map, to->x, to->y);
       }
+      if (has_logged_out) state += SessionState::encode_logout();
       SessionArrivals::put(session.key, state, SessionSource::record);
     }
   }
@@ -367,17 +442,24 @@ class Sessions : public Module {
   SessionFights fights_;
   EventGate login_gate_{NPCE_LOGIN, [this](map_session_data& sd) { return on_first_map(sd); }};
   EventGate logout_gate_{NPCE_LOGOUT, [this](map_session_data& sd) { return on_leaving(sd); }};
+  Logouts logouts_;
+  LateLogouts late_logouts_;
   QuietEntries quiet_;
   std::optional<WithoutDebugMessages> entry_silence_;
   SameMapEntries same_map_;
   LoginEffects login_effects_;
   /// The characters whose map has loaded in this round.
   std::vector<std::uint32_t> returned_;
+  /// The same by account, each with the session that has come.
+  std::vector<std::pair<std::uint32_t, SessionState>> on_first_map_;
+  ForkTimers fork_timers_;
   SessionArrivals arrivals_;
   /// By account.
   Present present_;
   /// During a frame of variables: the account of a new login whose client has loaded its map already.
   std::uint32_t early_login_ = 0;
+  /// During such a frame: the account of a continued login that is not active yet.
+  std::uint32_t activating_ = 0;
   std::uint32_t turn_ = 0;
 };
 

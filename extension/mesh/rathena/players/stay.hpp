@@ -57,6 +57,7 @@ class Stay {
   }
 
   bool is_on_map_of(const map_session_data& sd) const { return place_ == place_of(block(sd).m); }
+  const map_data* map() const { return find_place(place_); }
   const NpcContacts& npc_contacts() const { return contacts_; }
 
   /// Once the map has loaded.

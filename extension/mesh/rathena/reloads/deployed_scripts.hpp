@@ -1,4 +1,4 @@
-// Reloads the files that a deploy has changed. docs/internals/distribution.md describes the exchange with the node.
+// Reloads the scripts and texts that a deploy has changed. See docs/internals/distribution.md.
 #pragma once
 
 #include <sstream>
@@ -6,10 +6,7 @@
 #include "../../pure/base/progress_notes.hpp"
 #include "../../pure/reloads/reload_request.hpp"
 #include "../dialogues/dialogues.hpp"
-#include "../runs/suspended_runs.hpp"
 #include "../script_state/script_parts.hpp"
-#include "../world/changed_data.hpp"
-#include "database_reload.hpp"
 #include "file_reload.hpp"
 
 namespace mesh {
@@ -19,13 +16,8 @@ class DeployedScripts : public Module {
   /// Stands for `ScriptCalls::around_file_reload`.
   using AroundReload = std::function<void(const std::function<void()>&)>;
 
-  DeployedScripts(ScriptParts& scripts, AroundReload around_reload, Module& monsters, Dialogues& dialogues,
-                  ChangedData& changed_data)
-      : scripts_(scripts),
-        around_reload_(std::move(around_reload)),
-        monsters_(monsters),
-        dialogues_(dialogues),
-        changed_data_(changed_data) {}
+  DeployedScripts(ScriptParts& scripts, AroundReload around_reload, Module& monsters, Dialogues& dialogues)
+      : scripts_(scripts), around_reload_(std::move(around_reload)), monsters_(monsters), dialogues_(dialogues) {}
 
   void install() override {
     context.relay.on(Topic::reload, [this](const RelayMessage& message) {
@@ -33,7 +25,6 @@ class DeployedScripts : public Module {
       request_ = ReloadRequest::parse(body);
       requested_at_ = gettick();
       has_waited_ = false;
-      is_announced_ = false;
       require(request_.has_value(), "the request to reload is malformed");
       edited_ = EditedScripts(request_->paths);
     });
@@ -46,26 +37,17 @@ class DeployedScripts : public Module {
   }
 
   void after_timers() override {
-    if (request_ && !request_->databases.empty() && !std::exchange(is_announced_, true)) {
-      // The notice leaves at the end of this round.
-      context.relay.send(Topic::reload, Destination::server(0), request_->notice_of_start());
-      return;
-    }
     if (request_ && must_wait()) return;
     const std::optional<ReloadRequest> request = std::exchange(request_, std::nullopt);
     if (request) context.relay.send(Topic::reload, Destination::server(0), request->answer(reload(*request)));
   }
 
  private:
-  /// A reload ends the scripts of its files.
-  static constexpr t_tick longest_wait_for_sql = 2000;
-
   /// The node waits 10 s for the answer.
   static constexpr t_tick longest_wait_for_dialogues = 6000;
 
   bool must_wait() {
     const t_tick waited = gettick() - requested_at_;
-    if (waited < longest_wait_for_sql && context.suspended_runs.has_unfinished()) return true;
     if (waited >= longest_wait_for_dialogues || !dialogues_.has_unfinished(edited_)) return false;
     if (!std::exchange(has_waited_, true)) {
       ShowStatus("athena-mesh: the reload waits for dialogues whose script has been edited.\n");
@@ -74,20 +56,12 @@ class DeployedScripts : public Module {
     return true;
   }
 
-  /// Scripts come last, because they may name new items and monsters.
   bool reload(const ReloadRequest& request) {
-    const std::string obstacle = request.databases.empty() ? std::string() : reload_databases(request.databases);
-    if (!obstacle.empty()) report("The deployed databases cannot be reloaded in place: " + obstacle);
-    return obstacle.empty() && reload_scripts(request.paths);
-  }
-
-  /// Returns why the map-server must be replaced, or an empty text.
-  std::string reload_databases(const std::vector<std::string>& names) {
-    const std::optional<DatabaseOrder> order = DatabaseOrder::of(names);
-    if (!order) return "this version of the extension does not know one of them";
-    return databases_.load(*order, [this](Database database, const std::function<void()>& load) {
-      changed_data_.around_load(database, load);
-    });
+    if (request.has_texts) {
+      map_msg_reload();
+      pc_read_motd();
+    }
+    return reload_scripts(request.paths);
   }
 
   bool reload_scripts(const std::vector<std::string>& paths) {
@@ -125,14 +99,11 @@ class DeployedScripts : public Module {
   AroundReload around_reload_;
   Module& monsters_;
   Dialogues& dialogues_;
-  ChangedData& changed_data_;
-  DatabaseReload databases_;
   std::set<std::string> disabled_at_start_;
   std::optional<ReloadRequest> request_;
   t_tick requested_at_ = 0;
   EditedScripts edited_;
   bool has_waited_ = false;
-  bool is_announced_ = false;
 };
 
 }  // namespace mesh

@@ -21,7 +21,7 @@ class FileReload {
     for (const std::uint32_t number : numbers) {
       files_.insert(npc_src_files[number]);
       if (const std::string* partner = linked_files.partner_of(npc_src_files[number])) {
-        throw BadRecord("start-up events link the NPCs of " + npc_src_files[number] + " to those of " + *partner);
+        throw BadRecord("start-up events link " + npc_src_files[number] + " to " + *partner);
       }
       require(ReloadedMonsters::knows_files() || !context.other_shards.npcs().has_spawn_lines(number),
               "this rAthena cannot unload spawn lines");

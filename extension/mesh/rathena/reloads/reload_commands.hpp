@@ -64,6 +64,7 @@ class ReloadCommands : public Module {
   }
 
   bool has_effect(const std::string& subject) const {
+    using Database = ChangedData::Database;
     if (subject == "itemdb") return db_use_sqldbs != 0 || changed_data_.affects_reload_of(Database::items);
     if (subject == "mobdb") return db_use_sqldbs != 0 || changed_data_.affects_reload_of(Database::monsters);
     if (subject == "battleconf" || subject == "skilldb" || subject == "pcdb" || subject == "statusdb") {

@@ -8,16 +8,22 @@ namespace mesh {
 
 class RunContext {
  public:
-  explicit RunContext(const ScriptRun& run) : account_(run.st->rid) {
-    if (!context.other_shards.is_starting()) {
-      results_ = CommandResults::of(context.outlooks.results_read(*run.st, false));
-    }
+  explicit RunContext(const ScriptRun& run)
+      : account_(run.st->rid), results_(CommandResults::of(context.outlooks.results_read(*run.st, false))) {
     if (map_session_data* sd = map_id2sd(account_)) parameters_ = parameters_of(*sd);
     npc_data* npc = run.began_at(EventKind::npc_timer) ? run.npc() : nullptr;
     if (npc == nullptr || npc->u.scr.rid == 0) return;
     timer_npc_ = block(*npc).id;
     timer_ = timer_of(*npc);
   }
+
+  /// What `encode` has written. Throws `BadRecord`.
+  RunContext(int32 account, const Reader& value)
+      : account_(account), results_(CommandResults::decode(value.message(1))) {
+    value.integers(2, std::apply([](auto&... numbers) { return std::tie(numbers...); }, parameters_));
+  }
+
+  Writer encode() const { return Writer().message(1, results_.encode()).integers(2, parameters_); }
 
   /// Call before the run continues.
   void restore_results() const { results_.restore(); }

@@ -1,8 +1,10 @@
 // One run of a script: from its start or waking until it ends, sleeps, or waits for input.
 #pragma once
 
+#include "../../pure/relay/ticket.hpp"
 #include "../../pure/scripts/event_kind.hpp"
 #include "../../pure/sql/sql_catch_up.hpp"
+#include "../../pure/sql/sql_turn.hpp"
 #include "../../pure/variables/variable_use.hpp"
 #include "../scripts/outlooks.hpp"
 
@@ -15,7 +17,7 @@ struct ScriptRun {
     int32 account;
   };
 
-  enum class Awaited { sql, answer, lock, earlier_run };
+  enum class Awaited { sql, replicas, answer, lock, event, earlier_run, restore, start };
 
   struct Variables {
     /// `use` covers the rest of the run.
@@ -26,9 +28,42 @@ struct ScriptRun {
     VariableSet reserved = {};
     /// Nor does another shard with these.
     VariableSet locked = {};
+
+    /// The run asks again for everything at once.
+    void let_go() {
+      wanted.add(std::exchange(reserved, {}));
+      locked = {};
+    }
+  };
+
+  /// What an event gets from the runs that wait for it.
+  struct Callers {
+    static constexpr std::size_t most = 64;
+
+    /// Of runs and calls, the outermost first.
+    std::vector<std::uint64_t> ids = {};
+    /// They have something that an earlier run may be waiting for, so the event does not queue.
+    bool have_rivals = false;
+
+    bool includes(std::uint64_t id) const { return std::count(ids.begin(), ids.end(), id) > 0; }
+
+    Writer encode() const {
+      Writer value;
+      for (const std::uint64_t id : ids) value.message(1, Writer().number(1, id));
+      return value.flag(2, have_rivals);
+    }
+
+    /// Throws `BadRecord`.
+    static Callers decode(const Reader& value) {
+      Callers callers{{}, value.flag(2)};
+      for (const Reader& id : value.messages(1, most)) callers.ids.push_back(id.number(1));
+      return callers;
+    }
   };
 
   script_state* st = nullptr;
+  /// Unique in the game. A successor continues the run under the same id.
+  std::uint64_t id = 0;
   /// Where the script began, if this is its first run.
   std::optional<int32> start = {};
   /// The `sleep` in the NPC's own code from which it woke.
@@ -36,22 +71,41 @@ struct ScriptRun {
   bool is_from_timer = false;
   /// As it was when the run began.
   std::optional<CatchUp> catch_up = {};
-  /// The replicas know that the run has begun.
+  Callers callers = {};
+  /// The ids of the script and of the run on this shard that goes on after this one, and shares its turn.
+  std::optional<std::pair<uint32, std::uint64_t>> outer = {};
+  /// It stands in a command that runs events, and waits for them if it can.
+  bool is_calling = false;
+
+  /// The replicas have the run in a state from which a successor would send the same statements.
   bool is_replicated = false;
+  /// It comes from a record, so its next statements may have run.
+  bool is_restored = false;
   /// A write has been sent, or is about to be.
   bool has_written = false;
-  bool has_queried = false;
-  /// From home, plus the number of draws so far.
-  std::optional<std::uint64_t> seed = {};
-  bool locks_npc = false;
-  int32 waits = 0;
-  std::uint32_t turn = 0;
+  /// It has changed something for good: a row, or a variable or possession of its player.
+  bool has_taken = false;
+  /// The fingerprint of the player of a restored run when it went on.
+  std::optional<std::uint64_t> possessions = {};
+  /// How many have been answered.
+  std::uint32_t statements = 0;
+  /// How many it has made without `freeloop`.
+  int32 guarded_queries = 0;
+  SqlTurn turn = {};
   /// The unanswered query, or 0.
   std::uint32_t query = 0;
+  /// The call whose answer it has yet to take.
+  std::optional<Ticket> call = {};
+
   /// The accounts that it has been attached to.
   std::set<int32> players = {};
   /// In its last suspension. After one, rAthena has gone on without the script.
   std::optional<Awaited> awaited = {};
+  t_tick first_suspended_at = 0;
+  /// For the operator, in a wait without a call.
+  const char* cause = "another shard";
+  /// Its player is not on this shard, so nobody waits behind it.
+  bool is_parked = false;
   Variables variables = {};
   /// It is queued, and is not to begin.
   bool is_dropped = false;
@@ -92,6 +146,18 @@ struct ScriptRun {
 
   bool awaits_shard() const { return awaited == Awaited::answer || awaited == Awaited::lock; }
 
+  /// Whether the rest of the run uses what the NPC's other runs could change or rely on.
+  bool shares_state() const { return (context.outlooks.traits_of(*st) & Outlook::shares_state) != 0; }
+
+  /// For an event that this run starts.
+  Callers as_caller() const {
+    const bool has_something = !variables.reserved.empty() || turn.number != 0 || (st != nullptr && shares_state());
+    Callers next{callers.ids, callers.have_rivals || has_something};
+    if (next.ids.size() + 1 >= Callers::most) next.ids.erase(next.ids.begin());
+    next.ids.push_back(id);
+    return next;
+  }
+
   /// Call inside a command. Closes the dialogue.
   void end_script() {
     map_session_data* sd = map_id2sd(st->rid);
@@ -100,13 +166,6 @@ struct ScriptRun {
       clif_scriptclose(either(*sd), st->oid);
     }
     st->state = END;
-  }
-
-  /// Whether a successor would begin the run again from the records that it has.
-  bool may_be_replayed() const {
-    if (is_replicated) return false;
-    const bool continues_dialogue = !start && st->rid != 0;
-    return is_from_timer ? !began_at(EventKind::player_action) : continues_dialogue || began_at(EventKind::login);
   }
 };
 

@@ -1,6 +1,8 @@
 // Follows the runs of scripts, ends their turns, and decides which of them can wait.
 #pragma once
 
+#include <random>
+
 #include "sql_link.hpp"
 #include "suspended_runs.hpp"
 
@@ -8,30 +10,50 @@ namespace mesh {
 
 class ScriptRuns {
  public:
-  static constexpr int32 everybody = 0;
-
   /// Valid until the run is over.
-  ScriptRun& of(script_state& st) { return runs_.try_emplace(st.id, ScriptRun{&st}).first->second; }
+  ScriptRun& of(script_state& st) {
+    const auto [entry, is_new] = runs_.try_emplace(st.id, ScriptRun{&st});
+    if (is_new) entry->second.id = ++last_id_;
+    return entry->second;
+  }
+
+  /// The forks of a template must not count from the same number.
+  void draw_ids() {
+    std::random_device random;
+    last_id_ = Fingerprint().add(random(), random()).value();
+  }
 
   void end(uint32 id) {
     const auto entry = runs_.find(id);
     if (entry == runs_.end()) return;
     ScriptRun& run = entry->second;
-    if (context.suspended_runs.contains(*run.st) && (run.has_queried || !run.players.empty())) {
-      report("A script of '" + caller_of(*run.st) + "' lost its player or NPC while it waited for " +
-             (run.awaits_shard() ? "another shard" : "SQL") + ", and has ended" +
-             (run.has_written ? ". Its write may have run" : ""));
-    }
-    context.suspended_runs.remove(*run.st);
+    context.suspended_runs.discard(run);
     if (run.query != 0) context.sql_link.take(run.query);
+    ScriptRun* outer = outer_of(run);
+    // Its other events may be waiting for the turn.
+    if (outer != nullptr && outer->turn.is_empty() && !context.suspended_runs.has_event_of(outer->id)) {
+      std::swap(outer->turn, run.turn);
+    }
     release_turn(run);
     // What the script has given for its write must not be lost in a crash.
     context.is_checkpoint_wanted |= run.has_written;
     runs_.erase(entry);
   }
 
-  static void release_turn(ScriptRun& run) {
-    if (run.turn != 0) context.sql_link.release(std::exchange(run.turn, 0));
+  static void release_turn(ScriptRun& run) { lose_turn(run), run.turn = {}; }
+
+  /// The run's next query first repeats the earlier ones.
+  static void lose_turn(ScriptRun& run) {
+    if (const std::uint32_t number = run.turn.lose()) context.sql_link.release(number);
+  }
+
+  /// An event continues the turn of its caller, who gets it back at the end. So does any nested script that `blocks`.
+  void borrow_turn(ScriptRun& run, bool blocks) {
+    const std::vector<script_state*> callers = blocks && !run.outer ? callers_of(run.st) : std::vector<script_state*>();
+    if (!callers.empty()) run.outer = {callers.front()->id, of(*callers.front()).id};
+    for (ScriptRun* outer = outer_of(run); outer != nullptr && run.turn.is_empty(); outer = outer_of(*outer)) {
+      std::swap(run.turn, outer->turn);
+    }
   }
 
   /// Ends the runs of scripts that sleep or wait for input.
@@ -46,29 +68,20 @@ class ScriptRuns {
   void note_leaver(int32 account) { leavers_.insert(account); }
   void forget_leavers() { leavers_.clear(); }
 
-  /// `action` serves only waiting scripts, so that those of one account, or of `everybody`, come to an end. The scripts
-  /// that are running now do not count as their callers.
+  /// The scripts that `action` starts are events of `caller`, which may stand for another shard's run and have no script.
   template <typename Action>
-  void hurry(int32 account, Action action) {
-    const ScopedValue outer(bystanders_, bystanders_);
-    const ScopedValue hurried(hurried_, account);
-    for (const script_state* st : callers_of(nullptr)) bystanders_.insert(st);
-    action();
+  auto call_events(ScriptRun& caller, Action action) {
+    const ScopedValue<const ScriptRun*> current(caller_, &caller);
+    const ScopedValue is_calling(caller.is_calling, true);
+    return action();
   }
 
-  bool is_hurrying() const { return hurried_.has_value(); }
-  /// No message of another shard can arrive before the run has to be over.
-  bool must_finish(const ScriptRun& run) const {
-    return hurried_ && (*hurried_ == everybody || run.players.count(*hurried_) > 0);
-  }
-
-  /// The run whose turn a blocking query uses: its own, unless it is nested in another.
-  ScriptRun& owner_of_turn(ScriptRun& run) {
-    ScriptRun* owner = &run;
-    for (script_state* caller : callers_of(run.st)) {
-      if (owner->turn == 0) owner = &of(*caller);
-    }
-    return *owner;
+  /// Call when a script starts.
+  void link(ScriptRun& run) const {
+    if (caller_ == nullptr) return;
+    run.callers = caller_->as_caller();
+    run.variables.locked = caller_->variables.locked;
+    if (caller_->st != nullptr) run.outer = {caller_->st->id, caller_->id};
   }
 
   /// The run itself, and then the runs that it is nested in, the outermost last.
@@ -78,39 +91,24 @@ class ScriptRuns {
     return runs;
   }
 
-  bool is_in_war_event() const {
-    return std::any_of(runs_.begin(), runs_.end(), [](const auto& entry) {
-      return entry.second.st->state == RUN && entry.second.trigger() == CatchUp::Trigger::war;
-    });
-  }
-
-  /// For SQL.
-  bool can_wait(const ScriptRun& run) {
-    // rAthena frees or uses the script of an item or an achievement when its first run returns.
-    const bool is_used_at_once = (run.start && run.npc() == nullptr) || run.began_at(EventKind::immediate);
-    return (run.awaited || !is_used_at_once) &&
-           can_pause(run, [this](const ScriptRun& caller) { return lets_wait(caller); });
-  }
-
-  /// Behind another run. The events that other shards call keep their order too.
-  bool can_queue(const ScriptRun& run) {
-    const auto is_call = [](const ScriptRun& caller) { return caller.st->script->script_size == 0; };
-    return can_wait(run) || (!run.began_at(EventKind::immediate) && can_pause(run, is_call));
-  }
-
-  /// The game loop cannot block for a lock, so more scripts wait for one.
-  bool can_wait_for_lock(const ScriptRun& run) {
-    const std::string label = lower_case(run.first_label());
+  /// Whether rAthena lets the script go on later at all.
+  bool can_suspend(const ScriptRun& run) const {
+    const script_state& st = *run.st;
+    if (st.oid == 0 || st.script->script_size == 0) return false;
+    if (context.other_shards.is_starting()) return context.stage == Stage::restoring;
+    if (st.rid != 0 && (map_id2sd(st.rid) == nullptr || leavers_.count(st.rid) > 0)) return false;
+    if (run.awaited) return true;
     // rAthena reads the result of a condition of a quest or an achievement at once.
-    if (!run.awaited && run.start && run.npc() == nullptr && !is_of_used_item(*run.st)) return false;
-    if (!run.awaited && run.began_at(EventKind::immediate) && label != "onbuyitem" && label != "onsellitem") {
-      return false;
-    }
-    return can_pause(run, [this](const ScriptRun& caller) {
-      const script_state& st = *caller.st;
-      // A call of another shard has no code.
-      if (st.script->script_size == 0 || lets_wait(caller)) return true;
-      return !stands_at(st, "donpcevent") && !stands_at(st, "cmdothernpc") && leavers_.count(st.rid) == 0;
+    return !run.began_at(EventKind::immediate) && (!run.start || run.npc() != nullptr || is_of_used_item(st));
+  }
+
+  /// Whether a wait would also leave the script's meaning as it is.
+  bool can_wait(const ScriptRun& run) {
+    if (context.other_shards.is_starting() || !can_suspend(run) || !can_hold_player(run)) return false;
+    const std::vector<script_state*> callers = callers_of(run.st);
+    return std::all_of(callers.begin(), callers.end(), [this](script_state* st) {
+      const ScriptRun& caller = of(*st);
+      return !caller.is_calling || (can_suspend(caller) && can_hold_player(caller));
     });
   }
 
@@ -121,49 +119,37 @@ class ScriptRuns {
     return item != nullptr && item->script == frames_of(st).back().code;
   }
 
-  template <typename Test>
-  bool can_pause(const ScriptRun& run, Test is_independent_of) {
-    const script_state& st = *run.st;
-    if (context.other_shards.is_starting() || st.oid == 0) return false;
-    if (st.rid != 0 && !can_hold_player(run, context.outlooks.traits_of(st))) return false;
-    const std::vector<script_state*> callers = callers_of(&st);
-    return std::all_of(callers.begin(), callers.end(),
-                       [&](script_state* caller) { return is_independent_of(of(*caller)); });
-  }
-
   /// The other scripts that are executing, the newest first.
-  std::vector<script_state*> callers_of(const script_state* st) const {
+  static std::vector<script_state*> callers_of(const script_state* st) {
     std::vector<script_state*> callers;
     each_script([&](script_state& other) {
-      if (&other != st && other.state == RUN && bystanders_.count(&other) == 0) callers.push_back(&other);
+      if (&other != st && other.state == RUN) callers.push_back(&other);
     });
     std::sort(callers.begin(), callers.end(), [](auto* one, auto* other) { return one->id > other->id; });
     return callers;
   }
 
-  bool can_hold_player(const ScriptRun& run, unsigned traits) const {
+  ScriptRun* outer_of(const ScriptRun& run) {
+    ScriptRun* outer = run.outer ? find_value(runs_, run.outer->first) : nullptr;
+    return outer != nullptr && outer->id == run.outer->second ? outer : nullptr;
+  }
+
+  static bool can_hold_player(const ScriptRun& run) {
     const map_session_data* sd = map_id2sd(run.st->rid);
-    if (sd == nullptr || leavers_.count(run.st->rid) > 0) return false;
+    if (sd == nullptr) return true;
     // Another player's packet could take items or zeny.
     if (sd->state.trading || sd->state.vending || sd->state.buyingstore) return false;
     // rAthena frees a summoned monster after its event.
-    const mob_data* killed = run.start && (traits & Outlook::reads_unit) != 0 ? map_id2md(sd->killedgid) : nullptr;
+    const bool reads_unit = run.start && (context.outlooks.traits_of(*run.st) & Outlook::reads_unit) != 0;
+    const mob_data* killed = reads_unit ? map_id2md(sd->killedgid) : nullptr;
     return killed == nullptr || killed->status.hp > 0 || killed->spawn != nullptr;
-  }
-
-  /// Whether nothing depends on the nested script having finished. The copies that `addrid` makes are independent.
-  bool lets_wait(const ScriptRun& caller) const {
-    const script_state& st = *caller.st;
-    if (caller.npc() == nullptr || caller.began_at(EventKind::immediate) || leavers_.count(st.rid) > 0) return false;
-    if (stands_at(st, "addrid")) return true;
-    return caller.turn == 0 && stands_at(st, "donpcevent") && context.outlooks.ends_after_command(st);
   }
 
   /// By the id of the script.
   std::unordered_map<uint32, ScriptRun> runs_;
+  std::uint64_t last_id_ = 0;
   std::set<int32> leavers_;
-  std::set<const script_state*> bystanders_;
-  std::optional<int32> hurried_;
+  const ScriptRun* caller_ = nullptr;
 };
 
 }  // namespace mesh

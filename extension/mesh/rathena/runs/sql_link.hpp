@@ -34,6 +34,21 @@ class SqlLink {
     return id;
   }
 
+  /// For the extension's own query while the map-server loads. It is repeated until `longest` has passed.
+  SqlAnswer read(const std::string& statement, t_tick longest) {
+    const t_tick deadline = gettick_nocache() + longest;
+    for (;;) {
+      std::uint32_t turn = 0;
+      const std::uint32_t id = ask(turn, {"athena-mesh", statement, false, false});
+      while (!is_answered(id) && gettick_nocache() < deadline) serve(100);
+      if (!is_answered(id)) close(silence);
+      SqlAnswer answer = take(id);
+      release(turn);
+      if (!answer.is_passing || gettick_nocache() >= deadline) return answer;
+      serve(500);
+    }
+  }
+
   bool is_answered(std::uint32_t id) const { return channel_.is_answered(id); }
   SqlAnswer take(std::uint32_t id) { return channel_.take(id); }
 

@@ -14,6 +14,11 @@ class LockGate : public Module {
 
   void install() override {
     locks_.install();
+    context.suspended_runs.regains_variables = [this](ScriptRun& run) { return has_variables(run); };
+    for (const char* name : {"donpcevent", "cmdothernpc", "agitstart", "agitstart2", "agitstart3", "agitend",
+                             "agitend2", "agitend3", "instance_create"}) {
+      wrap_events(name);
+    }
     scheduler_.may_begin = [this](ScriptRun& run) { return !is_watched(*run.st) || passes(run, is_dialogue(run)); };
     scheduler_.begin = [this](ScriptRun& run) -> int32 {
       return scheduler_.may_begin(run) ? SCRIPT_CMD_SUCCESS : wait(run, &do_nothing);
@@ -70,7 +75,7 @@ class LockGate : public Module {
   enum class Wait { input, time, move };
 
   static constexpr t_tick longest_exit_delay = 500;
-  /// A run that waits for more while it has variables or a turn may be part of a deadlock.
+  /// A run that waits for more while it or its callers have variables may be part of a deadlock.
   static constexpr t_tick longest_wait_with_locks = 2000;
 
   static int32 do_nothing() { return SCRIPT_CMD_SUCCESS; }
@@ -104,6 +109,16 @@ class LockGate : public Module {
       if (!wakes || result != SCRIPT_CMD_SUCCESS || (st->state != RUN && st->state != GOTO)) return result;
       ScriptRun& run = context.script_runs.of(*st);
       return passes(run, kind != Wait::time) ? result : wait_after_command(run);
+    });
+  }
+
+  /// rAthena runs an event to its end before the caller goes on, so the caller waits for those that are suspended.
+  void wrap_events(const char* name) {
+    wrap_script_command(name, [this](ScriptCommand original, script_state* st) {
+      if (!is_watched(*st)) return original(st);
+      ScriptRun& run = context.script_runs.of(*st);
+      const int32 result = context.script_runs.call_events(run, [&] { return original(st); });
+      return st->state == RUN && context.suspended_runs.has_event_of(run.id) ? wait_after_command(run) : result;
     });
   }
 
@@ -150,7 +165,7 @@ class LockGate : public Module {
       const std::vector<ScriptFrame> frames = frames_of(st);
       if (std::any_of(frames.begin(), frames.end(), needs_plan)) plan(run);
     }
-    return has_variables(run);
+    return !context.suspended_runs.has_event_of(run.id) && has_variables(run);
   }
 
   bool has_variables(ScriptRun& run) { return run.variables.wanted.empty() || locks_.reserve(run); }
@@ -181,16 +196,17 @@ class LockGate : public Module {
     }
   }
 
-  /// A nested event cannot wait, so its caller does.
+  /// The caller takes the variables of its events too, so that it has all at once.
   void want_event(ScriptRun& run, const std::string& event) {
     const VariableUse use = plans_.of_event(event);
-    if (use.names.empty()) return;
-    plan(run);
+    if (!use.names.empty()) plan(run);
     want(run, use);
+    // The event may write what this run has only read.
+    if (use.calls_far && run.variables.locked.has_reads()) run.variables.wanted.add(run.variables.locked);
   }
 
   int32 wait_after_command(ScriptRun& run) {
-    if (!context.script_runs.can_wait_for_lock(run)) return locks_.go_without(run), SCRIPT_CMD_SUCCESS;
+    if (!context.script_runs.can_wait(run)) return locks_.go_without(run), SCRIPT_CMD_SUCCESS;
     pop_stack(run.st, run.st->start, run.st->end);
     RunScheduler::insert_pause(*run.st);
     run.st->state = RUN;
@@ -198,36 +214,32 @@ class LockGate : public Module {
   }
 
   int32 wait(ScriptRun& run, SuspendedRuns::Continuation rest) {
-    if (!context.script_runs.can_wait_for_lock(run)) return locks_.go_without(run), rest();
+    if (!context.script_runs.can_wait(run)) return locks_.go_without(run), rest();
     if (scheduler_.ends_for_lack_of_room(run)) return SCRIPT_CMD_SUCCESS;
-    const auto is_over = [this, &run, patience = gettick_nocache() + longest_wait_with_locks] {
-      if (gettick_nocache() >= patience) let_go(run);
-      return locks_.reserve(run) || context.script_runs.must_finish(run) ||
-             (locks_.is_cut_off() && !locks_.is_blocked(run));
+    if (context.suspended_runs.has_event_of(run.id)) {
+      const auto have_ended = [&run] { return !context.suspended_runs.has_event_of(run.id); };
+      context.suspended_runs.suspend(run, ScriptRun::Awaited::event, run.shares_state(), have_ended, std::move(rest));
+      return SCRIPT_CMD_SUCCESS;
+    }
+    const auto is_over = [this, &run, patience = gettick_nocache() + longest_wait_with_locks]() mutable {
+      if (locks_.reserve(run)) return true;
+      if (locks_.can_count_alone(run)) return locks_.go_without(run), true;
+      if (gettick_nocache() < patience) return false;
+      patience = gettick_nocache() + longest_wait_with_locks;
+      ScriptRuns::lose_turn(run);
+      if (locks_.may_be_deadlocked(run)) let_go(run);
+      return false;
     };
-    run.locks_npc = true;
-    context.suspended_runs.suspend(
-        run, ScriptRun::Awaited::lock, is_over, [this, &run, rest = std::move(rest)]() -> int32 {
-          if (run.variables.wanted.empty()) return rest();
-          const std::optional<std::string> disputed = locks_.disputed_variable(run);
-          if (!disputed) return locks_.go_without(run), rest();
-          report("Ended a script of '" + caller_of(*run.st) + "', which could not get the lock on " +
-                 disputed->substr(disputed->rfind('\t') + 1) + " from another shard");
-          scheduler_.abandon(run);
-          return SCRIPT_CMD_SUCCESS;
-        });
+    context.suspended_runs.suspend(run, ScriptRun::Awaited::lock, true, is_over, std::move(rest));
     return SCRIPT_CMD_SUCCESS;
   }
 
-  /// The run asks again for everything at once.
   static void let_go(ScriptRun& run) {
-    ScriptRun::Variables& own = run.variables;
-    if (own.reserved.empty() && run.turn == 0) return;
+    if (run.variables.reserved.empty() && !run.callers.have_rivals) return;
     report("A script of '" + caller_of(*run.st) +
-           "' waited too long for one more variable. Other scripts may have run in its middle");
-    own.wanted.add(std::exchange(own.reserved, {}));
-    own.locked = {};
-    ScriptRuns::release_turn(run);
+           "' and another one needed each other's variables. Other scripts may have run in its middle");
+    run.variables.let_go();
+    context.suspended_runs.release_callers(run);
   }
 
   RunScheduler& scheduler_;

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "../../pure/variables/variable_locks.hpp"
-#include "../runs/script_runs.hpp"
+#include "../runs/script_waits.hpp"
+#include "../travel/remote_maps.hpp"
 #include "../variables/shared_variables.hpp"
 
 namespace mesh {
@@ -10,6 +11,9 @@ namespace mesh {
 class RunLocks {
  public:
   void install() {
+    locks_.is_taken_over = [](const std::string& map, std::uint32_t source) {
+      return find_map(map) != nullptr || RemoteMaps::is_served_by_other(map, source);
+    };
     context.shared_values.is_fenced = [this](const RelayMessage& write) {
       return locks_.is_fenced(write.source, VariableSet::name_of(write.target));
     };
@@ -21,7 +25,7 @@ class RunLocks {
   /// Reserves what the run wants, if that is possible now. Otherwise ask again in each round.
   bool reserve(ScriptRun& run) {
     ScriptRun::Variables& own = run.variables;
-    if (is_blocked(run)) return false;
+    if (is_blocked(run) || locks_.is_used_elsewhere(unlocked_wishes(own), false)) return false;
     const VariableSet missing = missing_locks(own);
     if (!missing.empty() && !locks_.acquire(missing, gettick_nocache())) return false;
     own.locked.add(missing);
@@ -29,29 +33,27 @@ class RunLocks {
     return true;
   }
 
-  /// By another run of this shard. Runs that have nothing yet get their variables in the order in which they asked.
-  static bool is_blocked(const ScriptRun& run) {
-    bool is_blocked = false;
-    bool is_earlier = run.variables.reserved.empty();
-    context.suspended_runs.each_begun([&](const ScriptRun& other) {
-      is_earlier &= &other != &run;
-      if (&other == &run || is_blocked) return;
-      is_blocked = other.variables.reserved.conflicts(run.variables.wanted) ||
-                   (is_earlier && other.variables.wanted.conflicts(run.variables.wanted));
-    });
-    return is_blocked;
+  /// Whether a run that has one of the wanted variables waits for a script too, and not for the database.
+  bool may_be_deadlocked(const ScriptRun& run) const {
+    bool is_local = false;
+    context.suspended_runs.each_begun(
+        [&](const ScriptRun& other) { is_local = is_local || (awaits_script(other) && has_wanted(other, run)); });
+    VariableSet names = missing_locks(run.variables);
+    names.add(unlocked_wishes(run.variables));
+    return is_local || locks_.is_used_elsewhere(names, true);
   }
 
   bool is_cut_off() const { return locks_.is_cut_off(gettick_nocache()); }
 
-  /// A variable that the run may change on the basis of a value that another shard may have changed, or nothing.
-  std::optional<std::string> disputed_variable(const ScriptRun& run) const {
+  /// Whether the bridge is away, and the run only adds to the variables whose locks it lacks.
+  bool can_count_alone(const ScriptRun& run) const {
+    if (!is_cut_off() || is_blocked(run)) return false;
     const VariableSet missing = missing_locks(run.variables);
-    for (const auto& [name, is_written] : missing.names()) {
-      const bool is_summed = run.variables.use.is_counter(name) && !run.variables.use.examines(name);
-      if (is_written && !is_summed && !locks_.holds(name, true) && locks_.has_rival(name, true)) return name;
-    }
-    return std::nullopt;
+    const VariableUse& use = run.variables.use;
+    return !missing.empty() && std::all_of(missing.names().begin(), missing.names().end(), [&](const auto& entry) {
+      return (use.is_counter(entry.first) && !use.examines(entry.first)) ||
+             (locks_.holds(entry.first, entry.second) && !locks_.is_used_elsewhere(missing, false));
+    });
   }
 
   /// The run goes on although it lacks locks. What it adds to a counter is shared once this shard has the lock.
@@ -91,13 +93,43 @@ class RunLocks {
     }
     if (counters_.size() != before) context.relay.flush_shared_state();
     VariableSet in_use;
-    context.suspended_runs.each_begun([&](const ScriptRun& run) { in_use.add(run.variables.locked); });
+    bool awaits_others = false;
+    context.suspended_runs.each_begun([&](const ScriptRun& run) {
+      in_use.add(run.variables.locked);
+      awaits_others |= !run.variables.locked.empty() && awaits_script(run);
+    });
+    if (own_map_.empty()) own_map_ = OtherShards::own_map();
+    if (context.other_shards.are_expected()) locks_.announce(own_map_, in_use, awaits_others);
     locks_.yield(in_use);
     return locks_.maintain(now);
   }
 
  private:
   static constexpr std::size_t names_per_claim = 64;
+
+  static bool awaits_script(const ScriptRun& run) {
+    const SentCall* call = run.call ? context.calls.find(*run.call) : nullptr;
+    const bool calls_event = call != nullptr && (call->command == "donpcevent" || call->command == "cmdothernpc");
+    return calls_event || run.awaited == ScriptRun::Awaited::lock || run.awaited == ScriptRun::Awaited::event;
+  }
+
+  static bool has_wanted(const ScriptRun& other, const ScriptRun& run) {
+    return &other != &run && !run.callers.includes(other.id) &&
+           other.variables.reserved.conflicts(run.variables.wanted);
+  }
+
+  /// By another run of this shard. Runs that have nothing yet get their variables in the order in which they asked.
+  static bool is_blocked(const ScriptRun& run) {
+    bool is_blocked = false;
+    bool is_earlier = run.variables.reserved.empty() && !run.callers.have_rivals;
+    context.suspended_runs.each_begun([&](const ScriptRun& other) {
+      is_earlier &= &other != &run;
+      const bool asks_first = is_earlier && other.awaited == ScriptRun::Awaited::lock;
+      is_blocked = is_blocked || has_wanted(other, run) ||
+                   (asks_first && other.variables.wanted.conflicts(run.variables.wanted));
+    });
+    return is_blocked;
+  }
 
   /// The variables of an NPC with a map exist on one shard until another has a guest.
   static bool is_shared(const std::string& name) {
@@ -106,6 +138,15 @@ class RunLocks {
     const std::string owner = name.substr(2, name.rfind('\t') - 2);
     const npc_data* npc = npc_name2id(owner.c_str());
     return npc == nullptr || is_mapless(*npc) || is_guest(*npc) || context.shared_variables->is_exported(owner);
+  }
+
+  /// Even a run that takes no lock must not see half of the changes of a run that waits.
+  static VariableSet unlocked_wishes(const ScriptRun::Variables& own) {
+    VariableSet names;
+    for (const auto& [name, is_written] : own.wanted.names()) {
+      if (!own.locked.covers(name, false)) names.add(name, false);
+    }
+    return names;
   }
 
   /// A run that changes nothing shared needs no lock: it is as if it had run just before the changes that it misses.
@@ -118,7 +159,9 @@ class RunLocks {
     }
     for (const VariableSet* set : {&own.reserved, &own.wanted}) {
       for (const auto& [name, is_written] : set->names()) {
-        if (writes && !own.locked.covers(name, is_written) && is_shared(name)) missing.add(name, is_written);
+        // An event on another shard may write what its caller only reads.
+        const bool is_exclusive = is_written || own.use.calls_far;
+        if (writes && !own.locked.covers(name, is_exclusive) && is_shared(name)) missing.add(name, is_exclusive);
       }
     }
     return missing;
@@ -128,6 +171,7 @@ class RunLocks {
   /// Changed without their lock.
   std::set<std::string> counters_;
   VariableSet free_;
+  std::string own_map_;
 };
 
 }  // namespace mesh

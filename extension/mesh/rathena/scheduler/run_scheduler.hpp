@@ -1,11 +1,12 @@
 // The module that follows the runs of scripts, queues them behind suspended ones, and continues those.
 #pragma once
 
+#include "../dialogues/possessions.hpp"
 #include "../players/session_listeners.hpp"
 #include "../runs/script_runs.hpp"
 #include "../script_state/travelling_script.hpp"
 #include "../scripts/call_arguments.hpp"
-#include "broken_runs.hpp"
+#include "broken_loops.hpp"
 
 namespace mesh {
 
@@ -15,7 +16,9 @@ class RunScheduler : public Module {
   std::function<bool(ScriptRun&)> may_begin;
   std::function<int32(ScriptRun&)> begin;
 
-  RunScheduler(BrokenRuns& broken, const WaitingScripts& waiting) : broken_(broken), waiting_(waiting) {}
+  BrokenLoops loops;
+
+  explicit RunScheduler(ScriptParts& scripts) : loops(scripts), waiting_(scripts.waiting()) {}
 
   void install() override {
     wrap_script_command(pause_command, [this](ScriptCommand original, script_state* st) {
@@ -32,9 +35,11 @@ class RunScheduler : public Module {
       if (!context.suspended_runs.is_empty() && !script_hasdata(st, 2)) drop_later_labels(context.script_runs.of(*st));
     });
     for (auto* listeners : {&SessionListeners::on_logout, &SessionListeners::on_departure}) {
-      listeners->push_back([this](map_session_data& sd) { let_leave(sd); });
+      listeners->push_back([](map_session_data& sd) { context.script_runs.note_leaver(block(sd).id); });
     }
   }
+
+  void configure() override { context.script_runs.draw_ids(); }
 
   void baseline() override {
     observe_scripts();
@@ -70,13 +75,10 @@ class RunScheduler : public Module {
     return has_player && gettick_nocache() < *play_deadline_;
   }
 
+  /// Class 0 does not continue a volunteer's runs, and no successor may follow soon.
   bool delays_exit() override {
     for (const ScriptRun* run : context.suspended_runs.behind_dialogues()) hand_to_rathena(*run);
     return context.suspended_runs.has_unfinished();
-  }
-
-  void before_reload() override {
-    finish(ScriptRuns::everybody, [] { return context.suspended_runs.has_unfinished(); });
   }
 
   /// OnInit runs before `baseline`.
@@ -90,17 +92,20 @@ class RunScheduler : public Module {
   static void insert_pause(script_state& st) {
     st.start = st.stack->sp;
     push_val2(st.stack, C_NAME, add_str(pause_command), nullptr);
-    push_val2(st.stack, C_ARG, 0, nullptr);
+    push_val2(st.stack, C_ARG, pause_mark, nullptr);
     push_value(&st, Argument::of(std::string()));
     st.end = st.stack->sp;
     st.state = RERUNLINE;
   }
 
-  static bool is_in_pause(const script_state& st) { return st.state == RERUNLINE && stands_at(st, pause_command); }
+  static bool is_in_pause(const script_state& st) {
+    const script_data* stack = st.stack->stack_data;
+    return st.state == RERUNLINE && stands_at(st, pause_command) && stack[st.start + 1].u.num == pause_mark;
+  }
 
   /// Ends a script inside a command, because it cannot get what it waits for.
   void abandon(ScriptRun& run) {
-    broken_.continue_loop(run);
+    loops.continue_loop(run);
     run.end_script();
   }
 
@@ -114,6 +119,8 @@ class RunScheduler : public Module {
 
  private:
   static constexpr const char* pause_command = "query_sql";
+  /// rAthena's own mark for the start of the arguments has the value 0.
+  static constexpr int64 pause_mark = 1;
   static constexpr int32 barred_sleep = 20;
   static constexpr t_tick longest_extra_play = 1000;
 
@@ -135,7 +142,8 @@ class RunScheduler : public Module {
   }
 
   static bool is_barred(const ScriptRun& run) {
-    return run.start && context.suspended_runs.bars(*run.st) && run.npc() != nullptr && !is_nodes_own(*run.npc());
+    return run.start && !run.callers.have_rivals && context.suspended_runs.bars(*run.st) && run.npc() != nullptr &&
+           !is_nodes_own(*run.npc());
   }
 
   /// The timer has gone on while the run waited. Without the wait, it would not have reached those labels.
@@ -151,9 +159,18 @@ class RunScheduler : public Module {
 
   int32 enqueue(ScriptRun& run) {
     run.st->state = RUN;
-    if (!is_barred(run) || !context.script_runs.can_queue(run)) return begin(run);
+    if (run.awaited == ScriptRun::Awaited::restore) {
+      const auto go_on = [this, &run] {
+        if (const map_session_data* sd = map_id2sd(run.st->rid)) run.possessions = possessions_fingerprint(*sd);
+        return begin(run);
+      };
+      context.suspended_runs.suspend(run, *run.awaited, run.shares_state(), [] { return true; }, go_on);
+      return SCRIPT_CMD_SUCCESS;
+    }
+    if (!run.is_restored && (!is_barred(run) || !context.script_runs.can_wait(run))) return begin(run);
     if (ends_for_lack_of_room(run)) return SCRIPT_CMD_FAILURE;
-    context.suspended_runs.enqueue(run, [this, &run, was_hidden = run.npc()->is_invisible]() -> int32 {
+    const bool was_hidden = run.npc() != nullptr && run.npc()->is_invisible;
+    context.suspended_runs.enqueue(run, [this, &run, was_hidden]() -> int32 {
       // rAthena starts no script of a disabled NPC for a player.
       const npc_data* npc = run.npc();
       if (npc != nullptr && !run.is_dropped && (run.st->rid == 0 || !npc->is_invisible || was_hidden)) {
@@ -190,34 +207,6 @@ class RunScheduler : public Module {
     return has_resumed;
   }
 
-  /// Serves only the waiting scripts while `is_needed`, for at most a second per round. No batch can be sent meanwhile,
-  /// so the account's runs stop waiting for the replicas and for other shards.
-  void finish(int32 account, const std::function<bool()>& is_needed) {
-    if (!is_needed()) return;
-    context.script_runs.hurry(account, [&] {
-      const Budget budget(std::chrono::seconds(1));
-      do {
-        context.suspended_runs.open_npcs_behind(ScriptRun::Awaited::lock);
-        context.sql_link.serve(resume() || context.sql_link.has_exhausted_round() ? 0 : 10);
-      } while (is_needed() && !context.sql_link.has_exhausted_round() && !budget.spent());
-    });
-  }
-
-  /// rAthena is removing a player without asking, for example at a portal.
-  void let_leave(map_session_data& sd) {
-    const int32 account = block(sd).id;
-    // This is inside the script of the logout gate.
-    script_state* const gate = std::exchange(sd.st, nullptr);
-    const int32 gate_npc = std::exchange(sd.npc_id, 0);
-    finish(account, [account] { return context.suspended_runs.holds(account); });
-    context.suspended_runs.cancel(account);
-    if (map_id2sd(account) != &sd) return;
-    if (sd.st != nullptr) script_free_state(sd.st);
-    sd.st = gate;
-    sd.npc_id = gate_npc;
-    context.script_runs.note_leaver(account);
-  }
-
   void started(script_state& st) {
     if (st.oid == 0 || st.state != RUN || context.other_shards.is_starting() || TravellingScript::is_building()) return;
     if (waiting_.is_building()) return;
@@ -225,10 +214,10 @@ class RunScheduler : public Module {
     run.start = st.pos;
     run.is_from_timer = is_in_timers_;
     run.catch_up = catch_up_;
+    context.script_runs.link(run);
     if (is_barred(run) || !may_begin(run)) insert_pause(st);
   }
 
-  BrokenRuns& broken_;
   const WaitingScripts& waiting_;
   std::optional<t_tick> play_deadline_;
   CatchUp catch_up_;

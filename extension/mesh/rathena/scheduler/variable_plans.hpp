@@ -52,10 +52,13 @@ class VariablePlans {
     return use;
   }
 
-  /// Empty unless the event runs on this shard.
+  /// It has no names unless the event runs on this shard.
   VariableUse of_event(const std::string& event) {
     const auto target = find_event(event, nullptr);
-    return target ? at(*target->first->u.scr.script, target->second, target->first).use : VariableUse();
+    if (target) return at(*target->first->u.scr.script, target->second, target->first).use;
+    VariableUse unseen;
+    unseen.calls_far = true;
+    return unseen;
   }
 
   /// What any part of the NPC's own code uses.
@@ -181,6 +184,7 @@ class VariablePlans {
     const auto follow = [&](const VariableUse& use, const npc_data* own) {
       for (const std::string& event : use.events) {
         const std::optional<EventStart> start = find_event(event, own);
+        plan.use.calls_far |= !start;
         if (start && std::count(starts.begin(), starts.end(), *start) == 0) starts.push_back(*start);
       }
     };

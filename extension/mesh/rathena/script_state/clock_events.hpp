@@ -16,7 +16,7 @@ class ClockEvents : public Module {
 
   void baseline() override {
     const bool found = wrap_timer("npc_event_do_clock", [this](TimerFunc, int32, t_tick, int32, intptr_t) {
-      for (const std::int64_t minute : due_minutes(last_, unix_now() / milliseconds_per_minute)) run(minute);
+      for (const std::int64_t minute : due_minutes(last_, current_minute())) run(minute);
       return 0;
     });
     if (!found) report("Clock events may repeat after a failover: this rAthena has no timer npc_event_do_clock");
@@ -26,6 +26,9 @@ class ClockEvents : public Module {
     if (phase != Phase::variables) return;
     restoration.one(key(), [&](const Key&, const Reader& value) { last_ = value.time(1) / milliseconds_per_minute; });
   }
+
+  /// By the clock of `gettime`, which lags behind the exact one. An event must see its own minute.
+  static std::int64_t current_minute() { return time(nullptr) / 60; }
 
   /// `previous` is the minute whose events ran last, or 0.
   static void run_labels(std::int64_t previous, std::int64_t minute, LabelFilter::Npcs npcs) {

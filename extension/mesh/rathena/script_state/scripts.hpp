@@ -9,6 +9,7 @@
 #include "../maps/map_flags.hpp"
 #include "../npcs/markets.hpp"
 #include "../npcs/npcs.hpp"
+#include "../runs/start_up.hpp"
 #include "../variables/global_variables.hpp"
 #include "../variables/scoped_variables.hpp"
 #include "bound_commands.hpp"
@@ -17,9 +18,9 @@
 
 namespace mesh {
 
-/// Covers the text of the loaded script files and the names of the loaded maps, in any order.
+/// Covers the databases, the text of the loaded script files and the names of the loaded maps, in any order.
 inline std::uint64_t world_checksum() {
-  std::uint64_t sum = 0;
+  std::uint64_t sum = OtherShards::data_checksum();
   std::string text;
   for (const std::string& path : npc_src_files) {
     std::ifstream file(path, std::ios::binary | std::ios::ate);
@@ -56,16 +57,14 @@ class Scripts : public ScriptParts {
     });
   }
 
-  void configure() override {
-    globals_.note_start();
-    markets_.protect_table();
-  }
+  void configure() override { markets_.protect_table(); }
+
+  void before_start_up() override { globals_.before_start_up(); }
 
   void baseline() override {
     on_script_start([this](script_state& st) { started(st); });
     on_script_end([this](uint32 id) { waiting_.ended(id); });
     world_checksum_ = world_checksum();
-    globals_.baseline();
     variables_.baseline();
     flags_.baseline();
     npcs_.touch_all();
@@ -175,22 +174,24 @@ class Scripts : public ScriptParts {
   }
 
   void compare_worlds(Restoration& restoration) {
+    bool has_same_files = false;
     has_manifest_ = restoration.one(manifest_key_, [&](const Key&, const Reader& value) {
       for (const Reader& entry : value.messages(2, most_startup_scripts)) {
         earlier_startup_checksums_.insert(entry.number(1));
       }
       is_screened_ = value.flag(3);
       has_kept_battles_ = value.flag(4);
-      if (value.number(1) == world_checksum_) world_ = World::same;
+      has_same_files = value.number(1) == world_checksum_;
+      if (has_same_files && value.number(5) == context.start_up.game().id) world_ = World::same;
     });
-    if (has_manifest_ && !is_screened_ && world_ == World::different) {
-      ShowStatus("athena-mesh: the scripts or maps have changed, so OnInit's new values replace its old ones.\n");
+    if (has_manifest_ && !is_screened_ && !has_same_files) {
+      ShowStatus("athena-mesh: the game's files have changed, so OnInit's new values replace its old ones.\n");
     }
   }
 
   void write_manifest() {
     Writer value;
-    value.number(1, world_checksum_).flag(4, true);
+    value.number(1, world_checksum_).flag(4, true).number(5, context.start_up.game().id);
     std::size_t count = 0;
     for (const std::uint64_t checksum : waiting_.startup_checksums()) {
       if (count++ < most_startup_scripts) value.message(2, Writer().number(1, checksum));

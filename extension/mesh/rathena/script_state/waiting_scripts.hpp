@@ -106,6 +106,9 @@ class WaitingScripts {
   /// Starts the script that `encode_sleeper` has described. Throws `BadRecord`.
   void add_sleeper(npc_data& npc, const Reader& value) { resume(free_key(directory_.name_of(npc)), &npc, value); }
 
+  /// Of NPCs and functions. It is cleared when they are reloaded.
+  CompiledScripts& compiled() { return scripts_; }
+
   /// Whether a script that is being created comes from a record.
   bool is_building() const { return is_building_; }
 

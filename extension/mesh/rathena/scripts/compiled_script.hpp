@@ -49,6 +49,17 @@ class CompiledScript {
     return known->second;
   }
 
+  /// For a script that stands between two instructions. The site has no command.
+  const CallSite& require_pause(int32 position) {
+    auto known = pauses_.find(position);
+    if (known == pauses_.end()) {
+      std::optional<StackShape> shape = shape_at(instructions_, position);
+      require(shape.has_value(), "the script cannot resume at that position");
+      known = pauses_.emplace(position, CallSite{std::move(shape->entries), {}, {}}).first;
+    }
+    return known->second;
+  }
+
  private:
   static Instruction::Kind kind_of(c_op operation) {
     using Kind = Instruction::Kind;
@@ -80,6 +91,7 @@ class CompiledScript {
 
   std::vector<Instruction> instructions_;
   std::map<int32, CallSite> calls_;
+  std::map<int32, CallSite> pauses_;
   std::uint64_t checksum_;
 };
 

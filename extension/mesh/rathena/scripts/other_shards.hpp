@@ -66,10 +66,16 @@ class OtherShards {
     return *far_sources_;
   }
 
-  /// The same on all shards that have the same scripts. Never 0.
+  /// Stands for the deployed databases and settings, from which OnInit may compute values.
+  static std::uint64_t data_checksum() {
+    const char* digest = getenv("ATHENA_MESH_DATA");
+    return digest != nullptr ? Fingerprint().add_text(digest).value() : 0;
+  }
+
+  /// The same on all shards that have the same scripts, databases and settings. Never 0.
   std::uint64_t scripts_checksum() {
     npcs();
-    return checksum_ | 1;
+    return (checksum_ + data_checksum()) | 1;
   }
 
   /// Null unless the NPC stands on a map that this process has not loaded.

@@ -98,20 +98,6 @@ class Outlooks {
     return outlook != nullptr ? outlook->traits : 0;
   }
 
-  /// Whether an event of this shard, or one that it names, may write to the database.
-  bool event_writes(const std::string& first) {
-    std::vector<std::string> events{first};
-    for (std::size_t index = 0; index < events.size(); ++index) {
-      const Outlook* outlook = of_event(events[index]);
-      if (outlook == nullptr) continue;
-      if (outlook->has(Outlook::writes)) return true;
-      for (const std::string& next : outlook->events) {
-        if (std::count(events.begin(), events.end(), next) == 0) events.push_back(next);
-      }
-    }
-    return false;
-  }
-
  private:
   struct Entry {
     /// rAthena may have freed the script and used its address again.

@@ -2,7 +2,7 @@
 //
 // A frame's fields: 1 the function's name, absent for the NPC's code; 2 the code's checksum; 3 the position after the
 // call; 4 the computed values that enclosing calls have on the stack; 5 `.@` variables; 6 the next frame's arguments;
-// 7 the arguments of the command at which the innermost frame stands.
+// 7 the arguments of the command at which the innermost frame stands; 8 whether an operator such as `+=` is pending.
 #pragma once
 
 #include "compiled_script.hpp"
@@ -29,13 +29,34 @@ class StackWriter {
 
   /// Throws `BadRecord` for a stack that a record cannot describe.
   Writer encode(bool with_arguments = false) {
+    Writer frames = encode_callers();
+    Writer innermost = encode_innermost(st_.pos, scripts_.of(*st_.script).require_call(st_.pos), st_.start);
+    for (int32 argument = st_.start + 2; with_arguments && argument < st_.end; ++argument) {
+      innermost.message(7, encode_value(st_.stack->stack_data[argument]));
+    }
+    return frames.message(1, innermost);
+  }
+
+  /// The script as it stood just before its command. An inserted command is not part of the code.
+  Writer encode_before_command(bool is_inserted) {
+    Writer frames = encode_callers();
+    CompiledScript& compiled = scripts_.of(*st_.script);
+    const int32 position = is_inserted ? st_.pos : st_.pos - 1;
+    const std::size_t own = is_inserted ? 0 : 2 + compiled.require_call(st_.pos).arguments.size();
+    const int32 end = st_.start + static_cast<int32>(own);
+    return frames.message(1, encode_innermost(position, compiled.require_pause(position), end));
+  }
+
+ private:
+  Writer encode_callers() {
     Writer frames;
     const script_stack& stack = *st_.stack;
     for (int32 index = 0; index < stack.sp; ++index) {
       const script_data& entry = stack.stack_data[index];
       if (entry.type != C_RETINFO) continue;
       const script_retinfo& caller = *entry.u.ri;
-      Writer frame = encode_frame(*caller.script, caller.pos, caller.scope, caller.defsp, index - caller.nargs);
+      const CallSite& site = scripts_.of(*caller.script).require_call(caller.pos);
+      Writer frame = encode_frame(*caller.script, caller.pos, site, caller.scope, caller.defsp, index - caller.nargs);
       callers_.push_back(entry.ref);
       require(callers_.size() < most_script_frames, "its calls are nested too deeply");
       for (int32 argument = index - caller.nargs; argument < index; ++argument) {
@@ -43,22 +64,21 @@ class StackWriter {
       }
       frames.message(1, frame);
     }
-    Writer innermost = encode_frame(*st_.script, st_.pos, stack.scope, stack.defsp, st_.start);
-    for (int32 argument = st_.start + 2; with_arguments && argument < st_.end; ++argument) {
-      innermost.message(7, encode_value(stack.stack_data[argument]));
-    }
-    return frames.message(1, innermost);
+    return frames;
   }
 
- private:
+  Writer encode_innermost(int32 position, const CallSite& site, int32 end) {
+    return encode_frame(*st_.script, position, site, st_.stack->scope, st_.stack->defsp, end).flag(8, st_.op2ref);
+  }
+
   /// The frame's entries lie between `base` and `end`. Results of finished calls may precede the pending ones.
-  Writer encode_frame(const script_code& code, int32 position, const reg_db& scope, int32 base, int32 end) {
+  Writer encode_frame(const script_code& code, int32 position, const CallSite& site, const reg_db& scope, int32 base,
+                      int32 end) {
     require(!callers_.empty() || &code == &root_, "it does not belong to the NPC");
     Writer frame;
     if (&code != &root_) frame.text(1, scripts_.function_name(code));
-    CompiledScript& compiled = scripts_.of(code);
-    frame.number(2, compiled.checksum()).number(3, position);
-    const std::vector<Instruction>& pending = compiled.require_call(position).pending;
+    frame.number(2, scripts_.of(code).checksum()).number(3, position);
+    const std::vector<Instruction>& pending = site.pending;
     int32 index = end - static_cast<int32>(pending.size());
     require(index >= base, "its stack does not match its code");
     for (const Instruction& expected : pending) {
@@ -107,8 +127,9 @@ class StackWriter {
 /// Checks a recorded stack against the compiled code, and then builds it.
 class StackPlan {
  public:
-  /// The script must stand at one of `commands`. The record may refer to a variable of the player where the code names
-  /// it, and with `trusts_references` also where the code computes a reference.
+  /// The script must stand at one of `commands`. Without any, it stands between two instructions, so the record must be
+  /// trusted. The record may refer to a variable of the player where the code names it, and with `trusts_references`
+  /// also where the code computes a reference.
   StackPlan(const Reader& value, script_code& root, CompiledScripts& scripts, std::vector<const char*> commands,
             bool trusts_references = false)
       : commands_(std::move(commands)), trusts_references_(trusts_references) {
@@ -123,8 +144,12 @@ class StackPlan {
       const bool fits = frames_.empty() ? code == &root : calls(frames_.back(), *code, function);
       require(fits, "the frames do not fit together");
       const auto position = frame.number<int32>(3);
-      add_frame(frame, {code, position, &compiled.require_call(position)}, frames_.size() + 1 == frames.size());
+      const bool is_innermost = frames_.size() + 1 == frames.size();
+      const bool is_pause = is_innermost && commands_.empty();
+      const CallSite& site = is_pause ? compiled.require_pause(position) : compiled.require_call(position);
+      add_frame(frame, {code, position, &site}, is_innermost);
     }
+    keeps_left_ = frames.back().flag(8);
   }
 
   /// Returns a script that stands at the first of the commands, with the argument 1, and has no timer yet.
@@ -138,6 +163,12 @@ class StackPlan {
   /// Returns a script that stands at its own command, with the recorded arguments.
   script_state* build_at_command(int32 npc_id) const {
     return build(npc_id, frames_.back().call->command.operand, frames_.back().arguments);
+  }
+
+  /// For a plan without commands.
+  script_state* build_paused(int32 npc_id) const {
+    std::vector<reg_db*> callers;
+    return build_frames(npc_id, callers);
   }
 
   /// Gives the command of a built script one more number or text.
@@ -173,9 +204,21 @@ class StackPlan {
   };
 
   script_state* build(int32 npc_id, std::int64_t command, const std::vector<StackValue>& arguments) const {
+    std::vector<reg_db*> callers;
+    script_state* st = build_frames(npc_id, callers);
+    script_stack& stack = *st->stack;
+    st->start = stack.sp;
+    push(stack, C_NAME).u.num = command;
+    push(stack, C_ARG);
+    for (const StackValue& argument : arguments) push(stack, argument, callers);
+    st->end = stack.sp;
+    return st;
+  }
+
+  script_state* build_frames(int32 npc_id, std::vector<reg_db*>& callers) const {
     script_state* st = script_alloc_state(frames_.front().code, 0, 0, npc_id);
     script_stack& stack = *st->stack;
-    std::vector<reg_db*> callers;
+    st->op2ref = keeps_left_;
     for (const Frame& frame : frames_) {
       st->script = frame.code;
       st->pos = frame.position;
@@ -194,11 +237,6 @@ class StackPlan {
       }
       if (&frame != &frames_.back()) enter_callee(stack, frame, callers);
     }
-    st->start = stack.sp;
-    push(stack, C_NAME).u.num = command;
-    push(stack, C_ARG);
-    for (const StackValue& argument : arguments) push(stack, argument, callers);
-    st->end = stack.sp;
     return st;
   }
 
@@ -218,7 +256,7 @@ class StackPlan {
     const CallSite& call = *frame.call;
     const bool waits =
         std::any_of(commands_.begin(), commands_.end(), [&](const char* command) { return is_command(call, command); });
-    require(is_innermost ? waits : !call.arguments.empty(), "the script cannot wait there");
+    require(is_innermost ? waits || commands_.empty() : !call.arguments.empty(), "the script cannot wait there");
     const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
     const std::size_t computed = std::count_if(call.pending.begin(), call.pending.end(), is_computed);
     const std::size_t arguments = is_innermost ? 0 : call.arguments.size() - 1;
@@ -322,6 +360,7 @@ class StackPlan {
 
   std::vector<const char*> commands_;
   bool trusts_references_;
+  bool keeps_left_ = false;
   bool has_chosen_global_ = false;
   std::vector<Frame> frames_;
 };

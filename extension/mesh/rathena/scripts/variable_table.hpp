@@ -12,6 +12,8 @@ namespace mesh {
 /// Several map-servers may share the table, where rAthena's own INSERT would fail for all but the first.
 class VariableTable {
  public:
+  const std::string& name() const { return name_; }
+
   void read_configuration() { read_file(INTER_CONF_NAME, 0); }
 
   static void write(Variable variable, const ScriptValue& value) {

@@ -160,8 +160,8 @@ class Shops : public Module {
 
   /// Shops whose owner has not returned yet, by character.
   std::map<std::uint32_t, Shop> closed_;
-  /// Those of `closed_` without a client, until the char-server has answered.
-  std::set<std::uint32_t> to_enter_;
+  /// Those of `closed_` without a client.
+  std::set<std::uint32_t>& to_enter_ = context.shops_to_enter;
   t_tick claim_deadline_ = 0;
   /// By character.
   std::unordered_map<std::uint32_t, Recorded> open_;

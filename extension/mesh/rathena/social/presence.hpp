@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../pure/base/fingerprint.hpp"
+#include "../runs/suspended_runs.hpp"
 #include "friend_notices.hpp"
 #include "party_bookings.hpp"
 #include "party_news.hpp"
@@ -52,6 +53,12 @@ class Presence : public Module {
       // Until then, the char-server's answers would overwrite a change.
       return sd != nullptr && (sd->state.pc_loaded || is_clientless(*sd));
     };
+    // On one server, the player's script would have ended before the command.
+    context.relay.is_untimely = [this](const RelayMessage& request) {
+      const bool is_command = request.topic == Topic::gm_command || request.topic == Topic::script_command;
+      if (!is_command || !is_held(request.target_id())) return false;
+      return asked_for_.insert(request.target_id()), true;
+    };
     context.relay.on(Topic::presence, [this](const RelayMessage& message) { receive(message); });
     context.relay.on(Topic::hello, [this](const RelayMessage&) {
       context.directory.each([&](const RemotePlayer& player) { unconfirmed_.insert(player.character); });
@@ -88,6 +95,8 @@ class Presence : public Module {
     for (auto entry = sent_.begin(); entry != sent_.end();) {
       entry = map_charid2sd(entry->first) == nullptr ? sent_.erase(entry) : std::next(entry);
     }
+    erase_where(asked_for_,
+                [this](std::uint32_t character) { return !is_held(character) && (sent_.erase(character), true); });
     each_local_player([this](map_session_data& sd) { update(sd); });
     if (unconfirmed_.empty() || gettick() < confirmation_deadline_) return;
     for (const std::uint32_t character : std::exchange(unconfirmed_, {})) remove(character);
@@ -109,6 +118,11 @@ class Presence : public Module {
     t_tick time = 0;
     t_tick walks_until = 0;
   };
+
+  static bool is_held(std::uint32_t character) {
+    const map_session_data* sd = map_charid2sd(character);
+    return sd != nullptr && context.suspended_runs.holds(block(*sd).id);
+  }
 
   std::uint64_t state_of(map_session_data& sd) const {
     const mmo_charstatus& status = sd.status;
@@ -190,6 +204,8 @@ class Presence : public Module {
   PartyBookings& bookings_;
   /// By character.
   std::unordered_map<std::uint32_t, Sent> sent_;
+  /// The characters for whose script a command waits.
+  std::set<std::uint32_t> asked_for_;
   /// Known from before the last `hello`.
   std::unordered_set<std::uint32_t> unconfirmed_;
   t_tick confirmation_deadline_ = 0;

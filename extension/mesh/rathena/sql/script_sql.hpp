@@ -6,7 +6,8 @@
 #include "../../pure/base/fingerprint.hpp"
 #include "../../pure/relay/replication_marks.hpp"
 #include "../../pure/sql/sql_marks.hpp"
-#include "../access/seeded_draw.hpp"
+#include "../dialogues/dialogue_progress.hpp"
+#include "../runs/start_up.hpp"
 #include "../scheduler/run_scheduler.hpp"
 #include "../script_state/clock_events.hpp"
 #include "sql_results.hpp"
@@ -15,8 +16,8 @@ namespace mesh {
 
 class ScriptSql : public Module {
  public:
-  ScriptSql(RunScheduler& scheduler, const ScriptParts& scripts, const ClockEvents& clock)
-      : scheduler_(scheduler), scripts_(scripts), clock_(clock) {}
+  ScriptSql(RunScheduler& scheduler, const ScriptParts& scripts, const ClockEvents& clock, DialogueProgress& dialogues)
+      : scheduler_(scheduler), scripts_(scripts), clock_(clock), dialogues_(dialogues) {}
 
   void install() override {
     for (const bool is_for_logs : {false, true}) {
@@ -29,25 +30,23 @@ class ScriptSql : public Module {
         return is_mistake || is_nodes_sql(script_getstr(st, 2)) ? original(st) : query(*st, is_for_logs);
       });
     }
-    wrap_script_command("donpcevent", [this](ScriptCommand original, script_state* st) {
-      return context.suspended_runs.contains(*st) ? context.suspended_runs.proceed(*st) : run_event(original, *st);
-    });
-    wrap_script_commands(Outlook::drawing_commands, [this](ScriptCommand original, script_state* st) {
-      return repeats_draws() ? draw(original, context.script_runs.of(*st)) : original(st);
+    // A successor would draw other numbers, and send other statements.
+    before_script_commands(Outlook::drawing_commands, [](script_state* st) {
+      if (playing() && st->oid != 0) context.script_runs.of(*st).is_replicated = false;
     });
   }
+
+  void configure() override { begin_marks(0, false); }
 
   void restore(Phase phase, Restoration& restoration) override {
     if (phase != Phase::done || !SqlLink::is_offered()) return;
     std::uint64_t restored = 0;
     restoration.one(time_key_, [&](const Key&, const Reader& value) { restored = value.number<std::int64_t>(1); });
-    std::random_device random;
-    const std::uint64_t author = Fingerprint().add(random(), random()).value();
-    statements_.emplace(author, restored, scripts_.may_be_from_volunteer(), microseconds());
+    begin_marks(restored, scripts_.may_be_from_volunteer());
   }
 
   void checkpoint() override {
-    if (statements_) context.records.put(time_key_, Writer().number(1, statements_->time()));
+    if (SqlLink::is_offered()) context.records.put(time_key_, Writer().number(1, statements_->time()));
   }
 
   bool before_commit() override {
@@ -61,11 +60,23 @@ class ScriptSql : public Module {
   }
 
  private:
+  static constexpr t_tick retry_pause = 500;
+
+  /// One of the script's statements, on its way.
+  struct Query {
+    SqlStep step;
+    bool is_repeated;
+  };
+
   static std::uint64_t microseconds() { return unix_now() * 1000; }
 
-  /// Start-up events get none, because a single map-server also runs them again after a crash.
-  std::string mark_of(const ScriptRun& run, bool blocks) {
-    if (!statements_ || context.other_shards.is_starting()) return {};
+  void begin_marks(std::uint64_t restored, bool is_doubtful) {
+    std::random_device random;
+    statements_.emplace(Fingerprint().add(random(), random()).value(), restored, is_doubtful, microseconds());
+  }
+
+  /// For a script that cannot wait for the replicas. Empty unless a successor may begin its run again.
+  std::string mark_of(const ScriptRun& run) {
     const std::vector<const ScriptRun*> runs = context.script_runs.nesting_of(run);
     // A successor may end the same war for another reason, so the callers of a war's event do not identify it.
     const auto is_of_war = [](const ScriptRun* one) { return one->trigger() == CatchUp::Trigger::war; };
@@ -74,107 +85,96 @@ class ScriptSql : public Module {
     Fingerprint source;
     source.add_text(caller_of(*origin.st)).add_text(origin.first_label()).add_text(caller_of(*run.st));
     if (const map_session_data* sd = map_id2sd(run.st->rid)) source.add(sd->status.char_id, sd->login_id1);
-    const bool cannot_wait = blocks || context.script_runs.is_hurrying();
     const bool is_overdue = origin.is_overdue() || runs.back()->is_overdue();
-    return statements_->next(source.value(), clock_.world_minute, cannot_wait, is_overdue, microseconds());
-  }
-
-  /// Other scripts that cannot wait are too frequent for an extra round trip.
-  bool repeats_draws() const {
-    return statements_ && !context.other_shards.is_starting() && context.script_runs.is_in_war_event();
-  }
-
-  int32 draw(ScriptCommand original, ScriptRun& run) {
-    if (const std::optional<SqlAnswer> failure = fetch_seed(run)) return fail(run, *failure);
-    return run.seed ? draw_with_seed(Fingerprint().add(++*run.seed).value(), original, run.st) : original(run.st);
-  }
-
-  /// The answer gets a receipt like any read, so a successor draws the same numbers and sends the same writes.
-  /// Returns a failure if it has cost the run its turn.
-  std::optional<SqlAnswer> fetch_seed(ScriptRun& run) {
-    if (run.seed || (context.outlooks.traits_of(*run.st) & Outlook::writes) == 0 || context.script_runs.can_wait(run)) {
-      return {};
-    }
-    context.script_runs.end_stopped();
-    ScriptRun& owner = context.script_runs.owner_of_turn(run);
-    const bool had_turn = owner.turn != 0;
-    const SqlQuery request{caller_of(*run.st), "SELECT RAND(), UUID()", false, true, false, mark_of(run, true)};
-    SqlAnswer answer = context.sql_link.take(context.sql_link.ask(owner.turn, request));
-    // A script that does not come to its write must not depend on the database.
-    run.seed = answer.kind == SqlAnswer::Kind::rows ? Fingerprint().add_text(answer.text).value() : generator();
-    if (!answer.is_failure()) return {};
-    if (had_turn) return answer;
-    ScriptRuns::release_turn(owner);
-    return {};
+    return statements_->next(source.value(), clock_.world_minute, is_overdue, microseconds());
   }
 
   int32 query(script_state& st, bool is_for_logs) {
     scheduler_.observe_scripts();
     context.script_runs.end_stopped();
     ScriptRun& run = context.script_runs.of(st);
-    // Between two of the script's statements, the seed's query would change `ROW_COUNT()`.
-    if (repeats_draws() && (context.outlooks.traits_of(st) & Outlook::draws) != 0) {
-      if (const std::optional<SqlAnswer> failure = fetch_seed(run)) return fail(run, *failure);
+    // rAthena's own count of jumps starts again after each wait.
+    if (!st.freeloop && ++run.guarded_queries > script_config.check_gotocount && script_config.check_gotocount > 0 &&
+        run.awaited) {
+      return fail(run, {SqlAnswer::Kind::lost, "it is in an endless loop"});
     }
-    SqlQuery request{caller_of(st), script_getstr(&st, 2), is_for_logs, !context.script_runs.can_wait(run)};
-    if (request.blocks || is_harmless_sql(request.statement) || !run.may_be_replayed()) return send(run, request);
-    return replicate(run, [this, &run, request] { return send(run, request); });
-  }
-
-  /// A nested event cannot wait for the replicas, so its caller does.
-  int32 run_event(ScriptCommand original, script_state& st) {
-    if (context.other_shards.is_starting()) return original(&st);
-    ScriptRun& run = context.script_runs.of(st);
-    if (!run.may_be_replayed() || !context.outlooks.event_writes(script_getstr(&st, 2)) ||
-        !context.script_runs.can_wait(run)) {
-      return original(&st);
-    }
-    return replicate(run, [original, &st] { return original(&st); });
-  }
-
-  /// Waits until no successor would begin the run again.
-  int32 replicate(ScriptRun& run, SuspendedRuns::Continuation write) {
-    const auto is_over = [this, &run, mark = marks_.mark()] {
-      return marks_.has_reached(mark) || context.script_runs.must_finish(run) ||
-             (context.script_runs.is_hurrying() && (run.turn != 0 || run.locks_npc));
-    };
+    const bool is_starting = context.other_shards.is_starting();
+    const std::uint64_t ticket =
+        is_starting ? context.start_up.next_ticket(st) : Fingerprint().add(run.id, run.statements).value();
+    const Query next{{script_getstr(&st, 2), is_for_logs, ticket}, run.is_restored || is_starting};
+    const bool blocks = !context.script_runs.can_wait(run);
+    context.script_runs.borrow_turn(run, blocks);
+    // A crash undoes such an event together with its cause.
+    const bool needs_record = !run.is_replicated && (run.awaited || !run.began_at(EventKind::player_action));
+    if (blocks || !needs_record || is_harmless_sql(next.step.statement)) return send(run, next, blocks);
     const bool had_written = std::exchange(run.has_written, true);
-    return wait(run, is_over, [this, &run, is_over, had_written, write = std::move(write)] {
-      run.is_replicated = is_over();
+    const auto has_reached = [this, mark = marks_.mark()] { return marks_.has_reached(mark); };
+    return wait(run, ScriptRun::Awaited::replicas, has_reached, [this, &run, next, had_written] {
+      run.is_replicated = true;
       run.has_written = had_written;
-      return run.is_replicated ? write()
-                               : fail(run, {SqlAnswer::Kind::lost, "the bridge or the replicas do not answer"});
+      return send(run, next, false);
     });
   }
 
-  int32 send(ScriptRun& run, SqlQuery request) {
-    ScriptRun& owner = request.blocks ? context.script_runs.owner_of_turn(run) : run;
-    request.is_last = &owner == &run && !context.other_shards.is_starting() &&
+  /// After a lost turn, its statements go first.
+  int32 send(ScriptRun& run, Query next, bool blocks) {
+    const SqlStep* earlier = run.turn.next_repetition();
+    if (earlier == nullptr && std::exchange(run.turn.is_outdated, false) && !goes_on_outdated(run)) {
+      return SCRIPT_CMD_SUCCESS;
+    }
+    const SqlStep& step = earlier != nullptr ? *earlier : next.step;
+    SqlQuery request{caller_of(*run.st), step.statement, step.is_for_logs, blocks};
+    const bool is_starting = context.other_shards.is_starting();
+    if (!is_starting && blocks && earlier == nullptr) request.mark = mark_of(run);
+    const bool has_ticket = request.mark.empty() && step.ticket != 0;
+    if (has_ticket) request.mark = statements_->ticket(step.ticket, earlier || next.is_repeated, microseconds());
+    request.is_last = !is_starting && earlier == nullptr && !run.outer &&
                       (context.outlooks.traits_of(*run.st) & (Outlook::queries | Outlook::runs_scripts)) == 0;
     const bool had_written = run.has_written;
-    owner.has_written |= run.has_written |= !is_harmless_sql(request.statement);
-    run.has_queried = true;
-    request.mark = mark_of(run, request.blocks);
-    run.query = context.sql_link.ask(owner.turn, request);
+    run.has_written |= !is_harmless_sql(step.statement);
+    run.query = context.sql_link.ask(run.turn.number, request);
     const auto is_over = [&run] { return context.sql_link.is_answered(run.query); };
-    const auto rest = [this, &run, had_written] {
+    const auto rest = [this, &run, next, blocks, earlier, has_ticket, had_written, is_last = request.is_last] {
       const SqlAnswer answer = context.sql_link.take(std::exchange(run.query, 0));
-      if (!answer.is_failure()) return SqlResults::deliver(run.st, answer);
-      if (!answer.may_have_run) run.has_written = had_written;
-      return fail(run, answer);
+      if (answer.is_failure()) {
+        if (!answer.may_have_run) run.has_written = had_written;
+        return retry(run, next.step, answer, has_ticket);
+      }
+      if (earlier != nullptr) return run.turn.confirm(answer), send(run, next, blocks && !run.awaited);
+      ++run.statements;
+      run.has_taken |= !is_harmless_sql(next.step.statement);
+      if (is_last) run.turn = {};
+      if (!is_last && has_ticket) run.turn.add(next.step, answer);
+      return SqlResults::deliver(run.st, answer);
     };
-    return is_over() ? rest() : wait(run, is_over, rest);
+    return is_over() ? rest() : wait(run, ScriptRun::Awaited::sql, is_over, rest);
   }
 
-  int32 wait(ScriptRun& run, std::function<bool()> is_over, SuspendedRuns::Continuation rest) {
-    // rAthena's own count of jumps starts again after each wait.
-    if (++run.waits > script_config.check_gotocount && script_config.check_gotocount > 0 && !run.st->freeloop) {
-      return fail(run, {SqlAnswer::Kind::lost, "it is in an endless loop", true});
-    }
-    run.locks_npc =
-        (context.outlooks.traits_of(*run.st) & Outlook::shares_state) != 0 || stands_at(*run.st, "donpcevent");
+  /// Even a script that should not wait does so rather than end.
+  int32 retry(ScriptRun& run, const SqlStep& step, const SqlAnswer& failure, bool has_ticket) {
+    const bool is_safe = has_ticket || !failure.may_have_run || is_harmless_sql(step.statement);
+    if (!failure.is_passing || !is_safe || !context.script_runs.can_suspend(run)) return fail(run, failure);
+    ScriptRuns::lose_turn(run);
+    const auto is_due = [time = gettick() + retry_pause] { return gettick() >= time; };
+    return wait(run, ScriptRun::Awaited::sql, is_due, [this, &run, step] { return send(run, {step, true}, false); });
+  }
+
+  /// Another script has changed what this one had read before it lost its turn. It ends if that costs nothing.
+  bool goes_on_outdated(ScriptRun& run) {
+    const bool goes_on = dialogues_.may_have_taken(run);
+    report("A script of '" + caller_of(*run.st) +
+           "' lost its turn in the database, and rows that it had read have changed. " +
+           (goes_on ? "It goes on" : "It has been ended before it took anything"));
+    if (goes_on) return true;
+    clif_displaymessage(map_id2sd(run.st->rid)->fd, "That did not work, and nothing was taken. Please try again.");
+    run.end_script();
+    return false;
+  }
+
+  int32 wait(ScriptRun& run, ScriptRun::Awaited awaited, std::function<bool()> is_over,
+             SuspendedRuns::Continuation rest) {
     context.is_checkpoint_wanted |= run.has_written;
-    context.suspended_runs.suspend(run, ScriptRun::Awaited::sql, std::move(is_over), std::move(rest));
+    context.suspended_runs.suspend(run, awaited, run.shares_state(), std::move(is_over), std::move(rest));
     return SCRIPT_CMD_SUCCESS;
   }
 
@@ -192,6 +192,7 @@ class ScriptSql : public Module {
   RunScheduler& scheduler_;
   const ScriptParts& scripts_;
   const ClockEvents& clock_;
+  DialogueProgress& dialogues_;
   ReplicationMarks marks_{context.relay};
   const Key time_key_{RecordType::world, {}, "sql time"};
   std::optional<SqlMarks> statements_;

@@ -14,8 +14,8 @@
 #include "../access/opened_files.hpp"
 #include "../access/spare_sockets.hpp"
 #include "../access/wrap.hpp"
-#include "../reloads/database_reload.hpp"
 #include "../scripts/other_shards.hpp"
+#include "template_databases.hpp"
 
 namespace mesh {
 
@@ -81,7 +81,7 @@ class GameTemplate {
 
   static void reload(const std::string& names) {
     std::istringstream words(names);
-    if (DatabaseReload::run({std::istream_iterator<std::string>(words), {}})) return;
+    if (TemplateDatabases::reload({std::istream_iterator<std::string>(words), {}})) return;
     ShowFatalError("athena-mesh: this map-server cannot reload %.200s.\n", names.c_str());
     exit(EXIT_FAILURE);
   }
@@ -151,7 +151,7 @@ class GameTemplate {
 
   /// Of the tables that rAthena reads before the scripts, these can change without a deploy.
   static void read_tables() {
-    if (db_use_sqldbs != 0) reload("items monsters");
+    if (db_use_sqldbs != 0) reload("items");
     mapreg_reload();
     cashshop_reloaddb();
     if (battle_config.feature_roulette) itemdb_parse_roulette_db();

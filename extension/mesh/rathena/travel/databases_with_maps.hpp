@@ -13,7 +13,6 @@ namespace mesh {
 class DatabasesWithMaps : public Module {
  public:
   void install() override {
-    if (context.other_maps.empty() && !context.after_quests) return;
     extend(achievement_db);
     extend(quest_db);
   }

@@ -20,13 +20,7 @@ class Departures : public Module {
   /// How long a player, a warp or a stop waits for the char-server, in milliseconds.
   static constexpr t_tick deadline = 3000;
 
-  struct Destination {
-    uint16 map;
-    int16 x;
-    int16 y;
-    clr_type effect;
-    bool checks_cell = false;
-  };
+  using Destination = WarpGoal;
 
   /// Called before each crossing that the extension starts.
   static inline std::vector<std::function<void()>> before_crossing;
@@ -36,16 +30,13 @@ class Departures : public Module {
     const uint16 index = remote_map_index(destination);
     if (index == 0) return pc_setpos(&sd, mapindex_name2id(destination.c_str()), x, y, effect) == SETPOS_OK;
     if (sd.state.autotrade || sd.sc.cant.warp) return false;
-    end_if_superseded(sd);
-    // The node's script returns an entering player to the save point. On a single map-server, that precedes every warp.
-    pc_setreg(&sd, add_str("@mesh_return"), 0);
-    pc_deleventtimer(&sd, "MeshEntry::OnReturn");
     const bool fits = x >= 0 && y >= 0 && x <= INT16_MAX && y <= INT16_MAX;
-    const auto [entry, is_new] = warps_.try_emplace(sd.status.account_id, sd);
-    entry->second.to = {index, static_cast<int16>(fits ? x : 0), static_cast<int16>(fits ? y : 0), effect};
-    has_new_warp_ = true;
-    if (is_new) take_off_map(sd, effect);
-    context.client_holds.interrupt();
+    const Destination to{index, static_cast<int16>(fits ? x : 0), static_cast<int16>(fits ? y : 0), effect};
+    // On one server, a script that waits would have ended before this warp. The map of an instance may be ending.
+    const bool is_postponed = context.suspended_runs.holds(block(sd).id) && block(sd).prev != nullptr &&
+                              (sd.st == nullptr || sd.st->state != RUN) &&
+                              map_getmapdata(block(sd).m)->instance_id == 0;
+    is_postponed ? void(context.postponed_warps[sd.status.char_id] = to) : begin_warp(sd, to);
     return true;
   }
 
@@ -109,13 +100,14 @@ class Departures : public Module {
     return players;
   }
 
-  /// Those who await an answer or a crossing.
+  /// Those who await an answer or a crossing, or whose script is suspended.
   static std::set<map_session_data*> waiting_players() {
     std::set<map_session_data*> players;
     requests_.each_since(gettick() - deadline, [&](std::uint32_t id, bool is_account) {
       players.insert(is_account ? map_id2sd(static_cast<int32>(id)) : map_charid2sd(static_cast<int32>(id)));
     });
     for (const auto& entry : warps_) players.insert(map_id2sd(static_cast<int32>(entry.first)));
+    for (const int32 account : context.suspended_runs.held_players()) players.insert(map_id2sd(account));
     players.erase(nullptr);
     return players;
   }
@@ -135,6 +127,7 @@ class Departures : public Module {
   }
 
   void after_timers() override {
+    begin_postponed_warps(false);
     has_new_warp_ = false;
     // A crossing runs scripts, which may order other warps.
     for (auto next = warps_.begin(); next != warps_.end();) {
@@ -151,6 +144,7 @@ class Departures : public Module {
 
   /// Warps cross after the timers. One that is still waiting at the exit is in its player's session.
   bool wants_more_play() override {
+    begin_postponed_warps(true);
     if (!stop_deadline_) stop_deadline_ = gettick_nocache() + deadline;
     return !warps_.empty() && gettick_nocache() < *stop_deadline_;
   }
@@ -200,6 +194,27 @@ class Departures : public Module {
   static map_session_data* crosser(std::uint32_t account) {
     const auth_node* node = chrif_search(account);
     return node != nullptr && node->state == ST_MAPCHANGE ? node->sd : nullptr;
+  }
+
+  static void begin_warp(map_session_data& sd, const Destination& to) {
+    end_if_superseded(sd);
+    // The node's script returns an entering player to the save point. On a single map-server, that precedes every warp.
+    pc_setreg(&sd, add_str("@mesh_return"), 0);
+    pc_deleventtimer(&sd, "MeshEntry::OnReturn");
+    const auto [entry, is_new] = warps_.try_emplace(sd.status.account_id, sd);
+    entry->second.to = to;
+    has_new_warp_ = true;
+    if (is_new) take_off_map(sd, to.effect);
+    context.client_holds.interrupt();
+  }
+
+  static void begin_postponed_warps(bool is_stopping) {
+    for (const auto& [character, to] : std::exchange(context.postponed_warps, {})) {
+      map_session_data* sd = map_charid2sd(character);
+      if (sd == nullptr) continue;
+      const bool waits = !is_stopping && context.suspended_runs.holds(block(*sd).id);
+      waits ? void(context.postponed_warps[character] = to) : begin_warp(*sd, to);
+    }
   }
 
   /// The part of `pc_setpos` that the rest of the script and other players can notice.

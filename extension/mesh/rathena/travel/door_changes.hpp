@@ -43,14 +43,15 @@ class DoorChanges : public Module {
 
   static bool can_cross(const map_session_data& sd) {
     return context.relay.is_ready() && sd.state.pc_loaded && !sd.state.autotrade && session_isActive(sd.fd) &&
-           !Departures::is_pending(sd) && !context.suspended_runs.holds(block(sd).id);
+           !Departures::is_pending(sd);
   }
 
   /// Whether a loading screen would interrupt something that soon ends by itself.
   static bool is_busy(const map_session_data& sd, t_tick now) {
     const bool has_fought = sd.canlog_tick != 0 && now - sd.canlog_tick < quiet_after_fight;
     return has_fought || block(sd).prev == nullptr || sd.npc_id != 0 || sd.state.trading ||
-           sd.state.storage_flag != 0 || sd.ud.skilltimer != INVALID_TIMER;
+           sd.state.storage_flag != 0 || sd.ud.skilltimer != INVALID_TIMER ||
+           context.suspended_runs.holds(block(sd).id);
   }
 
   /// rAthena's steps for a warp to another map-server, without the effects of leaving the map. Frees the player.

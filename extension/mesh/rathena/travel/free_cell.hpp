@@ -5,13 +5,18 @@
 
 namespace mesh {
 
-/// The node may have moved the destination to the save point; see docs/internals/re-entry.md.
+inline map_data* map_of_point(const decltype(mmo_charstatus::last_point)& point) {
+  return find_map(std::string(point.map, strnlen(point.map, sizeof point.map)));
+}
+
+/// Where an entering character will stand. The node may have moved that to the save point; see docs/internals/re-entry.md.
+inline auto& entry_point(mmo_charstatus& character) {
+  return map_of_point(character.last_point) != nullptr ? character.last_point : character.save_point;
+}
+
 inline void find_free_cell(map_session_data& sd, mmo_charstatus& character) {
-  const auto map_of = [](const auto& point) {
-    return find_map(std::string(point.map, strnlen(point.map, sizeof point.map)));
-  };
-  auto& place = map_of(character.last_point) != nullptr ? character.last_point : character.save_point;
-  const map_data* destination = map_of(place);
+  auto& place = entry_point(character);
+  const map_data* destination = map_of_point(place);
   int16 x = place.x;
   int16 y = place.y;
   if (destination == nullptr || (x == 0 && y == 0) || !map_getcell(destination->m, x, y, CELL_CHKNOPASS)) return;

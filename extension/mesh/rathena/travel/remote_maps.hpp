@@ -38,9 +38,27 @@ class RemoteMaps : public Module {
   }
 
   /// Whether a map-server that receives relay messages has described the map as its own.
-  static bool is_served(const std::string& name) {
-    return std::any_of(published_.begin(), published_.end(),
-                       [&](const auto& entry) { return entry.second.maps.count(name) > 0; });
+  static bool is_served(const std::string& name) { return server_of(name) != 0; }
+
+  /// The map-server that has, or 0.
+  static std::uint32_t server_of(const std::string& name) {
+    for (const auto& [server, shard] : published_) {
+      if (shard.maps.count(name) > 0) return server;
+    }
+    return 0;
+  }
+
+  static bool is_serving(std::uint32_t server) { return published_.count(server) > 0; }
+
+  /// The other shards' map-servers, each by a map that its successors have too.
+  static std::map<std::string, std::uint32_t> servers() {
+    std::map<std::string, std::uint32_t> found;
+    for (const auto& [server, shard] : published_) {
+      const auto is_far = [](const auto& entry) { return find_map(entry.first) == nullptr; };
+      const auto first = std::find_if(shard.maps.begin(), shard.maps.end(), is_far);
+      if (first != shard.maps.end()) found[first->first] = server;
+    }
+    return found;
   }
 
   /// Whether a map-server other than `source` has.
@@ -120,6 +138,8 @@ class RemoteMaps : public Module {
       }
       value.message(1, rules.text(1, local.name));
     }
+    // Calls to these are answered too.
+    for (const std::string& name : context.missing_maps) value.message(1, Writer().text(1, name));
     return value.bytes();
   }
 

@@ -6,6 +6,6 @@
 
 namespace mesh {
 
-void Modules::add_dialogues() { dialogues_ = &add<Dialogues>(In::players, *scripts_, *doors_); }
+void Modules::add_dialogues() { progress_ = dialogues_ = &add<Dialogues>(In::players, *scripts_, *doors_); }
 
 }  // namespace mesh

@@ -5,14 +5,14 @@
 #include "../crashes/suspects.hpp"
 #include "../forwarding/forwarding_code.hpp"
 #include "../modules.hpp"
-#include "../sql/standby_sql.hpp"
+#include "../sql/variable_sql.hpp"
 
 namespace mesh {
 
 void Modules::add_guards() {
   add<Suspects>(In::guards);
   add<Containment>(In::guards);
-  add<StandbySql>(In::guards);
+  add<VariableSql>(In::guards);
 }
 
 }  // namespace mesh

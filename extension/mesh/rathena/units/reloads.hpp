@@ -1,4 +1,4 @@
-// The modules that reload scripts and databases.
+// The modules that reload deployed scripts, and watch a GM's reloads.
 #pragma once
 
 #include "../modules.hpp"
@@ -8,7 +8,7 @@
 namespace mesh {
 
 void Modules::add_reloads() {
-  add<DeployedScripts>(In::reloads, *scripts_, around_file_reload_, *monsters_, *dialogues_, *changed_data_);
+  add<DeployedScripts>(In::reloads, *scripts_, around_file_reload_, *monsters_, *dialogues_);
   add<ReloadCommands>(In::reloads, *changed_data_);
 }
 

@@ -1,11 +1,13 @@
 // The extension's entry point. Without ATHENA_MESH_EXTENSION it does nothing.
 #pragma once
 
+#include "../../pure/relay/call_receipts.hpp"
 #include "../../version.hpp"
 #include "../layout_checks.hpp"
 #include "../maps/far_instances.hpp"
 #include "../npcs/guest_npcs.hpp"
 #include "../runs/script_waits.hpp"
+#include "../runs/start_up.hpp"
 #include "../runtime.hpp"
 #include "../start/game_template.hpp"
 
@@ -22,10 +24,12 @@ Context::Context()
       client_holds(*new ClientHolds),
       other_shards(*new OtherShards),
       outlooks(*new Outlooks),
+      calls(*new SentCalls(relay, records, reports)),
+      receipts(*new CallReceipts(relay, records)),
       sql_link(*new SqlLink),
       suspended_runs(*new SuspendedRuns),
       script_runs(*new ScriptRuns),
-      waits(*new ScriptWaits),
+      start_up(*new StartUp),
       guests(*new GuestNpcs),
       far_instances(*new std::map<int32, FarInstance>) {}
 
@@ -65,7 +69,10 @@ void on_at_commands_loading(const char* version) {
     static Runtime* const runtime = new Runtime();
     read_listed_maps();
     const bool is_template = GameTemplate::reload_list() != nullptr;
-    if (is_template) context.after_quests = [] { GameTemplate::serve(), runtime->configure(); };
+    context.after_quests = [is_template] {
+      if (is_template) GameTemplate::serve(), runtime->configure();
+      runtime->before_start_up();
+    };
     runtime->install();
     if (!is_template) runtime->configure();
     add_timer(

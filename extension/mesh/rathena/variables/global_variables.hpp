@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../access/wrap.hpp"
+#include "../runs/sql_link.hpp"
 #include "../scripts/script_values.hpp"
 #include "../scripts/variable_table.hpp"
 
@@ -14,20 +15,24 @@ class GlobalVariables {
     for (const char* name : {"set", "setr", "setd", "setarray", "cleararray", "copyarray", "deletearray"}) {
       const bool is_indirect = strcmp(name, "setd") == 0;
       wrap_script_command(name, [this, is_indirect](ScriptCommand original, script_state* st) {
-        return playing() && !is_reloading_ ? original(st) : assign_at_startup(original, st, is_indirect);
+        if (!playing() || is_reloading_) note_assignment(st, is_indirect);
+        return original(st);
       });
     }
   }
 
-  /// The table has just been read.
-  void note_start() { started_at_ = unix_now(); }
-
-  void baseline() {
-    read_table();
+  void before_start_up() {
+    started_at_ = unix_now();
+    skip_insert = true;
     // rAthena looks a variable up before it reads, changes or deletes it.
     Accesses::attach(regs.vars, [this](DBMap*, DBKey key) {
       if (!is_local({key.i64})) on_access(key.i64);
     });
+    has_operators_rows_ = !is_table_private_ || copy_operators_rows();
+    each_entry(regs.vars, [&](DBKey key, DBData* data) {
+      if (is_permanent({key.i64})) rows_.emplace_back(key.i64, digest_of(value_of(data).encode()));
+    });
+    std::sort(rows_.begin(), rows_.end());
   }
 
   /// A reload reads the table again, and so does plain rAthena after a stop. Only a table that lacks most rows, such as
@@ -46,6 +51,7 @@ class GlobalVariables {
 
   void after_reload() {
     is_reloading_ = false;
+    skip_insert = true;
     each([this](Variable variable) {
       if (is_assigned(variable)) table_.note(variable);
     });
@@ -74,20 +80,20 @@ class GlobalVariables {
     table_.note(variable);
   }
 
-  /// A script has changed the variable, which rAthena writes to the table itself.
-  void note_change(Variable variable) {
-    if (hidden_rows_.erase(variable.uid) > 0) table_.note(variable);
-  }
+  /// A script has changed the variable.
+  void note_change(Variable variable) { table_.note(variable); }
 
   /// Whether a reload has read an outdated value from the table.
   bool has_stale_row(Variable variable) const { return table_.is_stale(variable) && !is_assigned(variable); }
 
   bool is_table_private() const { return is_table_private_; }
+  /// Whether the start-up events of this process have seen the operator's table, and not only a copy.
+  bool has_operators_rows() const { return has_operators_rows_; }
   static bool is_permanent(Variable variable) { return variable.name()[1] != '@'; }
   /// Whether the start-up events decide the variable, and not the table.
   bool is_from_startup(Variable variable) const { return !is_permanent(variable) || is_assigned(variable); }
 
-  /// Begins the restore. The start-up events of a standby delete no rows.
+  /// Begins the restore. The start-up events delete no rows.
   void note_deleted_rows() {
     for (const auto& row : rows_) {
       if (read({row.first}).encode().empty()) table_.note({row.first});
@@ -99,15 +105,16 @@ class GlobalVariables {
   void restore(Variable variable, const ScriptValue& value, bool is_from_play) {
     const std::string encoded = value.encode();
     if (read(variable).encode() != encoded) write(variable, value);
-    if (!is_permanent(variable)) return;
-    const auto row = std::lower_bound(rows_.begin(), rows_.end(), Row{variable.uid, 0});
-    const bool has_row = row != rows_.end() && row->first == variable.uid;
-    if (has_row ? row->second == digest_of(encoded) : encoded.empty()) return;
-    if (is_table_private_ || is_from_play || !has_row || (is_assigned(variable) && !encoded.empty())) {
+    if (!is_permanent(variable) || has_read(variable, encoded)) return;
+    if (is_table_private_ || is_from_play || has_read(variable, {}) || (is_assigned(variable) && !encoded.empty())) {
       table_.note(variable);
-    } else if (encoded.empty()) {
-      hidden_rows_.insert(variable.uid);
     }
+  }
+
+  /// Until the restore: whether the table had this value before the start-up events.
+  bool has_read(Variable variable, const std::string& encoded) const {
+    const auto row = std::lower_bound(rows_.begin(), rows_.end(), Row{variable.uid, 0});
+    return row != rows_.end() && row->first == variable.uid ? row->second == digest_of(encoded) : encoded.empty();
   }
 
   /// The earlier map-server may have written another value to the row since this process read it.
@@ -144,31 +151,42 @@ class GlobalVariables {
   using Row = std::pair<int64, std::size_t>;
 
   static constexpr t_tick table_interval = 1000;
+  static constexpr t_tick longest_wait_for_home = 30000;
   /// Between hosts, in milliseconds.
   static constexpr std::int64_t clock_tolerance = 600000;
 
   static std::size_t digest_of(const std::string& value) { return std::hash<std::string>()(value); }
 
-  /// Notes which variables start-up assigns. Map-servers that share the table run `OnInit` at the same time, so
-  /// rAthena's own INSERT would fail for all but one. The rows are written after the restore or the reload instead.
-  int32 assign_at_startup(ScriptCommand original, script_state* st, bool is_indirect) {
+  /// The rows of the variables that start-up assigns are written after the restore or the reload.
+  void note_assignment(script_state* st, bool is_indirect) {
     const script_data* target = script_getdata(st, 2);
-    if (!is_indirect && !data_isreference(target)) return original(st);
+    if (!is_indirect && !data_isreference(target)) return;
     std::string name = is_indirect ? script_getstr(st, 2) : get_str(reference_getid(target));
     name = name.substr(0, name.find('['));
-    if (!begins_with(name, "$") || begins_with(name, "$@")) return original(st);
-    assigned_.insert(add_str(name.c_str()));
-    read_table();
-    const ScopedValue no_insert(skip_insert, true);
-    return original(st);
+    if (begins_with(name, "$") && !begins_with(name, "$@")) assigned_.insert(add_str(name.c_str()));
   }
 
-  void read_table() {
-    if (std::exchange(has_read_table_, true)) return;
-    each_entry(regs.vars, [&](DBKey key, DBData* data) {
-      if (is_permanent({key.i64})) rows_.emplace_back(key.i64, digest_of(value_of(data).encode()));
-    });
-    std::sort(rows_.begin(), rows_.end());
+  /// A private table lacks the operator's edits, and all changes from times when its host served no shard.
+  bool copy_operators_rows() {
+    if (getenv("ATHENA_MESH_TRUSTED") == nullptr || !SqlLink::is_offered()) return false;
+    const SqlAnswer answer =
+        context.sql_link.read("SELECT `varname`, `index`, `value` FROM `" + table_.name() + "`", longest_wait_for_home);
+    if (answer.kind != SqlAnswer::Kind::rows) return false;
+    std::unordered_set<int64> absent;
+    each([&](Variable variable) { absent.insert(variable.uid); });
+    std::string_view cells = answer.text;
+    for (std::uint32_t row = 0; row < answer.rows; ++row) {
+      const std::string name(SqlAnswer::take_cell(cells)), index(SqlAnswer::take_cell(cells));
+      const std::string text(SqlAnswer::take_cell(cells));
+      if (!begins_with(name, "$")) continue;
+      const int64 uid = reference_uid(add_str(name.c_str()), atoll(index.c_str()));
+      const Variable variable{uid};
+      const ScriptValue value = variable.is_text() ? ScriptValue{0, text} : ScriptValue{atoll(text.c_str())};
+      absent.erase(uid);
+      if (read(variable).encode() != value.encode()) assign(variable, value);
+    }
+    for (const int64 uid : absent) assign({uid}, {});
+    return true;
   }
 
   bool is_assigned(Variable variable) const { return assigned_.count(script_getvarid(variable.uid)) > 0; }
@@ -182,9 +200,8 @@ class GlobalVariables {
   /// Changes a variable without a query, so that the game does not wait for the database.
   static void write(Variable variable, const ScriptValue& value) {
     if (!value.encode().empty()) {
-      skip_insert = true;
+      const ScopedValue no_insert(skip_insert, true);
       VariableTable::write(variable, value);
-      skip_insert = false;
       // Otherwise rAthena's autosave would update the row, which may be newer.
       static_cast<mapreg_save*>(i64db_get(regs.vars, variable.uid))->save = false;
       return;
@@ -204,14 +221,12 @@ class GlobalVariables {
   std::unordered_set<int32> assigned_;
   /// The table as this process read it, in order, until the restore.
   std::vector<Row> rows_;
-  /// Rows of the table that this shard does not have as variables.
-  std::unordered_set<int64> hidden_rows_;
   VariableTable table_;
   t_tick next_table_write_ = 0;
   std::int64_t started_at_ = 0;
   /// A private table can be left from before a rollback, and a reload would bring its values back.
   const bool is_table_private_ = getenv("ATHENA_MESH_PRIVATE_DATABASE") != nullptr;
-  bool has_read_table_ = false;
+  bool has_operators_rows_ = false;
   bool is_reloading_ = false;
 };
 

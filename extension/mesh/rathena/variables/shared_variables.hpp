@@ -3,7 +3,7 @@
 
 #include "../../pure/records/ledger.hpp"
 #include "../../pure/variables/variable_offers.hpp"
-#include "../scripts/other_shards.hpp"
+#include "../runs/start_up.hpp"
 #include "global_variables.hpp"
 #include "scoped_variables.hpp"
 
@@ -50,7 +50,6 @@ class SharedVariables : public Module {
 
   /// Nobody plays until the bridge has this process's values. It takes few of a volunteer's, and those slowly.
   bool prepare(Restoration& restoration) override {
-    if (!context.shared_values.is_loaded()) return false;
     compare_globals(restoration);
     context.shared_values.maintain(gettick_nocache());
     return context.relay.trust_class() != 0 || offer();
@@ -162,7 +161,7 @@ class SharedVariables : public Module {
     bool is_guest;
   };
 
-  static std::uint64_t checksum() { return context.other_shards.scripts_checksum(); }
+  static std::uint64_t checksum() { return context.start_up.version(); }
   static bool is_permanent(const std::string& key) { return key.front() == '$' && !begins_with(key, "$@"); }
   /// This shard's name in `VariableOffers`.
   static std::string shard() { return OtherShards::own_map(); }
@@ -238,7 +237,8 @@ class SharedVariables : public Module {
     return values;
   }
 
-  bool offer() { return offers_.advance(checksum(), shard(), world_, globals_.is_table_private()); }
+  std::uint64_t world() const { return world_ + context.start_up.game().id; }
+  bool offer() { return offers_.advance(checksum(), shard(), world(), globals_.is_table_private()); }
 
   /// Decides what the table and the start-up events of this process add to the bridge's global variables.
   void compare_globals(Restoration& restoration) {
@@ -248,18 +248,38 @@ class SharedVariables : public Module {
     const std::unordered_set<int64> recorded = take_records(restoration);
     // A shard without state may have last run before it got the extension, and then wrote only to the operator's table.
     const bool is_table_newer = !globals_.is_table_private() && !restoration.has_earlier_state();
-    const bool knows_table = has_records || (offers_.has_table(globals_.is_table_private()) && !is_table_newer);
-    const bool knows_startup = offers_.has_startup(shard(), world_);
+    const bool knows_table =
+        !take_edits() && (has_records || (offers_.has_table(globals_.is_table_private()) && !is_table_newer));
+    const bool knows_startup = offers_.has_startup(shard(), world());
     std::vector<Variable> deleted;
     globals_.each([&](Variable variable) {
       const std::string key = variable.spelled();
       const std::string value = GlobalVariables::read(variable).encode();
-      if (context.shared_values.find(key) != nullptr) return offers_.renew(key, value, checksum());
-      const bool is_known = globals_.is_from_startup(variable) ? knows_startup : knows_table;
+      const bool is_from_table = !globals_.is_from_startup(variable);
+      if (context.shared_values.find(key) != nullptr) return offers_.renew(key, value, checksum(), is_from_table);
+      const bool is_known = is_from_table ? knows_table : knows_startup;
       if (is_known && recorded.count(variable.uid) == 0) return deleted.push_back(variable);
       context.shared_values.assume(key, value);
     });
     for (const Variable variable : deleted) globals_.restore(variable, {}, false);
+  }
+
+  /// After a start of the game, the operator's table decides the variables that it had received. Returns whether this
+  /// process brings its edits in.
+  bool take_edits() {
+    const GameStart start = context.start_up.game();
+    if (!start.table_version || context.relay.trust_class() != 0 || offers_.has_edits(start.id)) return false;
+    if (!globals_.has_operators_rows()) {
+      report("Edits to mapreg in the stopped game do not count yet: this map-server loaded while home did not answer");
+      return false;
+    }
+    offers_.begin_edits(start.id);
+    each_value("$", [&](const std::string& key, const SharedValues::Entry& entry) {
+      if (!is_permanent(key) || entry.pending || entry.version == 0 || entry.version > *start.table_version) return;
+      const Variable variable = locate(key)->variable;
+      if (!globals_.has_read(variable, entry.shared.value)) offers_.edit(key, GlobalVariables::read(variable).encode());
+    });
+    return true;
   }
 
   /// Records of early releases have a copy of all global variables. Returns those that the bridge lacks.

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../pure/commands/command_line.hpp"
+#include "../runs/start_up.hpp"
 #include "changed_data.hpp"
 #include "game_data.hpp"
 
@@ -35,7 +36,7 @@ class DataCommands : public Module, public ChangedData {
       context.relay.on(topic, [this](const RelayMessage&) { data_.catch_up(); });
     }
     context.relay.before_sending([this](bool) {
-      if (!context.other_shards.is_starting()) changes_.flush(gettick(), context.other_shards.scripts_checksum());
+      if (!context.other_shards.is_starting()) changes_.flush(gettick(), context.start_up.version());
     });
   }
 
@@ -49,20 +50,16 @@ class DataCommands : public Module, public ChangedData {
 
   void before_timers(std::int64_t) override { data_.catch_up(); }
 
-  void around_load(Database database, const std::function<void()>& load) override {
-    data_.around_load(database, load);
-    if (database == Database::battle && changes_.may_write()) end_outdated_flags();
-  }
-
   bool affects_reload_of(Database database) const override {
     if (database == Database::monsters) return data_.has_changes(Kind::drop) || data_.has_other_rates();
     if (database != Database::items) return data_.has_changes(Kind::flag);
-    const auto is_applied = [this](const DatabaseOrder::Setting& setting) {
-      return setting.database == Database::items && !changes_.get(DataSubject::of_flag(setting.name).name()).empty();
+    // Item groups copy these.
+    const char* const flags[] = {"item_group_drop_max", "item_group_drop_min", "item_group_rate"};
+    const auto is_changed = [this](const char* flag) {
+      return !changes_.get(DataSubject::of_flag(flag).name()).empty();
     };
-    const std::vector<DatabaseOrder::Setting> settings = DatabaseOrder::settings();
     return data_.has_changes(Kind::item) || data_.has_changes(Kind::item_script) ||
-           std::any_of(settings.begin(), settings.end(), is_applied);
+           std::any_of(std::begin(flags), std::end(flags), is_changed);
   }
 
  private:
@@ -70,8 +67,8 @@ class DataCommands : public Module, public ChangedData {
   using Kind = DataSubject::Kind;
 
   /// Tells whether a database was loaded again since.
-  template <typename Database>
-  static auto entry_of(Database& database) {
+  template <typename Table>
+  static auto entry_of(Table& database) {
     return database.begin() != database.end() ? database.begin()->second : nullptr;
   }
 
@@ -255,7 +252,7 @@ class DataCommands : public Module, public ChangedData {
 
   void settle() {
     const bool is_first = !changes_.is_settled();
-    changes_.settle(context.other_shards.scripts_checksum(), OtherShards::own_map());
+    changes_.settle(context.start_up.version(), OtherShards::own_map());
     if (is_first && changes_.may_write()) end_outdated_flags();
     if (is_first && context.other_shards.are_expected() && changes_.keeps_start_up_of(OtherShards::own_map())) {
       context.relay.miss("OnInit", "", OtherShards::own_map(), "the flags, drops or items of all shards");

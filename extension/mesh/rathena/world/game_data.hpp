@@ -2,7 +2,6 @@
 #pragma once
 
 #include "../../pure/base/progress_notes.hpp"
-#include "../../pure/reloads/database_order.hpp"
 #include "../../pure/world/data_change.hpp"
 #include "../../pure/world/world_changes.hpp"
 #include "../scripts/call_arguments.hpp"
@@ -87,22 +86,7 @@ class GameData {
     }
     change_items(items);
     // An addition may have arrived before the removal that makes room for it.
-    if (reloads_monsters || !change_drops(drops)) load_monsters([] { mob_reload(); });
-  }
-
-  /// For a deploy. As at a start, a database loads without the changed flags, and the changes are then made again.
-  void around_load(Database database, const std::function<void()>& load) {
-    catch_up();
-    if (database == Database::monsters) {
-      load_monsters(load);
-      // An item's highest drop rate is among its properties.
-      return change_items(start_again({Kind::item}));
-    }
-    set_flags({});
-    load();
-    note_configuration(database == Database::battle);
-    set_flags(applied(DataSubject::prefix_of(Kind::flag)));
-    if (database == Database::items) change_items(start_again({Kind::item, Kind::item_script}));
+    if (reloads_monsters || !change_drops(drops)) reload_monsters();
   }
 
   bool has_changes(Kind kind) const { return !wanted_.names(DataSubject::prefix_of(kind)).empty(); }
@@ -152,10 +136,10 @@ class GameData {
     return rates ? rates->change.flags : Changes();
   }
 
-  void load_monsters(const std::function<void()>& load) {
+  void reload_monsters() {
     const std::string name = DataSubject{Kind::rates}.name();
     set_flags(flags_of_rates());
-    load();
+    mob_reload();
     set_flags(applied(DataSubject::prefix_of(Kind::flag)));
     note(name, wanted_.get(name));
     if (!change_drops(start_again({Kind::drop}))) report("Did not add a drop: the monster has no room for it here");

@@ -80,7 +80,7 @@ final class MapServerTemplate {
     case .new(var plan, let folder):
       kill()
       let (server, output) = (start.server, MapServerOutput(folder + "/output", writing))
-      witness?.watch(server.shard, named: "template", folder: folder, &plan, output)
+      witness?.watch(server, named: "template", folder: folder, &plan, output)
       sql?.admit(server, token: start.login.password)
       do throws(UVError) {
         let process = try MapServerProcess(plan, report: nil, output: output, on: loop) {

@@ -30,6 +30,7 @@ final class TemplateScheduler {
   init(_ template: MapServerTemplate?, preparing: Lane) { (self.template, self.preparing) = (template, preparing) }
 
   var state: StandbyRoom.TemplateState { template?.state ?? .impossible }
+  var isLoading: Bool { template?.loading != nil }
 
   func noteCrashedFork(of shard: ShardID) { unforkable.insert(shard) }
   func stop() { isStopping = true }

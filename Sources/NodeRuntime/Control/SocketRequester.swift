@@ -5,7 +5,7 @@ package import EventLoop
 ///
 /// Its limits are its own: what a client sends, does not send or does not read costs the node a bounded buffer and, at
 /// the latest after `requestLimit`, nothing.
-package final class ControlConnection: StreamClient {
+package final class SocketRequester: StreamClient, ControlRequester {
   /// Longest time from the first byte of a request to its last, and from an answer to its being read (`security.md` 3.10).
   package static let requestLimit: UInt64 = 5_000_000_000
   /// A client that asks nothing gives its place to others.
@@ -36,8 +36,8 @@ package final class ControlConnection: StreamClient {
     self.user = user
     self.isPrivileged = isPrivileged
     self.server = server
-    limit = now &+ ControlConnection.idleLimit
-    stream.writeLimit = replyLineLimit + ControlConnection.followBacklog
+    limit = now &+ SocketRequester.idleLimit
+    stream.writeLimit = replyLineLimit + SocketRequester.followBacklog
   }
 
   package var isOpen: Bool { stream.isOpen }
@@ -56,7 +56,7 @@ package final class ControlConnection: StreamClient {
     case .following: return  // a follower has nothing more to say; closing ends it
     case .waiting, .answering: break
     }
-    if buffer.isEmpty { limit = server.monotonic &+ ControlConnection.requestLimit }
+    if buffer.isEmpty { limit = server.monotonic &+ SocketRequester.requestLimit }
     buffer.append(contentsOf: bytes)
     // One line and what may be the beginning of the next.
     if buffer.count > 2 * ControlRequest.lineLimit { stream.pauseReading() }
@@ -77,7 +77,7 @@ package final class ControlConnection: StreamClient {
         return refuse(error)
       }
       buffer.removeSubrange(...end)
-      limit = server.monotonic &+ (buffer.isEmpty ? ControlConnection.idleLimit : ControlConnection.requestLimit)
+      limit = server.monotonic &+ (buffer.isEmpty ? SocketRequester.idleLimit : SocketRequester.requestLimit)
       answer(request)
     }
     guard case .waiting = phase else { return }
@@ -103,14 +103,12 @@ package final class ControlConnection: StreamClient {
     }
   }
 
-  /// The answer that was to come later, or one of several.
-  package func send(_ line: [UInt8], isLast: Bool = true) {
+  package func send(_ line: [UInt8], isLast: Bool) {
     guard put(line, isLast: isLast), isLast else { return }
     if case .answering = phase { phase = .waiting }
     takeLines()
   }
 
-  /// The last words: after them the connection ends.
   package func finish(_ line: [UInt8]) {
     guard put(line) else { return }
     phase = .ending
@@ -121,10 +119,10 @@ package final class ControlConnection: StreamClient {
   private func put(_ line: [UInt8], isLast: Bool = true) -> Bool {
     switch stream.write(line) {
     case .sent:
-      limit = isLast ? server.monotonic &+ ControlConnection.idleLimit : .max
+      limit = isLast ? server.monotonic &+ SocketRequester.idleLimit : .max
       return true
     case .queued:
-      limit = server.monotonic &+ ControlConnection.requestLimit
+      limit = server.monotonic &+ SocketRequester.requestLimit
       return true
     case .refused:
       stream.close()
@@ -146,20 +144,20 @@ package final class ControlConnection: StreamClient {
     guard put(reply.line()) else { return }
     buffer.removeAll()
     phase = .following(next: server.events.nextSequence)
-    limit = server.monotonic &+ ControlConnection.followLimit
+    limit = server.monotonic &+ SocketRequester.followLimit
   }
 
   /// Sends what has happened since, as far as the client reads.
   func pump() {
     guard case .following(var next) = phase else { return }
     while next < server.events.nextSequence, stream.isOpen,
-      stream.queuedBytes < ControlConnection.followBacklog
+      stream.queuedBytes < SocketRequester.followBacklog
     {
-      let (events, missed) = server.events.events(from: next, limit: ControlConnection.eventsPerLine)
+      let (events, missed) = server.events.events(from: next, limit: SocketRequester.eventsPerLine)
       next = events.last.map { $0.sequence + 1 } ?? server.events.nextSequence
       let line = EventsReply(at: server.wall, events: events, missed: missed).line()
       guard stream.write(line) != .refused else { return stream.close() }
-      limit = server.monotonic &+ ControlConnection.followLimit
+      limit = server.monotonic &+ SocketRequester.followLimit
     }
     phase = .following(next: next)
   }
@@ -167,10 +165,10 @@ package final class ControlConnection: StreamClient {
   package func drained(_ stream: EventLoop.Stream) {
     switch phase {
     case .following:
-      limit = server.monotonic &+ ControlConnection.followLimit
+      limit = server.monotonic &+ SocketRequester.followLimit
       pump()
     case .answering: limit = .max
-    case .waiting, .ending: limit = server.monotonic &+ ControlConnection.idleLimit
+    case .waiting, .ending: limit = server.monotonic &+ SocketRequester.idleLimit
     }
   }
 
@@ -180,14 +178,14 @@ package final class ControlConnection: StreamClient {
   func check(at monotonic: UInt64) {
     if monotonic >= limit { stream.close() }
     // Nothing to read: a follower waits for events for ever, as long as it takes what comes.
-    if case .following = phase, stream.queuedBytes == 0 { limit = monotonic &+ ControlConnection.followLimit }
+    if case .following = phase, stream.queuedBytes == 0 { limit = monotonic &+ SocketRequester.followLimit }
   }
 
   package func ended(_ stream: EventLoop.Stream) {
     // The client has asked everything; it still gets the answer that is under way. One that has gone looks the same, and
     // an answer that waits for a dead copy may be long in coming: its place is not kept for ever.
     if case .answering = phase {
-      limit = server.monotonic &+ ControlConnection.requestLimit
+      limit = server.monotonic &+ SocketRequester.requestLimit
       return
     }
     stream.finish()

@@ -1,4 +1,4 @@
-// Runs that a crash or an unanswered query cuts short: tells the operator, and keeps their loops going where that is safe.
+// Runs that cannot go on, such as a volunteer's on class 0: tells the operator, and keeps their loops going if that is safe.
 #pragma once
 
 #include "../runs/suspended_runs.hpp"
@@ -7,16 +7,19 @@
 
 namespace mesh {
 
-class BrokenRuns : public Module {
+class BrokenLoops {
  public:
-  explicit BrokenRuns(ScriptParts& scripts) : scripts_(scripts) {}
+  /// Of the records of runs.
+  static constexpr const char* prefix = "sql run\t";
+
+  explicit BrokenLoops(ScriptParts& scripts) : scripts_(scripts) {}
 
   /// Call before the script is ended.
   void continue_loop(const ScriptRun& run) {
     if (context.other_shards.is_starting()) return;
     const std::string value = describe(run).bytes();
     if (!loops(Reader(value))) return;
-    const Key key = key_of("failed " + std::to_string(++failures_));
+    const Key key{RecordType::world, {}, prefix + ("failed " + std::to_string(++failures_))};
     context.records.put(key, describe(run));
     run_later(0, [this, key, value] {
       context.records.erase(key);
@@ -24,43 +27,15 @@ class BrokenRuns : public Module {
     });
   }
 
-  /// Each waiting run has a record.
-  void checkpoint() override {
-    std::set<std::uint64_t> over = std::exchange(recorded_, {});
-    context.suspended_runs.each([&](std::uint64_t serial, const ScriptRun& run) {
-      recorded_.insert(serial);
-      if (over.erase(serial) == 0) context.records.put(key_of(std::to_string(serial)), describe(run));
-    });
-    for (const std::uint64_t serial : over) context.records.erase(key_of(std::to_string(serial)));
-  }
-
-  void restore(Phase phase, Restoration& restoration) override {
-    if (phase != Phase::scripts) return;
-    for (const Key& key : context.records.keys_named(RecordType::world, prefix)) {
-      restoration.one(key, [this](const Key&, const Reader& value) {
-        const std::string player = value.text(player_field, NAME_LENGTH);
-        report("A script of '" + NpcName::decode(value.message(npc_field)).name + "'" +
-               (player.empty() ? "" : " for " + player) + " was waiting for " +
-               (value.flag(shard_field) ? "another shard" : "SQL") + " when its map-server ended. " +
-               (value.flag(written_field) ? "Its write may have run, and is not repeated. " : "") +
-               (loops(value) ? "It goes on with its next round" : "It has been ended"));
-        // With other scripts, the loop of the new OnInit may be running.
-        if (loops(value) && !scripts_.waiting().has_startup_sleeper(npc_in(value))) restart(value);
-      });
-      context.records.erase(key);
-    }
-  }
-
- private:
-  static constexpr const char* prefix = "sql run\t";
-
-  enum Field : std::uint32_t { npc_field = 1, player_field, written_field, timer_field, sleep_field, shard_field };
-
-  static Key key_of(const std::string& name) { return {RecordType::world, {}, prefix + name}; }
-  static bool loops(const Reader& value) { return value.flag(timer_field) || value.has(sleep_field); }
-
-  npc_data& npc_in(const Reader& value) {
-    return scripts_.directory().require_npc(NpcName::decode(value.message(npc_field)));
+  /// For a record that `describe` has begun. Throws `BadRecord`.
+  void end_run(const Reader& value, const std::string& reason) {
+    const std::string player = value.text(player_field, NAME_LENGTH);
+    report("A waiting script of '" + NpcName::decode(value.message(npc_field)).name + "'" +
+           (player.empty() ? "" : " for " + player) + " cannot be continued, because " + reason + ". " +
+           (value.flag(written_field) ? "Its write may have run, and is not repeated. " : "") +
+           (loops(value) ? "It goes on with its next round" : "It has been ended"));
+    // With other scripts, the loop of the new OnInit may be running.
+    if (loops(value) && !scripts_.waiting().has_startup_sleeper(npc_in(value))) restart(value);
   }
 
   Writer describe(const ScriptRun& run) {
@@ -70,7 +45,7 @@ class BrokenRuns : public Module {
     const NpcName name = is_kept ? scripts_.directory().name_of(*npc) : NpcName{{}, caller_of(*run.st)};
     Writer value;
     value.message(npc_field, name.encode()).text(player_field, sd != nullptr ? sd->status.name : "");
-    value.flag(written_field, run.has_written).flag(shard_field, run.awaits_shard());
+    value.flag(written_field, run.has_written);
     if (!is_kept) return value;
     if (sd == nullptr && run.began_at(EventKind::npc_timer)) {
       value.flag(timer_field, may_skip_to(run, *run.start, &restarts_timer));
@@ -78,6 +53,15 @@ class BrokenRuns : public Module {
       value.message(sleep_field, *sleep);
     }
     return value;
+  }
+
+ private:
+  enum Field : std::uint32_t { npc_field = 1, player_field, written_field, timer_field, sleep_field };
+
+  static bool loops(const Reader& value) { return value.flag(timer_field) || value.has(sleep_field); }
+
+  npc_data& npc_in(const Reader& value) {
+    return scripts_.directory().require_npc(NpcName::decode(value.message(npc_field)));
   }
 
   static bool restarts_timer(const Steps&, const Step& step) {
@@ -134,8 +118,6 @@ class BrokenRuns : public Module {
   }
 
   ScriptParts& scripts_;
-  /// The serials of waits.
-  std::set<std::uint64_t> recorded_;
   std::uint64_t failures_ = 0;
 };
 

@@ -1,0 +1,33 @@
+package import Wire
+
+/// The keys of the book. Those that end with a slash are prefixes.
+package enum BookKey {
+  /// Followed by a shard's id. The value is a host's id, as text.
+  package static let pins: String = "pin/"
+  /// Followed by a host's id.
+  package static let drains: String = "drain/"
+  /// The minute of the daily drill, as text.
+  package static let drill: String = "drill"
+  /// Followed by the id of a host whose file `orders` has been taken over.
+  package static let imports: String = "imported/"
+  /// Followed by a setting's path. The value is in the configuration's syntax.
+  package static let settings: String = "setting/"
+  /// Followed by a path in the keys folder.
+  package static let files: String = "file/"
+  package static let operatorKey: String = files + "operator"
+  /// These three are JSON. The last is followed by the id of the host that has the copy.
+  package static let backupSchedule: String = "backup/schedule"
+  package static let backupResults: String = "backup/results"
+  package static let backupCopies: String = "backup/copy/"
+}
+
+extension Book {
+  /// For a game that is restored on a new home. The rest concerns hosts and disks that it does not have.
+  package func restored(from oldHome: HostID, on newHome: HostID) -> Book {
+    let kept: [String] = [BookKey.pins, BookKey.drill, BookKey.settings, BookKey.backupSchedule]
+    let (old, new): ([UInt8], [UInt8]) = (Array(oldHome.description.utf8), Array(newHome.description.utf8))
+    return Book(
+      kept.flatMap(entries(under:)).map { Entry(key: $0.key, stamp: $0.stamp, value: $0.value == old ? new : $0.value) }
+    )
+  }
+}

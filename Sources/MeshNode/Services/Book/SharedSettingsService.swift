@@ -1,0 +1,58 @@
+import Configuration
+import Control
+import EventLoop
+import NodeCore
+import NodeRuntime
+import SharedBook
+import Wire
+
+/// Answers `mesh-ctl config set`. The serving bridge repeats the settings that volunteers need to them.
+final class SharedSettingsService: Service {
+  /// Among the replies of the serving bridge.
+  private static let topic: UInt8 = 46
+
+  unowned let shell: Shell
+  private let shared: BookService
+  private var repeater: HomeRepeater = HomeRepeater()
+  private var repeated: [Book.Entry] = []
+
+  init(_ shell: Shell, shared: BookService) { (self.shell, self.shared) = (shell, shared) }
+
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? SetSettingRequest else { return nil }
+    try requireOperatorsHost()
+    guard let setting = Schema.setting(request.name), setting.isShared else {
+      throw Fault(.badRequest, ["reason": "`\(request.name.printable(limit: 60))` is no setting of the whole mesh"])
+    }
+    shared.set(BookKey.settings + setting.path, to: Array((request.value ?? "").utf8))
+    shared.whenFiled { [unowned self] fault in
+      do throws(Fault) {
+        if let fault { throw fault }
+        connection.send(try shell.reload().line())
+      } catch {
+        connection.send(error.line())
+      }
+    }
+    return .later
+  }
+
+  func tick(_ count: UInt64) {
+    guard shell.isActiveBridge else { return }
+    let entries: [Book.Entry] = shared.book.entries(under: BookKey.settings).filter {
+      Schema.setting(String($0.key.dropFirst(BookKey.settings.count)))?.concernsVolunteers == true
+    }
+    if entries != repeated { repeater.restart() }
+    repeated = entries
+    let volunteers: [HostID] = entries.isEmpty ? [] : shell.linkedHosts.filter { !sharesBook($0) }
+    for host in repeater.due(among: volunteers, at: loop.now.monotonic) {
+      gather(.rathena(.reply(topic: SharedSettingsService.topic, to: host, Book(entries).bytes)))
+    }
+  }
+
+  func follow(_ event: NodeEvent) {
+    guard case .rathena(.reply(SharedSettingsService.topic, let bytes)) = event, let told = try? Book(bytes) else {
+      return
+    }
+    shared.change { book in for entry in told.entries(under: BookKey.settings) { book.merge(entry) } }
+  }
+}

@@ -1,0 +1,48 @@
+import Control
+import NodeCore
+import NodeRuntime
+import SecureChannel
+import Wire
+
+/// The first byte of a message between the nodes of class 0 hosts.
+enum HomeTopic: UInt8 {
+  /// A `HomePacket`.
+  case packet = 0
+  /// Followed by a charter, if the host is to adopt one.
+  case survey = 1
+  /// A `HomeSurveyReply` as JSON.
+  case surveyReply = 2
+  /// Followed by a charter's stamp in decimal: a host that has stored this charter is to replicate.
+  case replicate = 3
+  /// A `BookMessage`.
+  case book = 4
+  /// A `ForwardedMessage`.
+  case control = 5
+  /// A `BackupMessage`.
+  case backup = 6
+}
+
+extension NodeEvent {
+  func message(about topic: HomeTopic) -> (host: HostID, body: ArraySlice<UInt8>)? {
+    guard case .rathena(.fromHome(let host, let bytes)) = self, bytes.first == topic.rawValue else { return nil }
+    return (host, bytes.dropFirst())
+  }
+}
+
+extension Service {
+  var isOperators: Bool { identity.certificate.trustClass == 0 }
+
+  /// Whether this host and that one have the same book, and answer each other's commands.
+  func sharesBook(_ host: HostID) -> Bool {
+    isOperators && identity.roster.certificate(of: host)?.trustClass == 0
+      && shell.signer.release(of: host)?.level ?? .oldest >= .sharedBook
+  }
+
+  func requireOperatorsHost() throws(Fault) {
+    guard isOperators else { throw Fault(.notSteward, ["steward": "a class 0 host"]) }
+  }
+
+  func send(_ body: [UInt8], about topic: HomeTopic, to host: HostID) {
+    gather(.rathena(.toHome(host, [topic.rawValue] + body)))
+  }
+}
