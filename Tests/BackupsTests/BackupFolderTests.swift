@@ -82,19 +82,24 @@ final class BackupBench {
     }
   }
 
-  @Test func theOldestBackupsMakeRoomButNeverInVain() async throws {
+  /// Each tree has 100,000 bytes. Backups share one that has not changed, so it is freed only with the last of them.
+  @Test(arguments: [([0, 1, 2, 3], 4, 2, 2), ([0], 1, 0, 4), ([0, 2], 2, 1, 2)])
+  func theOldestBackupsMakeRoomButNeverInVain(changes: [Int], tooMany: UInt64, possible: UInt64, left: Int) async throws {
     try await onOwnThread {
       let bench = try BackupBench()
-      let all = try (0..<4).map { _ in try bench.makeBackup() }
-      let size = all[0].reply.bytes
-      func makeRoom(for backups: UInt64) throws {
-        try bench.shelf.makeRoom(for: backups * size) { _ in
-          DiskSpace(free: 1_000 + size * UInt64(4 - Backup.all(in: bench.parent).count), total: 10_000)
-        }
+      let all = try (0..<4).map { number in
+        if changes.contains(number) { try bench.shell("head -c 100000 /dev/urandom >tree/large") }
+        return try bench.makeBackup()
       }
-      #expect(reason { try makeRoom(for: 4) }.contains("free, and needs") && Backup.all(in: bench.parent).count == 4)
-      try makeRoom(for: 2)
-      #expect(Backup.all(in: bench.parent).map(\.folder) == [all[3].folder, all[2].folder])
+      func used() -> UInt64 { UInt64((try? bench.shell("du -sb backups"))?.prefix(while: \.isNumber) ?? "") ?? 0 }
+      let before = used()
+      func makeRoom(for trees: UInt64) throws {
+        try bench.shelf.makeRoom(for: trees * 100_000) { _ in DiskSpace(free: 1_000 + before - used(), total: 10_000) }
+      }
+      #expect(reason { try makeRoom(for: tooMany) }.contains("free, and needs"))
+      #expect(Backup.all(in: bench.parent).count == 4)
+      try makeRoom(for: possible)
+      #expect(Backup.all(in: bench.parent).map(\.folder) == all.suffix(left).reversed().map(\.folder))
     }
   }
 

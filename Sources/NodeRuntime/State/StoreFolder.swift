@@ -1,3 +1,4 @@
+import Control
 package import EventLoop
 import Glibc
 package import MapShard
@@ -79,11 +80,7 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
   }
 
   /// Bytes that the file system has for ordinary users.
-  package func availableSpace() -> UInt64? {
-    var information = statvfs()
-    guard statvfs(path, &information) == 0 else { return nil }
-    return UInt64(information.f_bavail) &* UInt64(information.f_frsize)
-  }
+  package func availableSpace() -> UInt64? { try? DiskSpace(of: path).free }
 
   private func place(_ name: String) -> String { "\(path)/\(name)" }
 

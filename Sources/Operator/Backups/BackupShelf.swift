@@ -73,7 +73,7 @@ package struct BackupShelf: Sendable {
     let needed: UInt64 = (bytes ?? guess) + min(disk.total / 10, 1 << 30)
     var spare: [Backup] = BackupShelf.dispensable(among: all, keeping: 1)
     // If something else has filled the disk, the history is not given up for nothing.
-    let isReachable: Bool = spare.reduce(disk.free) { $0 + $1.reply.bytes } >= needed
+    let isReachable: Bool = disk.free + BackupShelf.bytes(freedBy: spare) >= needed
     while disk.free < needed {
       guard isReachable, let oldest = spare.popLast() else {
         let reason: String = "\(folder) has \(Figures.bytes(disk.free)) free, and needs \(Figures.bytes(needed))"
@@ -84,23 +84,20 @@ package struct BackupShelf: Sendable {
     }
   }
 
+  /// Backups share files as hard links, and a file frees its space only with its last link.
+  private static func bytes(freedBy backups: [Backup]) -> UInt64 {
+    let files: [stat] = backups.flatMap { backup in backup.manifest.files.map { "\(backup.folder)/\($0.name)" } }
+      .compactMap { path in
+        var status = stat()
+        return lstat(path, &status) == 0 ? status : nil
+      }
+    return Dictionary(grouping: files, by: \.st_ino).values.filter { $0.count == $0[0].st_nlink }
+      .reduce(0) { $0 + UInt64($1[0].st_size) }
+  }
+
   /// The newest backup with the operator key always stays, because it may have the only copy.
   private static func dispensable(among newestFirst: [Backup], keeping count: Int) -> [Backup] {
     let keyHolder: Backup? = newestFirst.first { $0.hasIntactOperatorKey }
     return newestFirst.dropFirst(count).filter { $0.folder != keyHolder?.folder }
-  }
-}
-
-/// Of a file system, in bytes.
-package struct DiskSpace {
-  let free: UInt64
-  let total: UInt64
-
-  package init(free: UInt64, total: UInt64) { (self.free, self.total) = (free, total) }
-
-  package init(of path: String) throws(Fault) {
-    var status = statvfs()
-    guard statvfs(path, &status) == 0 else { throw .unreadable(path) }
-    self.init(free: UInt64(status.f_bavail * status.f_frsize), total: UInt64(status.f_blocks * status.f_frsize))
   }
 }

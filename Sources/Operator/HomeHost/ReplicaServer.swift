@@ -61,8 +61,7 @@ package struct ReplicaServer: Sendable {
     if let profile = DatabaseProfile(blocking: home.path) {
       reply.problems.append("confines MariaDB with AppArmor. \(profile.advice)")
     }
-    var disk = statvfs()
-    if statvfs(dataFolder, &disk) == 0 { reply.freeBytes = UInt64(disk.f_bavail) * UInt64(disk.f_frsize) }
+    if let disk = try? DiskSpace(of: dataFolder) { reply.freeBytes = disk.free }
     reply.mariadb = packages.isEmpty ? try? series() : nil
     return reply
   }

@@ -82,7 +82,7 @@ final class BookService: Service {
   }
 
   var warnings: [Warning] {
-    let reason: String = "it would have more than \(Figures.bytes(UInt64(Book.sizeLimit))); revoke unused hosts"
+    let reason: String = "it would have more than \(Figures.bytes(UInt64(Book.sizeLimit)))"
     let overflow: Fault? = book.hasOverflowed ? Fault(.stateNotWritten, ["file": "the book", "reason": reason]) : nil
     return [fault, overflow].compactMap(\.self).map { Warning($0, subject: hostName(identity.host)) }
   }

@@ -123,8 +123,7 @@ private struct DiskProbe: Sendable {
     }
     seconds = Double(SystemClock.monotonic &- begin) / 1e9
     unlink(path)
-    var space = statvfs()
-    if statvfs(folder, &space) == 0 { free = UInt64(space.f_bavail) &* UInt64(space.f_frsize) }
+    if let space = try? DiskSpace(of: folder) { free = space.free }
   }
 
   var finding: Finding {

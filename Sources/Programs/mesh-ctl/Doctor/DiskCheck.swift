@@ -39,8 +39,7 @@ struct DiskCheck {
         .disk, .fail, "cannot write to \(folder.data): \(reason.text)", evidence: evidence,
         fix: "df -h \(folder.data)")
     }
-    var room = statvfs()
-    let free = statvfs(folder.data, &room) == 0 ? UInt64(room.f_bavail) &* UInt64(room.f_frsize) : nil
+    let free = try? DiskSpace(of: folder.data).free
     let figures = "durable in \(Figures.short(seconds))" + (free.map { ", \(Figures.bytes($0)) free" } ?? "")
     if let free, free < DiskCheck.scarce {
       return Finding(.disk, .warn, "\(figures): little room", evidence: evidence, fix: "df -h \(folder.data)")
