@@ -19,21 +19,22 @@ private final class Scene: EnrolmentAuthority {
   var admitted: [String] = []
   var failsToSave = false
 
-  init() throws {
+  init(hosts: Int = 1) throws {
     (arena, entropy) = (try #require(SecretArena()), try #require(SodiumEntropy()))
     inviter = try #require(Identity(arena: arena, entropy: entropy))
     signer = try #require(OperatorSigner(arena: arena, entropy: entropy))
     token = InvitationToken(
       endpoint: Endpoint(ipv4: 0x7f00_0001, port: 7_002), inviterKey: inviter.key.exchange, secret: Array(1...32),
       network: NetworkID(rawValue: 9), networkName: "izlude", expiry: 1_000, profile: .wan)
-    invitation = Scene.invitation(secret: token.secret, expiry: 1_000, signer: signer)
+    invitation = Scene.invitation(secret: token.secret, expiry: 1_000, hosts: hosts, signer: signer)
   }
 
-  static func invitation(secret: [UInt8], expiry: UInt64, signer: OperatorSigner) -> Invitation {
+  static func invitation(secret: [UInt8], expiry: UInt64, hosts: Int = 1, signer: OperatorSigner) -> Invitation {
     let terms = Invitation.Terms(
       roles: .host, trustClass: 1, contributor: 7, capacity: 3, lifetime: 60, isLimited: true)
     return Invitation(
-      secret: secret, expiry: expiry, peer: Endpoint(ipv4: 0x7f00_0001, port: 7_000), terms: terms, signer: signer)
+      secret: secret, expiry: expiry, peer: Endpoint(ipv4: 0x7f00_0001, port: 7_000), terms: terms, hosts: hosts,
+      signer: signer)
   }
 
   func host() throws -> Identity { try #require(Identity(arena: arena, entropy: entropy)) }
@@ -84,6 +85,16 @@ struct EnrolmentTests {
     #expect(scene.admitted == ["prt-2"])
   }
 
+  @Test func aTokenAdmitsAsManyHostsAsItSays() throws {
+    let scene = try Scene(hosts: 3)
+    let hosts = try (0..<3).map { _ in try scene.host() }
+    for (index, host) in Array(hosts.enumerated()) + hosts.enumerated() {
+      #expect(try scene.enrol(host) == .welcome("welcome \(index + 1)"))
+      scene.invitation = try Invitation(bytes: scene.invitation.bytes)
+    }
+    #expect(try scene.enrol(scene.host()) == .used && scene.admitted.count == 3)
+  }
+
   @Test func theInvitersClockDecidesExpiry() throws {
     let scene = try Scene()
     #expect(try scene.enrol(scene.host(), now: 1_000) == .expired)
@@ -94,7 +105,7 @@ struct EnrolmentTests {
     let scene = try Scene()
     scene.failsToSave = true
     guard case .refused(let reason)? = try scene.enrol(scene.host()) else { throw LabError("not refused") }
-    #expect(reason.contains("the disk is full") && scene.invitation.redemption == nil)
+    #expect(reason.contains("the disk is full") && scene.invitation.redemptions.isEmpty)
   }
 
   @Test func aHostCannotEnrolAnotherHostsKeys() throws {

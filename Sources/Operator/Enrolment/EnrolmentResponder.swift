@@ -5,7 +5,7 @@ package import Wire
 /// The keeper of the invitations and of the operator key.
 package protocol EnrolmentAuthority {
   var invitations: [Invitation] { get }
-  /// Returns a welcome line for an unused invitation.
+  /// Returns a welcome line for an invitation that is not used up.
   func admit(_ request: AdmissionRequest, _ invitation: Invitation) throws(Fault) -> String
   /// Stores the used invitation. The welcome leaves only after that.
   func save(_ invitation: Invitation) throws(Fault)
@@ -32,12 +32,13 @@ package struct EnrolmentResponder {
     guard let request = try? AdmissionRequest(line: line), request.key.exchange == handshake.peerKey else {
       return handshake.response(.refused(reason: "the request does not prove the host's keys"))
     }
-    if let earlier = invitation.redemption {
-      return handshake.response(earlier.host == request.key ? .welcome(earlier.welcome) : .used)
+    if let earlier = invitation.redemptions.first(where: { $0.host == request.key }) {
+      return handshake.response(.welcome(earlier.welcome))
     }
+    guard !invitation.isUsedUp else { return handshake.response(.used) }
     do throws(Fault) {
       let welcome = try inviter.admit(request, invitation)
-      invitation.redemption = Invitation.Redemption(host: request.key, welcome: welcome)
+      invitation.redemptions.append(Invitation.Redemption(host: request.key, welcome: welcome))
       try inviter.save(invitation)
       return handshake.response(.welcome(welcome))
     } catch {

@@ -28,8 +28,10 @@ package struct Invitation: Hashable, Sendable {
     package let welcome: String
   }
 
-  package static let sizeLimit: Int = 2_048
-  private static let format: UInt8 = 1
+  package static let hostLimit: Int = 16
+  package static let sizeLimit: Int = hostLimit * 2_048
+  /// Between two redemptions. No welcome has it.
+  private static let separator: UInt8 = 0x0a
   private static let domain: StaticString = "mesh-invitation/1"
 
   package let secret: [UInt8]
@@ -38,20 +40,23 @@ package struct Invitation: Hashable, Sendable {
   /// The inviter's mesh port, for the welcome.
   package let peer: Endpoint
   package let terms: Terms
-  package internal(set) var redemption: Redemption?
+  /// How many hosts the token admits.
+  package let hosts: Int
+  package internal(set) var redemptions: [Redemption] = []
   /// The operator's, so that a file planted in the node's folder earns no certificate.
   private var signature: Signature = Signature()
 
-  package init(secret: [UInt8], expiry: UInt64, peer: Endpoint, terms: Terms, signer: OperatorSigner) {
-    self.init(secret: secret, expiry: expiry, peer: peer, terms: terms)
+  package init(secret: [UInt8], expiry: UInt64, peer: Endpoint, terms: Terms, hosts: Int, signer: OperatorSigner) {
+    self.init(secret: secret, expiry: expiry, peer: peer, terms: terms, hosts: hosts)
     signature = statement.withUnsafeBytes { signer.sign(domain: Invitation.domain, $0) }
   }
 
-  private init(secret: [UInt8], expiry: UInt64, peer: Endpoint, terms: Terms) {
-    (self.secret, self.expiry, self.peer, self.terms) = (secret, expiry, peer, terms)
+  private init(secret: [UInt8], expiry: UInt64, peer: Endpoint, terms: Terms, hosts: Int) {
+    (self.secret, self.expiry, self.peer, self.terms, self.hosts) = (secret, expiry, peer, terms, hosts)
   }
 
   package var identifier: String { InvitationKeys.identifier(of: secret) }
+  package var isUsedUp: Bool { redemptions.count >= hosts }
 
   func isSigned(byOneOf operators: [OperatorKey]) -> Bool {
     statement.withUnsafeBytes { bytes in operators.contains { $0.verify(signature, domain: Invitation.domain, bytes) } }
@@ -59,7 +64,7 @@ package struct Invitation: Hashable, Sendable {
 
   private var statement: [UInt8] {
     written(Invitation.sizeLimit) { writer in
-      writer.u8(Invitation.format)
+      writer.u8(UInt8(hosts))
       writer.append(secret)
       writer.u64(expiry)
       writer.endpoint(peer)
@@ -76,26 +81,35 @@ package struct Invitation: Hashable, Sendable {
     written(Invitation.sizeLimit) { writer in
       writer.append(statement)
       writer.signature(signature)
-      guard let redemption else { return }
-      writer.hostKey(redemption.host)
-      writer.append(Array(redemption.welcome.utf8))
+      for (index, redemption) in redemptions.enumerated() {
+        if index > 0 { writer.u8(Invitation.separator) }
+        writer.hostKey(redemption.host)
+        writer.append(Array(redemption.welcome.utf8))
+      }
     }
   }
 
   package init(bytes: [UInt8]) throws(WireError) {
     self = try bytes.reading { reader throws(WireError) in
-      guard try reader.u8() == Invitation.format else { throw .invalid }
+      let hosts = Int(try reader.u8())
+      guard (1...Invitation.hostLimit).contains(hosts) else { throw .invalid }
       var invitation = Invitation(
         secret: Array(try reader.take(InvitationToken.secretSize)), expiry: try reader.u64(),
         peer: try reader.endpoint(),
         terms: Terms(
           roles: Roles(rawValue: try reader.integer()), trustClass: try reader.u8(), contributor: try reader.u32(),
-          capacity: try reader.u16(), lifetime: try reader.u64(), isLimited: try reader.u8() != 0))
+          capacity: try reader.u16(), lifetime: try reader.u64(), isLimited: try reader.u8() != 0),
+        hosts: hosts)
       invitation.signature = try reader.signature()
-      guard !reader.isAtEnd else { return invitation }
-      let (host, welcome) = (try reader.hostKey(), try reader.take(reader.remaining))
-      guard welcome.count <= Welcome.lengthLimit, welcome.allSatisfy({ $0 < 0x80 }) else { throw .invalid }
-      invitation.redemption = Redemption(host: host, welcome: String(decoding: welcome, as: UTF8.self))
+      while !reader.isAtEnd {
+        let host: HostKey = try reader.hostKey()
+        var welcome: [UInt8] = []
+        while !reader.isAtEnd, case let byte = try reader.u8(), byte != Invitation.separator { welcome.append(byte) }
+        guard !invitation.isUsedUp, welcome.count <= Welcome.lengthLimit, welcome.allSatisfy({ $0 < 0x80 }) else {
+          throw .invalid
+        }
+        invitation.redemptions.append(Redemption(host: host, welcome: String(decoding: welcome, as: UTF8.self)))
+      }
       return invitation
     }
   }

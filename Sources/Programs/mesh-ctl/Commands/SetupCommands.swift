@@ -111,9 +111,9 @@ struct SetupCommand: ParsableCommand {
 
 struct InviteCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "invite", abstract: "Print a single-use token with which a new host joins.",
+    commandName: "invite", abstract: "Print a token with which new hosts join.",
     discussion: """
-        mesh-ctl invite --class 0
+        mesh-ctl invite --class 0 --hosts 2
         mesh-ctl invite --contributor 2000113 --for 12h
         mesh-ctl invite --cancel
 
@@ -129,6 +129,9 @@ struct InviteCommand: ParsableCommand {
   @Option(name: .customLong("for"), help: ArgumentHelp("How long the token is valid, up to 24h.", valueName: "time"))
   var validity: Span = Span(.seconds(3_600))
 
+  @Option(name: .long, help: ArgumentHelp("How many hosts the token admits, up to 16.", valueName: "count"))
+  var hosts: Int = 1
+
   @Flag(name: .long, help: "Make all tokens invalid and lock the operator key. Hosts that have joined stay.")
   var cancel: Bool = false
 
@@ -138,6 +141,9 @@ struct InviteCommand: ParsableCommand {
 
   func validate() throws {
     guard (1...86_400).contains(validity.seconds) else { throw ValidationError("--for is 1s to 24h.") }
+    guard (1...Invitation.hostLimit).contains(hosts) else {
+      throw ValidationError("--hosts is 1 to \(Invitation.hostLimit).")
+    }
   }
 
   func run() throws {

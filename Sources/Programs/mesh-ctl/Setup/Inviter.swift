@@ -40,7 +40,7 @@ final class Inviter: EnrolmentAuthority {
   static func cancel(_ console: Console) throws(Fault) -> ExitCode {
     let files = try Keyring(console).files
     let store = try InvitationStore(files.folder, operators: files.network().operators, now: console.now.seconds)
-    let unused = store.invitations.count { $0.redemption == nil }
+    let unused = store.invitations.count { !$0.isUsedUp }
     try store.removeAll()
     let reply = SetupReply(applied: true, plan: [], result: "cancelled \(Plural.of(unused, "unused token"))")
     console.show(reply, text: reply.text, plain: reply.text, verdict: reply.text)
@@ -62,10 +62,12 @@ final class Inviter: EnrolmentAuthority {
       endpoint: Inviter.enrolmentPort(of: own), inviterKey: identity.key.exchange, secret: secret,
       network: desk.network.id, networkName: desk.network.name, expiry: expiry, profile: settings.network.profile)
     let terms = try command.admission.terms(console)
-    try store.save(Invitation(secret: secret, expiry: expiry, peer: own, terms: terms, signer: signer))
+    try store.save(
+      Invitation(secret: secret, expiry: expiry, peer: own, terms: terms, hosts: command.hosts, signer: signer))
+    let hosts: String = command.hosts == 1 ? "one host" : "\(command.hosts) hosts"
     console.say(
       """
-      This token admits one host of class \(terms.trustClass) within \(Figures.coarse(command.validity.seconds)). \
+      This token admits \(hosts) of class \(terms.trustClass) within \(Figures.coarse(command.validity.seconds)). \
       Send it privately, and keep TCP port \(token.endpoint.port) of \(own.addressText) open.
       On the new host:  mesh-ctl join TOKEN
       """)
@@ -102,19 +104,19 @@ final class Inviter: EnrolmentAuthority {
     return welcome
   }
 
-  /// Drops the key unless a token is unused or a new host is still to become a voter.
+  /// Drops the key unless a token can admit a further host, or a new host is still to become a voter.
   private func reviewKey() {
     guard let signer else { return }
     let valid = store.invitations.filter { console.now.seconds < $0.expiry }
     var awaitsVoters = false
-    if valid.contains(where: { $0.redemption != nil && $0.terms.trustClass == 0 }) {
+    if valid.contains(where: { !$0.redemptions.isEmpty && $0.terms.trustClass == 0 }) {
       do throws(Fault) {
         awaitsVoters = try addVoters(signer)
       } catch {
         log("cannot add voters: \(error.sentence)")
       }
     }
-    guard !awaitsVoters, valid.allSatisfy({ $0.redemption != nil }) else { return }
+    guard !awaitsVoters, valid.allSatisfy(\.isUsedUp) else { return }
     self.signer = nil
     log("the operator key is locked")
   }
@@ -134,7 +136,7 @@ final class Inviter: EnrolmentAuthority {
       .prefix(2)
     guard others.count == 2 else {
       let invited = store.invitations.filter { $0.terms.trustClass == 0 && console.now.seconds < $0.expiry }
-      return running.union(invited.compactMap { $0.redemption?.host.hostID.description }).count >= 3
+      return running.union(invited.flatMap(\.redemptions).map(\.host.hostID.description)).count >= 3
     }
     let set = try VoterChoice(hosts: [first] + others).next(before, members)
     let reply = try VotersSetCommand.publish(set, reason: "a third class 0 host has joined", signer: signer, console)
