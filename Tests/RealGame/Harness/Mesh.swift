@@ -143,15 +143,6 @@ final class Mesh {
 
   func undrain(_ host: Host) throws { try host.control(["undrain"]) }
 
-  /// Installs home's own version of the extension in its tree, and compiles the map-server. A deploy must follow.
-  func rebuildExtension() throws {
-    let root = rathena.tree.root
-    try home.control(["rathena", "write", root, "--extension", "--yes"])
-    _ = try Command.run(["make", "-C", root, "-j2", "map"], folder: home.machine.folder, within: 3_600) {
-      try loop.run(for: 0)
-    }.demand("make")
-  }
-
   // MARK: Faults
 
   func killMapServer(of shard: String) throws { kill(try mapServer(of: shard), SIGKILL) }

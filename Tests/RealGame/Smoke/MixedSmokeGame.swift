@@ -101,9 +101,7 @@ struct MixedSmokeGame {
     }
   }
 
-  /// Nobody plays during the build, which takes all cores of a small machine.
   private func playExtensionUpgrade() throws {
-    try mesh.rebuildExtension()
     try smoke.rounds.play("upgrade.extension") { _ in
       let before = try smoke.shards.map(mesh.mapServer)
       _ = try mesh.deploy().demand("mesh-ctl deploy")
@@ -111,6 +109,8 @@ struct MixedSmokeGame {
       guard try Set(smoke.shards.map(mesh.mapServer)).isDisjoint(with: before) else {
         throw LabError("a map-server with the old extension still serves")
       }
+      let check: String = try mesh.home.run(["rathena", "check", mesh.rathena.tree.root]).output
+      guard check.contains("the extension is active") else { throw LabError("the extension is outdated: \(check)") }
     }
   }
 }

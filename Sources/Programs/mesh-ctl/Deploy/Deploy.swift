@@ -50,6 +50,7 @@ struct Deploy {
   func run() throws(Fault) -> DeployReply {
     console.say("reading \(root) ...")
     try guarantees.checkSettings()
+    try console.upgradeExtension(in: root, command.order)
     var records = try TreeRecords(of: root, memo: memo, console)
     var isKept = false
     // Otherwise home's tree would differ from the world.

@@ -13,7 +13,8 @@ struct DeployCommand: ParsableCommand {
       Shows the difference, loads the tree in a standby map-server, says what the deploy will cost the players, asks \
       once, publishes a new world and waits for the \
       hosts. A new error in the trial stops the command before any host changes. Edited scripts are reloaded in \
-      place; for other changes, new map-servers load first and then take over, one at a time. Players stay connected.
+      place; for other changes, new map-servers load first and then take over, one at a time. Players stay connected. \
+      After an upgrade of all hosts, it first rebuilds the map-server with the new extension.
       """)
 
   @OptionGroup var global: GlobalOptions

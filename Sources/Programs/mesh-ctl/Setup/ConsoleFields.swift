@@ -32,7 +32,7 @@ extension Console {
   /// For a map-server that was built before the fields changed. Returns false if the operator only wanted the plan.
   func rebuild(for fields: ForkFields, in root: String, _ order: OrderOptions) throws(Fault) -> Bool {
     let refusal: Fault = RequiredExtension(root: root).refusal(ForkFields.unbuiltReason)
-    // An upgrade of the extension, and the loss of its edits, are for the operator to choose.
+    // An upgrade of the extension has been offered by now, and the loss of its edits is for the operator to choose.
     guard let build = try ExtensionBuild(root: root), build.changesOnlyFields else { throw refusal }
     let plan: String =
       "The fields have changed, so the map-server must be built again:  \(RebuildCommand.text(for: root))"

@@ -17,6 +17,25 @@ package struct ExtensionCheck {
     return try ExtensionCheck(check).finding().status == .ok
   }
 
+  /// Whether the tree has the unedited extension of another release, or has not been built since it got this one.
+  package static func awaitsUpgrade(in root: String, extensionFolder: String) throws(Fault) -> Bool {
+    let installed = try InstalledExtension(root: root, hookNames: [])
+    guard installed.manifest != nil, PrivateFile.exists(extensionFolder) else { return false }
+    let shipped: [String: [UInt8]] = try ExtensionSources(folder: extensionFolder).files
+    guard !installed.files.keys.contains(where: { installed.origin(of: $0, shipped: shipped[$0]) == .edited }) else {
+      return false
+    }
+    let tree = SourceTree(root: root)
+    let isOutdated: Bool = shipped.contains { name, content in
+      name != CarriedSource.name
+        && installed.files[name].map(InstalledExtension.checksum) != InstalledExtension.checksum(content)
+    }
+    guard isOutdated || tree.modified(ExtensionPlan.manifestPath) ?? 0 > tree.modified("map-server") ?? 0 else {
+      return false
+    }
+    return try ExtensionSources.builtVersion(in: root) != nil
+  }
+
   /// Whether the map-server has the extension, and its next build would not.
   static func losesExtension(_ check: TreeCheck) -> Bool {
     (try? ExtensionSources.builtVersion(in: check.root)) != nil
