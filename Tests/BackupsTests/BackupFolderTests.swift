@@ -84,7 +84,8 @@ final class BackupBench {
 
   /// Each tree has 100,000 bytes. Backups share one that has not changed, so it is freed only with the last of them.
   @Test(arguments: [([0, 1, 2, 3], 4, 2, 2), ([0], 1, 0, 4), ([0, 2], 2, 1, 2)])
-  func theOldestBackupsMakeRoomButNeverInVain(changes: [Int], tooMany: UInt64, possible: UInt64, left: Int) async throws {
+  func theOldestBackupsMakeRoomButNeverInVain(changes: [Int], tooMany: UInt64, possible: UInt64, left: Int) async throws
+  {
     try await onOwnThread {
       let bench = try BackupBench()
       let all = try (0..<4).map { number in

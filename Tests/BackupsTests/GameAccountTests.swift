@@ -100,14 +100,14 @@ struct GameAccountTests {
       try lab.own.rows("GRANT SELECT, INSERT, UPDATE, DELETE ON `gam%`.* TO maps@'%' IDENTIFIED BY 'maps'")
       try GameAccountTests.use("maps", for: "map_server", in: lab)
       let rights = try DatabaseRights(of: lab.bench.tree, interConfiguration: "", sharesLogin: false)
-      let fault = try #require(throws: Fault.self) { try rights.require(command: "setup") }
+      let fault = DatabaseRights.refusal(rights.lacks(), command: "setup")
       #expect(
         fault.evidence == [
           "`ro` lacks EVENT, LOCK TABLES, SHOW VIEW, TRIGGER on `game`",
           "`maps` lacks ALTER, CREATE, CREATE TEMPORARY TABLES on `game`",
         ])
       try lab.own.rows(String(fault.notes[0].split(separator: "\"")[1]))
-      try rights.require(command: "setup")
+      #expect(rights.lacks().isEmpty)
       #expect(try lab.own.rows("SHOW TABLES LIKE 'mesh%'", in: "game") == [])
       try lab.bench.shell(
         "mariadb-dump --no-defaults -h127.0.0.1 -P\(lab.own.port) -uro -pro --loose-skip-ssl --lock-tables --routines "

@@ -1,5 +1,6 @@
 package import Control
 import GameFiles
+import Glibc
 import KeyStore
 
 /// A backup that is being written. Its folder gets its final name only when it is whole. All methods block.
@@ -46,6 +47,13 @@ package final class BackupDraft {
     var file = try BackupManifest.File(measuring: name, in: folder)
     file.stamp = stamp
     manifest.files.append(file)
+  }
+
+  /// Keeps the files so far as an ordinary folder, which no command counts as a backup.
+  package func keep(as path: String) throws(Fault) {
+    try FolderRemoval.remove(scratch)
+    guard rename(folder, path) == 0 else { throw Fault.unwritable(path) }
+    try PrivateFile.makeDurable(PrivateFile.folder(of: path))
   }
 
   /// - Parameter count: how many backups of this network stay in the parent folder; `nil` for all.

@@ -30,6 +30,7 @@ package final class Dashboard {
   package init(_ options: Options, log: @escaping @Sendable (String) -> Void) throws(Fault) {
     signal(SIGPIPE, SIG_IGN)
     let folder = try DataFolder(options.folder)
+    try folder.claim()
     token = (try folder.token(), folder.tokenFile)
     let (history, damage) = try folder.readHistory()
     let board = Board(Monitor(history: history, at: .now), log: log)
@@ -48,6 +49,13 @@ package final class Dashboard {
     onNewThread { NodePoller.run(socket: options.controlSocket, board: board, hooks: queues) }
     onNewThread { DetailPoller.run(socket: options.controlSocket, board: board) }
     onNewThread { [keeper] in keeper.run() }
+  }
+
+  /// Of the dashboard that has this folder.
+  package static func address(in path: String) throws(Fault) -> (url: String, token: (value: String, file: String))? {
+    let folder = try DataFolder(path)
+    guard let url = folder.announced, !url.isEmpty else { return nil }
+    return (url, (try folder.token(), folder.tokenFile))
   }
 
   /// Saves the load history. The caller then ends the process.

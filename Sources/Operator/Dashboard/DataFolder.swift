@@ -6,7 +6,7 @@ import Monitoring
 import SystemPackage
 import Wire
 
-/// The dashboard's files. The folder stays locked until the process ends.
+/// The dashboard's files.
 struct DataFolder: Sendable {
   private static let shortestToken: Int = 16
 
@@ -22,10 +22,16 @@ struct DataFolder: Sendable {
     do { lock = try FileDescriptor.creating(path + "/lock", .readWrite, .noFollow).rawValue } catch {
       throw Fault(.cannotWrite, ["file": path + "/lock", "reason": "\(error)"])
     }
-    guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
-      let url = try? PrivateFile.read(path + "/lock", limit: 256) { String(decoding: $0, as: UTF8.self) }
-      throw Fault(.dashboardRunning, ["folder": path], evidence: url.map { ["it serves \($0.printable())"] } ?? [])
-    }
+  }
+
+  /// Locks the folder until the process ends.
+  func claim() throws(Fault) {
+    guard flock(lock, LOCK_EX | LOCK_NB) != 0 else { return }
+    throw Fault(.dashboardRunning, ["folder": path], evidence: announced.map { ["it serves \($0)"] } ?? [])
+  }
+
+  var announced: String? {
+    try? PrivateFile.read(path + "/lock", limit: 256) { String(decoding: $0, as: UTF8.self).printable() }
   }
 
   /// Leaves the address for the message of a second dashboard. Nothing else depends on it.

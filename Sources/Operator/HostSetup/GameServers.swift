@@ -18,6 +18,8 @@ package struct GameServers {
 
   package let sharesLogin: Bool
   private let root: String
+  /// Nil: the servers run detached.
+  private let units: ServerUnits?
   /// The arguments that each server had when this value was made, for its restart.
   private var arguments: [Server: [String]] = [:]
   /// Likewise, its `LD_PRELOAD`.
@@ -26,8 +28,8 @@ package struct GameServers {
   /// - Parameters:
   ///   - root: an absolute path without links.
   ///   - sharesLogin: true even if the tree is not marked yet.
-  package init(root: String, sharesLogin: Bool = false) throws(Fault) {
-    (self.root, self.sharesLogin) = (root, sharesLogin || SharedLogin.isUsed(by: root))
+  package init(root: String, sharesLogin: Bool = false, units: ServerUnits? = nil) throws(Fault) {
+    (self.root, self.units, self.sharesLogin) = (root, units, sharesLogin || SharedLogin.isUsed(by: root))
     for server in Server.allCases {
       guard let process = try processes(of: server).first else { continue }
       arguments[server] = process.arguments
@@ -75,6 +77,7 @@ package struct GameServers {
   /// The systemd units that would compete with this type for the servers.
   package func services() throws(Fault) -> [String] {
     try [Server.login, .char, .map].map(processes).joined().compactMap(\.service)
+      .filter { !$0.hasPrefix(ServerUnits.prefix) }
   }
 
   private func processes(of server: Server) throws(Fault) -> [RunningProcess] {
@@ -93,6 +96,7 @@ package struct GameServers {
       try server == .web ? process.stop(within: ServerStop.patience) : stopping(server, process).run()
       unlink(processFile(of: server))
     }
+    if try !isRunning(server) { units?.cancel(server) }
   }
 
   /// Refuses if a stop of the map-server would lose its players' last saves.
@@ -113,37 +117,46 @@ package struct GameServers {
   /// - Parameter isPlain: for rAthena without the mesh.
   package func start(_ server: Server, isPlain: Bool = false) throws(Fault) {
     guard try !isRunning(server) else { return }
-    let process = try SQLErrorLibrary.withSetting(
-      isWanted: !isPlain && [.login, .char].contains(server),
+    let units: ServerUnits? = isPlain ? nil : units
+    let child: Subprocess? = try SQLErrorLibrary.withSetting(
+      isWanted: !isPlain && [.login, .char].contains(server), isInherited: units == nil,
       keeping: preloads[server] ?? Environment.variables["LD_PRELOAD"] ?? ""
-    ) { setting throws(Fault) in try launch(server, with: setting) }
+    ) { setting throws(Fault) in try launch(server, with: setting, through: units) }
     // While the process is still `env`, the next start would miss it. Two login-servers share the port and refuse logins.
+    var process: RunningProcess? = child.map { RunningProcess(identifier: $0.identifier) }
     _ = Polling.wait(upTo: .seconds(10), every: .milliseconds(5)) {
-      process.status != nil || RunningProcess(identifier: process.identifier).name == server.rawValue
+      process = process ?? (try? processes(of: server).first)
+      return process?.name == server.rawValue || child?.status != nil
+    }
+    if let process {
+      // `athena-start` finds its servers by this file.
+      try Account(ownerOf: root).run { () throws(Fault) in
+        try TreeWriter.write(Array("\(process.identifier)\n".utf8), to: processFile(of: server), mode: 0o644)
+      }
     }
     guard server == .char else { return }
     let address = try ServerConfiguration("conf/char_athena.conf", of: root, dialect: .char)["bind_ip"]?.value
     let port = try CharServerSettings(of: root).port
     let hasAnswered = Polling.wait(upTo: .seconds(120), every: .milliseconds(250)) {
-      process.status != nil || Reachability.failure(host: address ?? "127.0.0.1", port: port) == nil
+      process?.isRunning != true || Reachability.failure(host: address ?? "127.0.0.1", port: port) == nil
     }
-    guard hasAnswered, process.status == nil else {
-      let reason = process.status.map { "has ended with status \($0)" } ?? "does not listen"
+    guard hasAnswered, process?.isRunning == true else {
+      let reason = child?.status.map { "has ended with status \($0)" } ?? "does not listen"
       throw Fault(
         .programFailed, ["program": server.rawValue, "reason": reason], at: log(of: server),
-        evidence: process.failure().evidence)
+        evidence: child?.failure().evidence ?? [])
     }
   }
 
-  private func launch(_ server: Server, with setting: String) throws(Fault) -> Subprocess {
+  /// Nil for a unit's process.
+  private func launch(_ server: Server, with setting: String, through units: ServerUnits?) throws(Fault) -> Subprocess?
+  {
     try Account(ownerOf: root).run { () throws(Fault) in
       try PrivateFile.makeFolder(root + "/log")
-      let process = try Subprocess(
-        ["/usr/bin/env", setting, "./" + server.rawValue] + (arguments[server] ?? []), in: root,
-        output: .log(log(of: server)), isDetached: true)
-      // `athena-start` finds its servers by this file.
-      try TreeWriter.write(Array("\(process.identifier)\n".utf8), to: processFile(of: server), mode: 0o644)
-      return process
+      let words: [String] = ["/usr/bin/env", setting, "./" + server.rawValue] + (arguments[server] ?? [])
+      guard let units else { return try Subprocess(words, in: root, output: .log(log(of: server)), isDetached: true) }
+      try units.start(server, words, in: root, log: log(of: server))
+      return nil
     }
   }
 

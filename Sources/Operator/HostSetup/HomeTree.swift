@@ -17,12 +17,15 @@ package struct HomeTree {
   package let charServer: CharServerSettings
   /// False: the operator starts and stops rAthena's servers.
   private let managesServers: Bool
+  /// Nil unless the mesh starts rAthena's servers at boot.
+  package let bootEntries: BootEntries?
 
-  package init(root: String, managesServers: Bool, sharesLogin: Bool = false) throws(Fault) {
+  package init(root: String, managesServers: Bool, units: ServerUnits? = nil, sharesLogin: Bool = false) throws(Fault) {
+    bootEntries = units != nil ? try BootEntries(of: root) : nil
     self.root = root
     self.managesServers = managesServers
     charServer = try CharServerSettings(of: root)
-    servers = try GameServers(root: root, sharesLogin: sharesLogin)
+    servers = try GameServers(root: root, sharesLogin: sharesLogin, units: units)
   }
 
   package var usesMesh: Bool { charServer.managedPassword != nil }
@@ -31,7 +34,7 @@ package struct HomeTree {
   package func check(password: String) throws(Fault) {
     try ServerAccount(of: root).verify(orHolds: password, command: "setup")
     let advice = "Stop rAthena's servers and repeat the command with --no-restart. Then start them yourself."
-    if managesServers, let unit = try servers.services().first {
+    if managesServers, let unit = try servers.services().first(where: { bootEntries?.units.contains($0) != true }) {
       throw Fault(.setupBlocked, ["reason": "systemd runs rAthena (\(unit))", "command": "setup"], notes: [advice])
     }
     if managesServers { try servers.requireFreePorts(command: "setup") }
@@ -44,14 +47,17 @@ package struct HomeTree {
     }
   }
 
-  package func checkGame(_ settings: Settings) throws(Fault) {
-    if !usesMesh {
-      let inter = settings.supervisor.interConfiguration
-      try DatabaseRights(of: root, interConfiguration: inter, sharesLogin: servers.sharesLogin).require(
-        command: "setup")
-    }
+  /// Only the first `setup` asks for rights.
+  package func missingRights(_ settings: Settings) throws(Fault) -> [DatabaseRights.Lack] {
+    guard !usesMesh else { return [] }
+    let inter = settings.supervisor.interConfiguration
+    return try DatabaseRights(of: root, interConfiguration: inter, sharesLogin: servers.sharesLogin).lacks()
+  }
+
+  /// - Parameter hasRights: the shops' tables can be checked only with them.
+  package func checkGame(_ settings: Settings, hasRights: Bool) throws(Fault) {
     if managesServers { try servers.requireSafeStop() }
-    try treeCheck(settings).demand([.version, .syntax, .shops], command: "setup")
+    try treeCheck(settings).demand(hasRights ? [.version, .syntax, .shops] : [.version, .syntax], command: "setup")
     guard servers.installed.contains(.map) else {
       throw Fault(.setupBlocked, ["reason": "\(root) has no map-server; build it first", "command": "setup"])
     }
@@ -97,7 +103,9 @@ package struct HomeTree {
 
   /// Applies the edits and leaves the `wanted` servers running with them. A map-server that is not wanted is stopped.
   package func apply(_ edits: Edits, running wanted: [GameServers.Server]) throws(Fault) {
-    // The map-server goes first, so that the char-server receives its last saves, and a refusal changes nothing.
+    // A unit would restart the map-server.
+    let units: [String] = try bootEntries?.set(on: edits.restores) ?? []
+    // The map-server goes first, so that the char-server receives its last saves.
     if managesServers, !wanted.contains(.map) { try servers.stop(.map) }
     if servers.sharesLogin, !edits.restores { try SharedLogin.mark(root) }
     try edits.imports.write()
@@ -105,6 +113,7 @@ package struct HomeTree {
     try ServerAccount(of: root).applyConfiguredPassword(command: "setup")
     guard managesServers else { return }
     for server in [GameServers.Server.char, .login] { try servers.stop(server, ifOlderThan: HomeTree.startupFiles) }
+    if !units.isEmpty, !edits.restores { try NodeService.systemctl(["stop"] + units) }
     for server in wanted { try servers.start(server, isPlain: edits.restores) }
   }
 }

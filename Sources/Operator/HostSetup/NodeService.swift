@@ -22,7 +22,6 @@ package struct NodeService {
   static var hasSystemd: Bool { PrivateFile.exists("/run/systemd/system") }
 
   private var unit: String { GameFolder(directory).unit }
-  private var userFile: String { "/etc/systemd/system/\(unit).d/user.conf" }
   /// In a folder that only root can write.
   private var journalFile: String { "/run/\(unit)-start.log" }
 
@@ -50,8 +49,7 @@ package struct NodeService {
     if PrivateFile.exists(directory), try Account(ownerOf: directory).user == account.user { return }
     try stop()
     try Account.root.run { () throws(Fault) in
-      let text = "[Service]\nUser=\(account.name.replacing("%", with: "%%"))\n"
-      try TreeWriter.write(Array(text.utf8), to: userFile, mode: 0o644)
+      try NodeService.setUser(account, of: unit)
       try PrivateFile.makeFolder(directory)
       // The folder itself changes last, so an interrupted run is repeated.
       try Subprocess(["chown", "-hR", "\(account.user):\(account.group)", directory], output: .standardError)
@@ -59,6 +57,42 @@ package struct NodeService {
     }
     if usesSystemd { try systemctl("daemon-reload") }
     account.adopt()
+  }
+
+  private static func setUser(_ account: Account, of unit: String, lines: String = "") throws(Fault) {
+    let text: String = "[Service]\nUser=\(account.name.replacing("%", with: "%%"))\n" + lines
+    try TreeWriter.write(Array(text.utf8), to: "/etc/systemd/system/\(unit).d/user.conf", mode: 0o644)
+  }
+
+  /// Where the dashboard's unit listens, so that each game of a machine has its own port.
+  package static func dashboardPort(beside meshPort: UInt16) -> UInt16 { meshPort &+ 1_700 }
+
+  /// Now and at boot.
+  package func startDashboard(beside meshPort: UInt16) throws(Fault) {
+    let (dashboard, owner): (String, Account) = (
+      GameFolder(directory).unit(of: .dashboard), try Account(ownerOf: directory)
+    )
+    try Account.root.run { () throws(Fault) in
+      let port: UInt16 = NodeService.dashboardPort(beside: meshPort)
+      try NodeService.setUser(owner, of: dashboard, lines: "Environment=PORT=\(port)\n")
+    }
+    try systemctl("daemon-reload")
+    try systemctl("enable", "--quiet", dashboard)
+    try systemctl("restart", dashboard)
+  }
+
+  package var serverUnits: ServerUnits? { usesSystemd ? ServerUnits(GameFolder(directory)) : nil }
+
+  package func startServersAtBoot() throws(Fault) {
+    try systemctl("enable", "--quiet", GameFolder(directory).unit(of: .rathena))
+  }
+
+  /// For a single home.
+  package var bootAdvice: String {
+    let servers: String = GameFolder(directory).unit(of: .rathena)
+    return ServerUnits(ifEnabledFor: GameFolder(directory)) != nil
+      ? "At boot, \(servers) starts rAthena's servers. Start none of them from a script of your own."
+      : "At boot, run `mesh-ctl rathena start`, and start no map-server."
   }
 
   /// Starts the node, or restarts it if one of `files` has changed since its start.
@@ -99,7 +133,9 @@ package struct NodeService {
 
   package func stopAndDisable() throws(Fault) {
     try stop()
-    if usesSystemd { try systemctl("disable", "--quiet", unit) }
+    guard usesSystemd else { return }
+    try systemctl("disable", "--quiet", unit, GameFolder(directory).unit(of: .rathena))
+    try systemctl("disable", "--quiet", "--now", GameFolder(directory).unit(of: .dashboard))
   }
 
   private func startUnit() throws(Fault) {
@@ -127,7 +163,9 @@ package struct NodeService {
     }
   }
 
-  private func systemctl(_ words: String...) throws(Fault) {
+  private func systemctl(_ words: String...) throws(Fault) { try NodeService.systemctl(words) }
+
+  static func systemctl(_ words: [String]) throws(Fault) {
     try Account.root.run { () throws(Fault) in
       try Subprocess(["systemctl"] + words, output: .standardError).finish(within: NodeService.stopTime + .seconds(30))
     }

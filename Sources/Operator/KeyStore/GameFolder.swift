@@ -38,6 +38,7 @@ package struct GameFolder: Hashable, Sendable {
   private var suffix: String { name.map { "@" + $0 } ?? "" }
   package var path: String { base + suffix }
   package var unit: String { "mesh-node\(suffix).service" }
+  package func unit(of companion: ServiceUnit.Companion) -> String { "mesh-\(companion)\(suffix).service" }
   package var isPackaged: Bool { SystemInstallation.isRunning && base == SystemInstallation.folder }
 
   /// The other folders of this kind that exist.

@@ -21,6 +21,7 @@ struct MeshDashboardCommand: ParsableCommand {
   @Option(name: .customLong("public"), help: "Where to serve the public page.", transform: endpoint)
   var publicListen: Endpoint?
   @Option(help: "The file with the hooks.") var hooks: String?
+  @Flag(help: "If another dashboard has the folder, print its link.") var orLink: Bool = false
   @Flag(help: "Also print an error as JSON.") var json: Bool = false
   @Flag(help: "Print an error in colour.") var color: Bool = false
 
@@ -51,15 +52,27 @@ struct MeshDashboardCommand: ParsableCommand {
     for number in [SIGINT, SIGTERM, SIGHUP] { sigaddset(&signals, number) }
     pthread_sigmask(SIG_BLOCK, &signals, nil)
 
-    let dashboard = try Dashboard(options) { Self.write($0 + "\n", to: .standardError) }
-    // The token is kept out of logs.
-    let secret: String = isatty(STDOUT_FILENO) == 1 ? "#token=" + dashboard.token.value : ""
-    var lines: String = "dashboard: \(dashboard.url)\(secret)\ntoken file: \(dashboard.token.file)\n"
+    let dashboard: Dashboard
+    do throws(Fault) {
+      dashboard = try Dashboard(options) { Self.write($0 + "\n", to: .standardError) }
+    } catch {
+      guard orLink, error.code == ErrorCode.dashboardRunning.rawValue, let other = try Dashboard.address(in: data)
+      else {
+        throw error
+      }
+      return Self.write(Self.link(to: other.url, other.token), to: .standardOutput)
+    }
+    var lines: String = Self.link(to: dashboard.url, dashboard.token)
     if let url = dashboard.publicURL { lines += "public page: \(url)\n" }
     Self.write(lines, to: .standardOutput)
     var received: Int32 = 0
     sigwait(&signals, &received)
     dashboard.stop()
+  }
+
+  /// The token is kept out of logs.
+  private static func link(to url: String, _ token: (value: String, file: String)) -> String {
+    "dashboard: \(url)\(isatty(STDOUT_FILENO) == 1 ? "#token=" + token.value : "")\ntoken file: \(token.file)\n"
   }
 
   /// The dashboard goes on serving when nobody reads its output.

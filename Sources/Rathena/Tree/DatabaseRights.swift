@@ -3,6 +3,13 @@ import Database
 
 /// The rights that the mesh needs with rAthena's database accounts, each on a whole database.
 package struct DatabaseRights {
+  package struct Lack {
+    package let login: GameDatabase.Login
+    package let sentence: String
+    /// The statement that cures it.
+    package let grant: String
+  }
+
   /// The server checks a statement's rights before it finds that this table does not exist, so nothing changes.
   private static let table: String = "mesh_no_such_table"
   private static let probes: [(right: String, statement: String)] = [
@@ -41,33 +48,37 @@ package struct DatabaseRights {
     }
   }
 
-  /// Fails with one command that grants all that is missing. Other checks report an account that cannot log in.
-  package func require(command: String) throws(Fault) {
-    var (lacks, grants): ([String], [String]) = ([], [])
-    for (login, rights) in needs {
-      guard let connection = try? login.connect() else { continue }
+  /// Other checks report an account that cannot log in.
+  package func lacks() -> [Lack] {
+    needs.compactMap { login, rights in
+      guard let connection = try? login.connect() else { return nil }
       defer { connection.close() }
       let denied: Set<String> = DatabaseRights.denied(on: connection)
-      guard !rights.isDisjoint(with: denied) else { continue }
+      guard !rights.isDisjoint(with: denied) else { return nil }
       let missing: String = rights.intersection(denied).sorted().joined(separator: ", ")
-      lacks.append("`\(login.server.user)` lacks \(missing) on `\(login.server.database)`".printable(limit: 400))
       // A grant on one database hides those on a pattern of names, so it repeats what the account has.
       let all: Set<String> = Set(DatabaseRights.probes.map(\.right)).subtracting(denied).union(rights)
-      grants.append(DatabaseRights.printedGrant(of: all.sorted(), to: login.server, connection))
+      return Lack(
+        login: login,
+        sentence: "`\(login.server.user)` lacks \(missing) on `\(login.server.database)`".printable(limit: 400),
+        grant: DatabaseRights.grant(of: all.sorted(), to: login.server, connection))
     }
-    guard !lacks.isEmpty else { return }
-    throw Fault(
-      .setupBlocked,
-      ["reason": "the mesh needs more database rights, for its own tables and for backups", "command": command],
-      evidence: lacks, notes: ["To fix it:  mariadb -e \"\(grants.joined(separator: "; "))\"", "Nothing was changed."])
   }
 
-  /// For use between double quotes of the shell.
-  static func printedGrant(of rights: [String], to server: MariaDBServer, _ connection: MariaDBConnection) -> String {
+  /// Names one command that grants all that is missing.
+  package static func refusal(_ lacks: [Lack], command: String) -> Fault {
+    let grants: String = Quoting.doubleQuoted(lacks.map(\.grant).joined(separator: "; "))
+    return Fault(
+      .setupBlocked,
+      ["reason": "the mesh needs more database rights, for its own tables and for backups", "command": command],
+      evidence: lacks.map(\.sentence), notes: ["To fix it:  mariadb -e \"\(grants)\"", "Nothing was changed."])
+  }
+
+  static func grant(of rights: [String], to server: MariaDBServer, _ connection: MariaDBConnection) -> String {
     let account: String = (try? connection.rows("SELECT CURRENT_USER()").first?[0]) ?? server.user + "@%"
     let names: [String] = [server.user, String(account.split(separator: "@").last ?? "%")]
-    return "GRANT \(rights.joined(separator: ", ")) ON \(Quoting.printedName(server.database)).* TO "
-      + names.map(Quoting.printedString).joined(separator: "@")
+    return "GRANT \(rights.joined(separator: ", ")) ON \(Quoting.readableName(server.database)).* TO "
+      + names.map(Quoting.readableString).joined(separator: "@")
   }
 
   private static func denied(on connection: MariaDBConnection) -> Set<String> {

@@ -22,11 +22,14 @@ package enum Quoting {
   }
 
   /// An SQL identifier between double quotes of the shell.
-  static func printedName(_ name: String) -> String { isPlain(name, or: "_") ? name : doubleQuoted(sqlName(name)) }
+  static func printedName(_ name: String) -> String { doubleQuoted(readableName(name)) }
+  static func readableName(_ name: String) -> String { isPlain(name, or: "_") ? name : sqlName(name) }
 
   /// An SQL string between double quotes of the shell.
-  static func printedString(_ text: String) -> String {
-    doubleQuoted("'" + text.replacing("\\", with: "\\\\").replacing("'", with: "''") + "'")
+  static func printedString(_ text: String) -> String { doubleQuoted(readableString(text)) }
+
+  static func readableString(_ text: String) -> String {
+    "'" + text.replacing("\\", with: "\\\\").replacing("'", with: "''") + "'"
   }
 
   static func isPlain(_ word: String, or others: String) -> Bool {

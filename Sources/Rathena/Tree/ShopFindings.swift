@@ -91,7 +91,8 @@ extension TreeCheck {
       return Finding(
         .shops, .fail, "`\(server.user)` lacks the CREATE privilege, which each shard needs for its shop tables",
         evidence: [error.description],
-        fix: "mariadb -e \"\(DatabaseRights.printedGrant(of: ["CREATE"], to: server, database))\"", check: self)
+        fix: "mariadb -e \"\(Quoting.doubleQuoted(DatabaseRights.grant(of: ["CREATE"], to: server, database)))\"",
+        check: self)
     }
     return Finding(.shops, .ok, "map-servers can keep shops in \(server.place)", check: self)
   }

@@ -17,7 +17,7 @@ extension ErrorCode {
     exit: .refused,
     """
     Two dashboards would overwrite each other's load history. Open the running one, or give the second a folder of its \
-    own with `--data`.
+    own with `--data`. The Debian package's service gets its options from `systemctl edit mesh-dashboard`.
     """)
 
   package static let httpRefused: ErrorCode = ErrorCode(

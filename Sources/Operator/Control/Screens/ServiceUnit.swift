@@ -1,5 +1,12 @@
-/// The unit with which systemd runs a node from the machine's boot on.
+/// The units with which systemd runs a node and its companions from the machine's boot on.
 package enum ServiceUnit {
+  /// What the Debian package can start beside a node.
+  package enum Companion: String, CaseIterable, Sendable {
+    /// A single home's login-server, char-server and web-server.
+    case rathena
+    case dashboard
+  }
+
   /// Paths are whole.
   ///
   /// - Parameters:
@@ -54,6 +61,51 @@ package enum ServiceUnit {
       RestrictRealtime=yes
       LockPersonality=yes
       SystemCallArchitectures=native
+
+      [Install]
+      WantedBy=multi-user.target
+
+      """
+  }
+
+  package static func text(of companion: Companion, user: String, folder: String, programs: String)
+    -> String
+  {
+    func command(_ words: String...) -> String {
+      ([programs + "/mesh-ctl"] + words + ["--dir", folder]).map(quoted).joined(separator: " ")
+    }
+    let sections: String =
+      switch companion {
+      case .rathena:
+        """
+        Description=Start of rAthena's login-server, char-server and web-server
+        Wants=network-online.target
+        After=network-online.target mariadb.service mysql.service
+
+        [Service]
+        Type=oneshot
+        ExecStart=\(command("rathena", "start"))
+        """
+      case .dashboard:
+        """
+        Description=athena-mesh dashboard
+
+        [Service]
+        User=\(user)
+        WorkingDirectory=\(escaped(folder))
+        Environment=PORT=8700
+        ExecStart=\(command("dashboard")) --listen 127.0.0.1:${PORT} $OPTIONS
+        NoNewPrivileges=yes
+        CapabilityBoundingSet=
+        PrivateDevices=yes
+        ProtectSystem=full
+        """
+      }
+    return """
+      [Unit]
+      \(sections)
+      Restart=on-failure
+      RestartSec=10
 
       [Install]
       WantedBy=multi-user.target

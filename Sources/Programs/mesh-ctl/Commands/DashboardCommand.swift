@@ -22,14 +22,17 @@ struct DashboardCommand: ParsableCommand {
         mesh-ctl dashboard --hooks hooks.conf        notify Discord, a webhook or a program
 
       Run it on the bridge, which knows all players and map-servers. It cannot change the mesh. The link that it \
-      prints on a terminal has the token, which every client needs.
+      prints on a terminal has the token, which every client needs. If the Debian package's service is running, the \
+      command without options only prints that link.
       """,
     subcommands: [TestHooksCommand.self])
+
+  private static let usualAddress: String = "127.0.0.1:8700"
 
   @OptionGroup var global: GlobalOptions
 
   @Option(name: .long, help: ArgumentHelp("Where to serve. Port 0 picks a free port.", valueName: "ip:port"))
-  var listen: String = "127.0.0.1:8700"
+  var listen: String = DashboardCommand.usualAddress
 
   @Option(name: .customLong("public"), help: ArgumentHelp("Where to serve the public page.", valueName: "ip:port"))
   var publicListen: String?
@@ -69,6 +72,7 @@ struct DashboardCommand: ParsableCommand {
     words.append("--listen=\(address)")
     if let publicListen { words.append("--public=\(try Self.endpoint(publicListen, of: "--public"))") }
     if let file = hookOptions.hooks { words.append("--hooks=\(file)") }
+    if listen == Self.usualAddress, publicListen == nil, hookOptions.hooks == nil { words.append("--or-link") }
     if global.json { words.append("--json") }
     if console.errorTerminal.colour { words.append("--color") }
     return words

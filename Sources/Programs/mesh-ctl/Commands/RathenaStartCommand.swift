@@ -1,12 +1,14 @@
 import ArgumentParser
 import Configuration
 import Control
+import Glibc
 import HostSetup
 import KeyStore
+import SystemPackage
 
 struct RathenaStartCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "start", abstract: "Starts home's login-server and char-server, unless they are running.",
+    commandName: "start", abstract: "Starts home's login-server, char-server and web-server.",
     discussion: """
         mesh-ctl rathena start
 
@@ -15,7 +17,7 @@ struct RathenaStartCommand: ParsableCommand {
 
   @OptionGroup var global: GlobalOptions
 
-  @Flag(name: .long, help: "Stop both first. Players in the game stay there.")
+  @Flag(name: .long, help: "Stop the login-server and the char-server first. Players in the game stay there.")
   var restart: Bool = false
 
   func run() throws {
@@ -25,16 +27,27 @@ struct RathenaStartCommand: ParsableCommand {
       let folder = settings.supervisor.rathenaDirectory
       guard settings.bridge.isEnabled, !folder.isEmpty else { throw refusal("works only at home, after `setup`") }
       let root = try Account.root.run { () throws(Fault) in try PrivateFile.whole(folder) }
+      try RathenaStartCommand.awaitOtherStarts(in: root)
       console.showIfSlow("starting rAthena's servers")
-      let started = try start(GameServers(root: root)).map(\.rawValue)
+      let servers = try GameServers(root: root, units: ServerUnits(ifEnabledFor: console.game))
+      let started = try start(servers).map(\.rawValue)
       let reply = SetupReply(
         applied: !started.isEmpty, plan: started.map { "start the \($0)" },
         result: started.isEmpty
           ? "nothing had to be started; add --restart if a server hangs"
-          : "started " + started.joined(separator: " and "),
+          : "started " + started.joined(separator: started.count > 2 ? ", " : " and "),
         notes: ["`mesh-ctl status` shows when players can log in."])
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
       return .ok
+    }
+  }
+
+  /// The package's unit and an operator's boot script may run this command at once. The lock ends with the process.
+  private static func awaitOtherStarts(in root: String) throws(Fault) {
+    do {
+      flock(try FileDescriptor.open(root, .readOnly, options: .closeOnExec).rawValue, LOCK_EX)
+    } catch {
+      throw .unreadable(root, error)
     }
   }
 
@@ -60,7 +73,9 @@ struct RathenaStartCommand: ParsableCommand {
     }
     try servers.requireFreePorts(command: "rathena start")
     for server in wanted.reversed() where restart { try servers.stop(server) }
-    let missing = wanted.filter { restart || !servers.initiallyRunning.contains($0) }
+    let missing = servers.installed.filter {
+      $0 != .map && (restart && wanted.contains($0) || !servers.initiallyRunning.contains($0))
+    }
     for server in missing { try servers.start(server) }
     return missing
   }

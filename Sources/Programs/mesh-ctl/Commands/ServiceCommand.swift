@@ -3,6 +3,8 @@ import Control
 import Glibc
 import KeyStore
 
+extension ServiceUnit.Companion: ExpressibleByArgument {}
+
 struct ServiceCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "service", abstract: "Print a systemd unit that starts the node at boot.",
@@ -26,6 +28,10 @@ struct ServiceCommand: ParsableCommand {
   @Flag(name: .long, help: .private)
   var packaged: Bool = false
 
+  /// With `packaged`, in place of the node's unit.
+  @Option(name: .long, help: .private)
+  var companion: ServiceUnit.Companion?
+
   func validate() throws {
     guard !template || global.game == nil && global.config == nil else {
       throw ValidationError("--template takes no --game or --config.")
@@ -37,10 +43,10 @@ struct ServiceCommand: ParsableCommand {
       func print(_ unit: String) { console.print(template ? unit.replacing("@%%i", with: "@%i") : unit) }
       if packaged {
         let folder = SystemInstallation.folder + (template ? "@%i" : "")
+        let (user, programs): (String, String) = (SystemInstallation.user, SystemInstallation.programs)
         print(
-          ServiceUnit.text(
-            user: SystemInstallation.user, folder: folder, programs: SystemInstallation.programs,
-            options: ["--dir", folder]))
+          companion.map { ServiceUnit.text(of: $0, user: user, folder: folder, programs: programs) }
+            ?? ServiceUnit.text(user: user, folder: folder, programs: programs, options: ["--dir", folder]))
         return .ok
       }
       let user = user ?? ServiceCommand.owner(of: ".")

@@ -189,7 +189,7 @@ struct HomeEnabling: SetupPlan {
     return [
       "Websites and tools: use the database at 127.0.0.1:\(settings.home.ports.sqlDoor), on any of the three hosts. "
         + "Your own account is in \(home.folder.adminOptionsFile).",
-      "The node now starts login-server, char-server and web-server. Remove them from your boot scripts.",
+      "The node now starts login-server, char-server and web-server. Start none of them from a script of your own.",
       "On the other two hosts, open the TCP ports \(ports.map { "\($0)" }.joined(separator: ", ")) for players.",
       "Give players all three addresses: in clientinfo.xml, and with a new `mesh-ctl connect-config`.",
     ] + replaced.map { "If \($0.name) is lost for good:  mesh-ctl revoke \($0.hostID)" }

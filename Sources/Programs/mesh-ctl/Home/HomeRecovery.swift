@@ -19,6 +19,7 @@ struct HomeRecovery {
   let options: [String]
   /// The running servers then had the arguments of `mesh-home`, and not the operator's.
   private let hadFailover: Bool
+  private let units: ServerUnits?
   private let command: String
   private let console: Console
   /// The node has called, and waits for the end of the switch.
@@ -34,7 +35,8 @@ struct HomeRecovery {
     (change, root) = (HomeChange(folder), try PrivateFile.whole(settings.operatorTree))
     let file = try Account.root.run { () throws(Fault) in try clientOptions.map(PrivateFile.whole) }
     move = try DatabaseMove(root: root, folder: folder, clientOptions: file)
-    (servers, hadFailover) = (try GameServers(root: root), settings.home.isEnabled)
+    units = isNodeStarting ? nil : ServerUnits(ifEnabledFor: console.game)
+    (servers, hadFailover) = (try GameServers(root: root, units: units), settings.home.isEnabled)
     let global = console.options
     options =
       NodeSetup.options(directory: global.dir, configuration: global.config, global.settings)
@@ -119,7 +121,7 @@ struct HomeRecovery {
         if !Polling.wait(upTo: .seconds(60), every: .seconds(1), until: { (try? move.reopen()) != nil }) {
           try move.reopen()
         }
-        let servers = hadFailover ? try GameServers(root: root) : servers
+        let servers = hadFailover ? try GameServers(root: root, units: units) : servers
         for server in try change.servers() { try servers.start(server) }
       }
       try change.endSwitch()

@@ -75,7 +75,7 @@ struct HomeUndoing: SetupPlan {
       "this machine is the only home again",
       [
         "Give your websites their earlier database port.",
-        "At boot, run `mesh-ctl rathena start` and start web-server, but no map-server.",
+        node.service.bootAdvice,
         "The three hosts keep their copies of the database in data/home, and the other two that of rAthena in home-rathena. "
           + "You can delete them.",
       ] + warnings

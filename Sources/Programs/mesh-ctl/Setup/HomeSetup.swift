@@ -40,6 +40,7 @@ struct HomeSetup: SetupPlan {
   private let timeZone: HomeTimeZone
   private let password: (text: String, file: String)
   private let edits: HomeTree.Edits
+  private let chores: DatabaseChores
   private let fields: ForkFields
   private let extensionBuild: ExtensionBuild?
   let steps: [String]
@@ -65,7 +66,9 @@ struct HomeSetup: SetupPlan {
     let folderOwner = Account.current
     account.adopt()
     defer { folderOwner.adopt() }
-    tree = try HomeTree(root: root, managesServers: !wishes.noRestart, sharesLogin: wishes.sharesLogin)
+    tree = try HomeTree(
+      root: root, managesServers: !wishes.noRestart, units: wishes.noRestart ? nil : node.service.serverUnits,
+      sharesLogin: wishes.sharesLogin)
     addresses = try HomeAddresses(given: wishes.address, root: root, settings: settings)
     timeZone = try HomeTimeZone(settings, servers: tree.servers)
     let fresh = try RathenaWriteCommand.newPassword()
@@ -75,7 +78,7 @@ struct HomeSetup: SetupPlan {
     try Obstacles(conflicts.ofNode(in: node.directory, settings, claims) + conflicts.ofDatabases(claims)).requireNone()
     if tree.servers.sharesLogin { try conflicts.requireSharable(claims) }
     try tree.check(password: password.text)
-    try tree.checkGame(settings)
+    chores = try DatabaseChores(tree, node, dumps: !tree.usesMesh && wishes.predecessor == nil, console)
     edits = try tree.edits(addresses, password: password.text, passwordFile: file)
     fields = try console.askAboutFields(of: root, wishes.order)
     fields.report.forEach(console.say)
@@ -94,6 +97,7 @@ struct HomeSetup: SetupPlan {
       steps.append(
         "Create the network \(wishes.network) and a passphrase-protected operator key in \(node.directory)")
     }
+    steps += chores.steps
     steps += extensionBuild.map { [$0.step] } ?? []
     steps += ThisMachine.measured.lowered(settings.hostRequirements).map {
       "Set \($0) to \($1), so that a volunteer's machine like this one gets maps"
@@ -112,6 +116,10 @@ struct HomeSetup: SetupPlan {
           ? "Start \(tree.servers.names) where they are not running"
           : "Stop the map-server, and restart \(tree.servers.restartedNames). This disconnects all players once")
     }
+    if let entries = tree.bootEntries {
+      steps += try entries.steps(toBeOn: false) + ["Start \(tree.servers.names) at boot"]
+    }
+    steps += node.dashboardSteps
     steps += conflicts.loginSteps(claims, isShared: tree.servers.sharesLogin)
     if tree.servers.sharesLogin || !conflicts.sharers(of: claims).isEmpty { console.say(SharedLogin.warning) }
     steps.append(timeZone.step)
@@ -130,6 +138,7 @@ struct HomeSetup: SetupPlan {
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
+    try chores.grant()
     try node.service.assign(to: account)
     let hasRunBefore = node.keyring.files.hasNetwork
     var signer = try foundNetwork() ?? wishes.predecessor?.signer
@@ -168,9 +177,11 @@ struct HomeSetup: SetupPlan {
       return 2 * away.count < reply.voters.count
         ? nil : "missing: \(names); start their nodes, or see `mesh-ctl voters set --rebuild`"
     }
+    let dumpNote: String? = chores.dump(console)
     let shopNote = try switchOver(configuration, startsFresh: hasRunBefore && !tree.usesMesh)
+    let dashboardNotes: [String] = try node.startDashboard()
     let (result, notes) = try report()
-    return (result, notes + (shopNote.map { [$0] } ?? []))
+    return (result, notes + dashboardNotes + [dumpNote, shopNote].compactMap(\.self))
   }
 
   private func foundNetwork() throws(Fault) -> OperatorSigner? {
@@ -211,6 +222,7 @@ struct HomeSetup: SetupPlan {
         // The operator may have edited the files since the plan.
         let current = try tree.edits(addresses, password: password.text, passwordFile: password.file)
         try tree.apply(current, running: tree.servers.installed.filter { $0 != .map })
+        if tree.bootEntries != nil { try node.service.startServersAtBoot() }
         if !tree.usesMesh { shops = shards.takeShops() }
         try node.start(with: configuration)
       }
@@ -272,8 +284,8 @@ struct HomeSetup: SetupPlan {
       wishes.noRestart
         ? "Now, and at boot, start \(tree.servers.names), but no map-server. "
           + "Give \(tree.servers.restartedNames) LD_PRELOAD=\(Quoting.shell(SQLErrorLibrary.path))"
-        : "At boot, run `mesh-ctl rathena start` and start web-server, but no map-server.",
-      "Back up the game and the keys in \(node.keyring.files.folder.keys):  mesh-ctl backup FOLDER",
+        : node.service.bootAdvice,
+      "The game is backed up daily, and further hosts of yours copy that:  mesh-ctl backup status",
     ]
     if try tree.servers.isRunning(.map) {
       notes.append("warning: something has restarted the plain map-server; stop both, as the mesh runs its own")
@@ -286,7 +298,7 @@ struct HomeSetup: SetupPlan {
     notes += [timeZone.warning].compactMap(\.self)
     let warnings = tree.warnings(settings)
     notes += warnings + (warnings.isEmpty ? [] : ["For remedies:  mesh-ctl rathena check \(Quoting.shell(tree.root))"])
-    notes.append("To add a machine of your own:  mesh-ctl invite --class 0")
+    notes.append("To add two machines of your own:  mesh-ctl invite --class 0 --hosts 2")
     let state = wishes.noRestart ? "is set up for the mesh" : "runs on the mesh, and players can log in"
     return ("rAthena \(state) at \(addresses.charAddress)", notes)
   }

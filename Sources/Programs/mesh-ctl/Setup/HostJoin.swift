@@ -89,7 +89,9 @@ struct HostJoin: SetupPlan {
       try game.verifyDatabase(settings, log: node.service.log)
     }
     try waitForActivation(of: version)
-    return try report(settings)
+    let (result, notes) = try report(settings)
+    // A volunteer's node knows too little of the game.
+    return (result, try notes + (node.keyring.files.certificate().trustClass == 0 ? node.startDashboard() : []))
   }
 
   private func enrol() throws(Fault) {

@@ -113,6 +113,18 @@ struct LocalNode {
       notes: ["The node's log: \(service.log)", "`mesh-ctl \(command)` can be repeated."])
   }
 
+  var dashboardSteps: [String] {
+    let port: UInt16 = NodeService.dashboardPort(beside: settings.network.ports.first)
+    return service.usesSystemd ? ["Run the dashboard on 127.0.0.1:\(port), also at boot"] : []
+  }
+
+  /// Returns notes for the operator.
+  func startDashboard() throws(Fault) -> [String] {
+    guard service.usesSystemd else { return [] }
+    try service.startDashboard(beside: settings.network.ports.first)
+    return ["For a link to the dashboard:  mesh-ctl dashboard"]
+  }
+
   var startNote: String { "The node runs \(service.method). Its log: \(service.log)" }
 
   /// Holds back Ctrl-C and a lost terminal during steps that must not stop halfway.

@@ -32,7 +32,8 @@ struct SetupRemoval: SetupPlan {
       steps = edits.isEmpty && node.service.status == nil ? [] : [stop] + edits
       return
     }
-    let tree = try HomeTree(root: root, managesServers: restarts, sharesLogin: command.sharedLogin)
+    let tree = try HomeTree(
+      root: root, managesServers: restarts, units: node.service.serverUnits, sharesLogin: command.sharedLogin)
     home = tree
     guard tree.usesMesh || node.settings.bridge.isEnabled || node.service.status != nil else {
       steps = []
@@ -58,7 +59,7 @@ struct SetupRemoval: SetupPlan {
           ? "Close all @autotrade shops. To keep them, start the node first" : "Hand the @autotrade shops to rAthena",
       ]
       + (try tree.removal().steps) + ["Restore the server account's password in the login database"]
-      + (restarts ? restart : [])
+      + (try tree.bootEntries?.steps(toBeOn: true) ?? []) + (restarts ? restart : [])
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
