@@ -105,11 +105,6 @@ extension Lab {
     return ["--maps", list] + maps.cachePaths.flatMap { ["--map-cache", $0] }
   }
 
-  package func signAndPublish(_ file: String) throws(LabError) {
-    try sign(file)
-    try publish(file: file)
-  }
-
   private func sign(_ file: String) throws(LabError) {
     try control(["world", "sign", file, "--dir", operatorFolder, "--passphrase-file", passphraseFile, "--no-input"])
   }

@@ -106,7 +106,7 @@ final class HomeEnrolment: Service {
 
   private func ask(_ host: HostID, offer: [UInt8]?) {
     guard host != identity.host else { return survey(for: host, offer: offer) }
-    gather(.rathena(.toHome(host, [HomeTopic.survey.rawValue] + (offer ?? []))))
+    send(offer ?? [], about: .survey, to: host)
   }
 
   private func giveUp(on host: HostID) {
@@ -149,7 +149,7 @@ final class HomeEnrolment: Service {
         reply.problems.append("reports: " + error.sentence)
       }
       guard !isOwn else { return waiting.removeValue(forKey: asker)?.connection.send(reply.line()) ?? () }
-      gather(.rathena(.toHome(asker, [HomeTopic.surveyReply.rawValue] + JSONLine.encode(reply))))
+      send(JSONLine.encode(reply), about: .surveyReply, to: asker)
     }
   }
 

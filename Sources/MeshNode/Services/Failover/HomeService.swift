@@ -273,7 +273,7 @@ final class HomeService: Service {
 
   private func hear(_ note: HomeNote) {
     switch note {
-    case .packet(let host, let bytes): gather(.rathena(.toHome(host, [HomeTopic.packet.rawValue] + bytes)))
+    case .packet(let host, let bytes): send(bytes, about: .packet, to: host)
     case .serving(let isReady):
       areServersReady = isReady
       reviewRole()
