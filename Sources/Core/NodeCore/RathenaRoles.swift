@@ -246,6 +246,8 @@ package struct RathenaRoles {
 
   func playersToMove(_ mesh: any MeshView) -> Int {
     guard ownBridge?.isClosed != true else { return 0 }
+    // A bridge that has only stalled, or its successor, can move them in a few seconds.
+    guard bridge.map(mesh.isAlive) == true || isActive else { return guests.count }
     return max(clearance(ofDoor: mesh.ownHost, mesh)?.moving ?? 0, pendingTransfers)
   }
 

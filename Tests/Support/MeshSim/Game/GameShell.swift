@@ -249,10 +249,15 @@ extension Simulation {
     let now = clock(of: machine)
     let (moving, leaving) = (process.node.playersToMove(now: now), process.node.playersToLogOut(now: now))
     let step = process.whole.mapServers?.doorClosing.next(moving: moving, leaving: leaving, now: now) ?? .stop
-    // The last door has nowhere to send its players.
-    if running.allSatisfy({ $0 == machine || machines[$0].process?.isLeaving == true }) {
-      game.ledger.troubles[machine] = time
+    // The last open door has nowhere to send its players, and a stop does not wait for a bridge for ever.
+    let others: [Int] = running.filter {
+      $0 != machine && machines[$0].process?.isLeaving == false && whole?.draining.contains($0) != true
     }
+    let hasBridge: Bool = running.contains {
+      machines[$0].process?.node.rathena.isActive == true
+        && ($0 == machine || !network.isCutOff($0) && !network.isCutOff(machine))
+    }
+    if others.isEmpty || step == .dismiss && moving > 0 && !hasBridge { game.ledger.troubles[machine] = time }
     if step == .dismiss { handle(.rathena(.dismissPlayers), on: machine, process) }
     guard step == .stop else { return lookAgain(.doorClosing, machine, process) }
     handle(.rathena(.ending), on: machine, process)
