@@ -43,6 +43,12 @@ import Wire
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }
 
+  /// 920031: home is killed while a host stops. 930101: the last open door stops. 940286: players leave without a bridge.
+  @Test(arguments: [920_031, 930_101, 940_286] as [UInt64]) func overlappingStopsEndEverySession(seed: UInt64) {
+    let result = GameSoak.run(seed: seed, kind: .economy)
+    #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
+  }
+
   @Test(arguments: [GameSoak.Kind.economy, .moves, .mail]) func valueIsNeitherDuplicatedNorTorn(kind: GameSoak.Kind) {
     for seed in 1...tier(quick: 4, full: 40) as ClosedRange<UInt64> {
       let result = GameSoak.run(seed: seed, kind: kind)

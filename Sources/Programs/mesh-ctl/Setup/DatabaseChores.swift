@@ -18,7 +18,8 @@ struct DatabaseChores {
   init(_ tree: HomeTree, _ node: LocalNode, dumps: Bool, _ console: Console) throws(Fault) {
     (self.tree, settings) = (tree, node.settings)
     let lacks: [DatabaseRights.Lack] = try tree.missingRights(settings)
-    grants = try lacks.map { lack throws(Fault) in (lack, try DatabaseAdministrator(of: lack.login, clientOptions: nil))
+    grants = try lacks.map { lack throws(Fault) in
+      (lack, try DatabaseAdministrator(of: lack.login, clientOptions: nil))
     }
     guard grants.allSatisfy({ $0.administrator.source != .game }) else {
       throw DatabaseRights.refusal(lacks, command: "setup")

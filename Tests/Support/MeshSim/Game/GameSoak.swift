@@ -246,8 +246,10 @@ extension Simulation {
     if game.settings.hasMail { expectAnswersGiven(game) }
     if game.settings.kind == .stalls { expectEverybodyIn(game) }
     guard violation == nil else { return }
+    // A stop can take longer than planned. The next bridge cannot know who has left meanwhile, and waits for their doors.
+    let hasBridge: Bool = running.contains { machines[$0].process?.node.rathena.isActive == true }
     endPlay(game)
-    run(until: time + GameSoak.leaving) { isAtRest(game) }
+    run(until: time + GameSoak.leaving + (hasBridge ? 0 : LinkLimits.limbo)) { isAtRest(game) }
     expectNobodyLeft(game, isSaved: false)
     expectTotalsKept(game)
   }
