@@ -28,7 +28,7 @@ package struct ServerUnits {
     // input, because a reload of systemd 252 garbles `$` in the arguments of a transient unit.
     let line: String = "exec \(words.map(Quoting.shell).joined(separator: " ")) </dev/null >>\(Quoting.shell(log)) 2>&1"
     let properties: [String] = [
-      "StandardInput=data", "StandardInputText=" + line.replacing("\\", with: "\\\\"),
+      "StandardInput=data", ServiceUnit.inputData(line),
       "Restart=on-failure", "RestartSec=5", "StartLimitIntervalSec=0", "LimitNOFILE=65536", "TimeoutStopSec=120",
       // At a shutdown, the servers must still take and write the node's last saves.
       "Before=" + game.unit, "After=network.target mariadb.service mysql.service",

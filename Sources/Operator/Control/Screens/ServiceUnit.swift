@@ -1,3 +1,5 @@
+import FoundationEssentials
+
 /// The units with which systemd runs a node and its companions from the machine's boot on.
 package enum ServiceUnit {
   /// What the Debian package can start beside a node.
@@ -111,6 +113,11 @@ package enum ServiceUnit {
       WantedBy=multi-user.target
 
       """
+  }
+
+  /// The setting that gives a process this text as its input.
+  package static func inputData(_ text: String) -> String {
+    "StandardInputData=" + Data(text.utf8).base64EncodedString()
   }
 
   /// `%` begins a specifier everywhere, and `$` a variable in a command (systemd.service(5)).
