@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# The checks before an installation replaces an earlier release. They change nothing.
-# bootstrap/install sources this file, and bootstrap/package copies it into the Debian package's preinst.
+# What happens before and after an installation replaces an earlier release. The checks change nothing.
+# bootstrap/install sources this file, and bootstrap/package copies it into the scripts that upgrade a package.
 
 # plain_field NAME: the value of that row of `--plain` output, without quotes.
 plain_field() {
@@ -45,4 +45,72 @@ For a host's own build, or behind a wrapper script, use \`mesh-ctl rathena write
 Do the same with failover of home, and then deploy.
 END
   return 1
+}
+
+# disturbances MESH_CTL FOLDER NAME: one line for each other host that is away, drained or not ready to be home.
+disturbances() {
+  "$1" ring --plain --dir "$2" | awk -F '\t' -v own="$3" '$1 != own && $NF ~ /^drain/ { print $1, "is", $NF }' | sort
+  "$1" members --plain --dir "$2" | awk -F '\t' '$1 ~ /^[SXL]/ { print $2, "is away" }' | sort
+  "$1" status --plain --dir "$2" | awk -F '\t' '$2 == "M453" { print "a home candidate is catching up"; exit }'
+}
+
+# await_turn MESH_CTL FOLDER NAME: returns when no other host is upgrading, and leaves what remains in $lasting.
+# What has not changed for three minutes has another cause. Only a drain may take fifteen.
+await_turn() {
+  since=$(date +%s) shown=''
+  while seen=$(disturbances "$@" 2>/dev/null) && [ -n "$seen" ] && [ "$seen" != "$lasting" ]; do
+    if [ "$seen" != "$shown" ]; then
+      since=$(date +%s) shown=$seen
+      echo "athena-mesh: waiting, because $(printf '%s\n' "$seen" | head -n 1)" >&2
+    fi
+    case $seen in *draining*) patience=900 ;; *) patience=180 ;; esac
+    [ $(($(date +%s) - since)) -lt $patience ] || break
+    sleep 1
+  done
+  lasting=$seen
+}
+
+# take_turn MESH_CTL FOLDER: waits until no other host is upgrading, and moves this one's players and shards away.
+# The drain also tells the other hosts to wait. The installed release does this, because its node needs its own helpers.
+take_turn() {
+  own=$("$1" status --plain --dir "$2" 2>/dev/null | plain_field name)
+  ring=$("$1" ring --plain --dir "$2" 2>/dev/null | sort)
+  [ -n "$own" ] && [ "$(printf '%s\n' "$ring" | wc -l)" -gt 1 ] || return 0
+  rank=$(printf '%s\n' "$ring" | awk -F '\t' -v own="$own" '$1 == own { print (NR - 1) % 8; exit }') lasting=''
+  # The operator's own drain outlasts the upgrade.
+  if [ ! -d "$2/data/upgrade-drain" ] && printf '%s\n' "$ring" | awk -F '\t' -v own="$own" '$1 == own { print $NF }' | grep -q ^drain; then
+    await_turn "$1" "$2" "$own"
+    return 0
+  fi
+  while :; do
+    await_turn "$1" "$2" "$own"
+    # Hosts that have waited together go in the order of their names.
+    sleep $((${rank:-0} * 4))
+    [ "$(disturbances "$1" "$2" "$own" 2>/dev/null)" = "$lasting" ] || continue
+    mkdir -p "$2/data/upgrade-drain"
+    "$1" drain --yes --detach --dir "$2" >/dev/null 2>&1 || true
+    sleep 6
+    # If two have begun at once, the first name wins.
+    disturbances "$1" "$2" "$own" 2>/dev/null | grep -vxF "$lasting" |
+      awk -v own="$own" '$3 ~ /^drain/ && $1 "" < own "" { found = 1 } END { exit !found }' || break
+    end_turn "$1" "$2"
+  done
+  echo "athena-mesh: moving the players and shards of $own to other hosts" >&2
+  # The last part of a single home cannot move (3).
+  timeout --foreground 900 "$1" drain --yes --dir "$2" >/dev/null 2>&1 || [ $? -eq 3 ] ||
+    echo "athena-mesh: warning: $own is not empty, so some players must wait for a map-server" >&2
+}
+
+# end_turn MESH_CTL FOLDER: ends the drain of take_turn, once the node answers.
+end_turn() {
+  [ -d "$2/data/upgrade-drain" ] || return 0
+  deadline=$(($(date +%s) + 120))
+  until "$1" undrain --dir "$2" >/dev/null 2>&1; do
+    if [ "$(date +%s)" -ge $deadline ]; then
+      echo "athena-mesh: warning: the node of $2 does not answer. When it runs, run: mesh-ctl undrain --dir $2" >&2
+      return 0
+    fi
+    sleep 1
+  done
+  rmdir "$2/data/upgrade-drain"
 }

@@ -42,7 +42,7 @@ enum CrowdSuite {
 
   private static func upgrade(_ host: Host, in game: Game) throws {
     try game.loop.wait(for: "all players to leave", every: 0.2) { try game.mesh.players().isEmpty }
-    try host.upgrade(to: game.options.release)
+    try host.restart(with: game.options.release)
     try game.mesh.settle()
     try game.mesh.awaitOK(at: host)
   }

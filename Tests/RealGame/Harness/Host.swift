@@ -117,8 +117,26 @@ final class Host {
     try loop.wait(for: "the node of \(name)", upTo: 120, every: 0.2) { (try? ask(.status) as StatusReply) != nil }
   }
 
-  /// The manual's steps for a tarball.
-  func upgrade(to release: String) throws {
+  /// The manual's command for a tarball, on all these hosts at once. Returns what it has printed on each.
+  @discardableResult
+  static func upgrade(_ hosts: [Host], to release: String) throws -> [String] {
+    let script: String = #""$1/upgrade" >upgrade.log 2>&1; echo $? >upgrade.status"#
+    for host in hosts {
+      try host.machine.launch(["sh", "-c", script, "sh", release], in: host.directory, log: "/dev/null")
+    }
+    return try hosts.map { host in
+      func text(_ kind: String) -> String { Files.text("\(host.directory)/upgrade.\(kind)") }
+      try host.loop.wait(for: "the upgrade of \(host.name): \(text("log"))", upTo: 900, every: 0.2) {
+        text("status").hasSuffix("\n")
+      }
+      Report.note("\(host.name): \(text("log"))")
+      guard text("status") == "0\n", !text("log").contains("warning") else { throw LabError(text("log")) }
+      return text("log")
+    }
+  }
+
+  /// Without a drain.
+  func restart(with release: String) throws {
     try Host.stopNodes(of: [self])
     let script = #"rm -r bin extension && cp -a "$1/bin" "$1/extension" . && cp "$1/conf/p2p_athena.conf" conf/"#
     try Command.demand(["env", "-C", directory, "sh", "-c", script, "sh", release], folder: machine.folder)

@@ -14,7 +14,7 @@ struct HomeUpgradeTest {
     try mesh.settle()
     let player = try game.meshed.newPlayer(.poor(at: .prontera))
     try withoutNewMapServers(at: home) {
-      try home.upgrade(to: game.options.release)
+      try home.restart(with: game.options.release)
       try game.loop.wait(for: "another host to serve \(shard) while home loads", upTo: 90, every: 0.2) {
         mesh.serving(shard).map { $0 !== home } == true && !home.machine.processes(named: "map-server").isEmpty
       }

@@ -4,7 +4,7 @@ import MeshLab
 /// The smoke game on a mesh of the previous release whose hosts are upgraded one at a time, under players and with the
 /// manual's commands.
 ///
-/// The manual begins with a single home. Here another host comes first, so that an old bridge serves a new map host too.
+/// Home is not the first, so that an old bridge serves a new map host too.
 struct MixedSmokeGame {
   static var plan: GamePlan {
     var plan: GamePlan = SmokeGame.plan
@@ -81,14 +81,7 @@ struct MixedSmokeGame {
   }
 
   private func upgrade(_ host: Host) throws {
-    let drain: Command.Output = try host.run(["drain", "--yes", "--no-input"])
-    // A single home keeps `@bridge`.
-    if host !== mesh.home || !drain.errors.contains("M510") { _ = try drain.demand("mesh-ctl drain") }
-    try host.upgrade(to: game.options.release)
-    // A node that has just started may not know the steward yet.
-    try game.loop.wait(for: "the undrain of \(host.name)", upTo: 120, every: 1) {
-      try host.run(["undrain"]).status == 0
-    }
+    try Host.upgrade([host], to: game.options.release)
     try mesh.settle()
     try mesh.awaitOK(at: host)
   }

@@ -31,7 +31,7 @@ package struct RingScreen {
     return lines.joined(separator: "\n  ")
   }
 
-  /// Tab-separated: host, weight, share, load, shards, maps, copies, state, heaviest shard.
+  /// Tab-separated: host, weight, share, load, shards, maps, copies, heaviest shard, state.
   package static func plain(_ reply: RingReply, header: Bool = false) -> String {
     RingScreen(for: Terminal(isTerminal: false)).table(reply, all: true).plain(header: header)
   }
