@@ -57,14 +57,14 @@ struct CommandsDocumentTests {
     #expect(help.contains("docs/manual/volunteers.md"))
   }
 
-  @Test func tenDailyCommandsComeFirstAndEveryCommandHasAGroup() async throws {
+  @Test func twelveDailyCommandsComeFirstAndEveryCommandHasAGroup() async throws {
     let help: String = try await Program.run(["--help"], environment: ["COLUMNS": "200"]).output
     let sections: [String] = help.components(separatedBy: "\n\n")
     let lists: [String] = sections.filter { $0.contains("SUBCOMMANDS:\n") || $0.hasPrefix("OPTIONS:") }
     let daily: String = try #require(lists.first)
     let commands: [String] = daily.components(separatedBy: "\n").dropFirst().filter { !$0.hasPrefix("   ") }
     #expect(daily.hasPrefix("DAILY SUBCOMMANDS:\n  status "))
-    #expect(commands.count == 10)
+    #expect(commands.count == 12)
     #expect(!help.contains("\nSUBCOMMANDS:"))
   }
 

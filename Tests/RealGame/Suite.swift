@@ -319,6 +319,7 @@ struct Suite {
       Suite("crowd-links", .full, plan: { _ in Street.plan }, play: { try NarrowLinkTests($0).play() }),
       Suite("crowd-thousand", .full, plan: { _ in Street.plan }, play: CrowdSuite.playThousand),
       Suite("crowd-mixed", .full, plan: { _ in CrowdSuite.mixedPlan }, play: CrowdSuite.playMixed),
+      Suite("commands", .full, plan: { _ in RandomCommands.plan }, play: { try RandomCommands($0).play() }),
       Suite("home-lost", .full, plan: { _ in HomeFaultRun.plan }, play: HomeFaultRun.playLoss),
       Suite("home-large", .full) { _ in
         var plan = HomeFaultRun.plan
@@ -352,6 +353,16 @@ struct Suite {
         DatabaseSuite.plan(with: [DatabaseOutageTests.content])
       } play: { game in
         try DatabaseSuite.playOutages(game)
+      },
+      Suite("joint-mixed", .full, part: Part(name: "single", tests: ["single"])) { _ in
+        JointUpgrade.plan
+      } play: { game in
+        try JointUpgrade.play(game, withFailover: false)
+      },
+      Suite("joint-mixed", .full, part: Part(name: "failover", tests: ["failover"])) { _ in
+        JointUpgrade.plan
+      } play: { game in
+        try JointUpgrade.play(game, withFailover: true)
       },
       Suite("smoke-mixed", .full, plan: { _ in MixedSmokeGame.plan }, play: { try MixedSmokeGame($0).play() }),
       Suite("shops-alone", .full) { _ in

@@ -55,6 +55,10 @@ package enum RathenaInput {
   case dismissPlayers
   /// The operator returns to plain rAthena. See `GameClosure`.
   case closeGame
+  /// Comes once a second. See `BridgeInput.maintenance`.
+  case maintenance(isClosed: Bool, start: UInt64)
+  /// The serving bridge shows this text to all players.
+  case announce(String)
   /// This node is about to stop its map-servers.
   case ending
   /// The shard's map-server is to be emptied of players, stopped and replaced.

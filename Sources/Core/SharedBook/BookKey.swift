@@ -15,6 +15,8 @@ package enum BookKey {
   /// Followed by a path in the keys folder.
   package static let files: String = "file/"
   package static let operatorKey: String = files + "operator"
+  /// See `Maintenance`.
+  package static let maintenance: String = "maintenance/"
   /// These three are JSON. The last is followed by the id of the host that has the copy.
   package static let backupSchedule: String = "backup/schedule"
   package static let backupResults: String = "backup/results"

@@ -39,7 +39,6 @@ final class Services: ShellServices {
     let (waits, machine) = (ControlWaits(shell), MachineService(shell))
     let reporter = StewardReporter(
       shell, machine: machine, mapServers: mapServers, orders: orders, isNewHost: parts.isNewHost)
-    shared.changed = { [unowned orders, unowned reporter] in if orders.review() { reporter.reportToSteward() } }
     reporter.queryRates = { sql.queryRates }
     mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
     deploy.becameReady = { [unowned reporter] in reporter.reportToSteward() }
@@ -57,6 +56,11 @@ final class Services: ShellServices {
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
     let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
     variables = VariableService(shell, mapServers: mapServers)
+    let maintenance = MaintenanceService(shell, shared: shared, mapServers: mapServers, variables: variables)
+    shared.changed = { [unowned orders, unowned reporter, unowned maintenance] in
+      if orders.review() { reporter.reportToSteward() }
+      maintenance.tellBridge()
+    }
     let site = SiteService(shell, orders: orders, mapServers: mapServers, machine: machine, tree: tree)
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
@@ -74,7 +78,7 @@ final class Services: ShellServices {
         shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback, site, limits, scripts]),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
-      JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
+      maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
       BackupService(shell, shared: shared), BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
       HomeEnrolment(shell, home: home),
     ]

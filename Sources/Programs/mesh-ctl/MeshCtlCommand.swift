@@ -24,6 +24,7 @@ struct MeshCtlCommand: ParsableCommand {
         subcommands: [
           StatusCommand.self, MembersCommand.self, MapsCommand.self, PlayersCommand.self, DeployCommand.self,
           ConsoleCommand.self, EventsCommand.self, BackupCommand.self, DashboardCommand.self, DoctorCommand.self,
+          StopCommand.self, StartCommand.self,
         ]),
       CommandGroup(
         name: "Setup",
@@ -35,7 +36,7 @@ struct MeshCtlCommand: ParsableCommand {
         name: "Host",
         subcommands: [
           DrainCommand.self, UndrainCommand.self, LeaveCommand.self, ReloadCommand.self, RenewCommand.self,
-          RevokeCommand.self, VotersCommand.self, AuditCommand.self,
+          ReplaceCommand.self, RevokeCommand.self, VotersCommand.self, AuditCommand.self,
         ]),
       CommandGroup(
         name: "Player",

@@ -23,6 +23,9 @@ package struct Bridge {
   private var freshStart: FreshStart?
   private var pause: BridgePause?
   private var tableMark: TableMark?
+  /// The operator returns to plain rAthena.
+  private var isClosedForGood: Bool = false
+  private var startNumber: UInt64 = 0
 
   /// - Parameter freshStart: the state with which a `FreshStart` begins; nil to continue the mesh's own.
   package init(settings: MultiplexerSettings, freshStart: SavedGame? = nil) {
@@ -120,11 +123,18 @@ package struct Bridge {
       if isActive { clients.distribute(mesh, &effects) }
       updateStart(mesh, &effects)
       if isActive, pause == nil { operations.takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
-      if isClosed { close(mesh, &effects) }
+      if isClosedForGood { closeForGood(mesh, &effects) }
       if isActive, freshStart?.advance(multiplexer, mesh, &effects) == true {
         for host in freshStart.take()?.ignored.sorted() ?? [] { effects.send(.serving, to: host) }
       }
-    case .close: close(mesh, &effects)
+    case .close: closeForGood(mesh, &effects)
+    case .maintenance(let isToBeClosed, let start):
+      startNumber = start
+      if isToBeClosed { return close(mesh, &effects) }
+      guard isClosed, !isClosedForGood, !isEnding else { return }
+      updateStart(mesh, &effects)
+      run(.openGame, mesh, &effects)
+    case .announce(let text): if isActive { run(.announce(text), mesh, &effects) }
     case .block(let order):
       guard isActive, clients.obey(order, at: mesh.now.monotonic) else { return }
       clients.distribute(mesh, &effects)
@@ -243,6 +253,11 @@ package struct Bridge {
     operations.moves = PlannedMoves()
     run(.stopMerging, mesh, &effects)
     run(.closeGame, mesh, &effects)
+  }
+
+  private mutating func closeForGood(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    isClosedForGood = true
+    close(mesh, &effects)
     for host in mesh.linkedHosts {
       effects.send(.reply(topic: GameClosure.topic, UnsafeRawBufferPointer(start: nil, count: 0)), to: host)
     }
@@ -271,7 +286,7 @@ package struct Bridge {
 
   private mutating func updateStart(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard isActive, pause == nil, let secret = multiplexer.settings.startSecret else { return }
-    let start = GameStart(mesh, secret: secret, mark: tableMark)
+    let start = GameStart(mesh, secret: secret, mark: tableMark, number: startNumber)
     if start != multiplexer.scene.relay.start { run(.start(start), mesh, &effects) }
   }
 

@@ -25,6 +25,9 @@ package enum BridgeInput {
   case ending
   /// The operator returns to plain rAthena. See `GameClosure`.
   case close
+  /// `isClosed`: the operator has stopped the game. `start` differs after each such stop. See `GameStart`.
+  case maintenance(isClosed: Bool, start: UInt64)
+  case announce([UInt8])
   /// The shell has probed one of `addressesToProbe`.
   case probed(LinkAddress, isOpen: Bool)
   /// Kills the map-server that `drillTarget` has named.

@@ -30,6 +30,10 @@ package struct Multiplexer {
   package var pendingItemReturns: Int {
     scene.guildStorages.pendingItemReturns + scene.backend.upstream.requests.count(of: .boundItems)
   }
+  /// The players who have not logged out. Shops do not count.
+  package var openSessions: Int { scene.sessions.logins.players.count { scene.sessions.hasSession($0) } }
+  /// Whether any map-server serves.
+  package var isServed: Bool { !scene.backend.servers.serving.isEmpty }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func repeatedRefusals(at time: UInt64) -> [RepeatedRefusals.Entry] {
@@ -166,6 +170,11 @@ package struct Multiplexer {
     case .closeGame:
       scene.backend.upstream.isGameClosed = true
       doorRequests.refuseAllDoors(&scene.sessions, &step)
+    case .openGame:
+      scene.backend.upstream.isGameClosed = false
+      guards.handle(input, &scene, &step)
+    case .announce(let text):
+      step.send(to: scene.backend.servers.serving, upTo: 17 + text.count) { $0.announcementFrame(text) }
     case .doorLost(let door): doorRequests.giveUp(door, &scene.sessions, &scene.backend, &step)
     case .vacate(let door, let atOnce):
       doorRequests.vacate(door, atOnce: atOnce, &scene.sessions, scene.backend, &step)

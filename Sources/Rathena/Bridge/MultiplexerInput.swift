@@ -66,6 +66,10 @@ package enum MultiplexerInput {
   case doorsGone(HostID)
   /// Every door is to close its client. The map-servers then log the players out.
   case closeGame
+  /// Undoes `closeGame` and `stopMerging`.
+  case openGame
+  /// A text for all players.
+  case announce([UInt8])
   /// The client has not reached the map door to which it was sent. It may still come, or log in again.
   case notArrived(PlayerKey)
   /// A client has left this door for another, and its host is dead. The link to it may still be up.

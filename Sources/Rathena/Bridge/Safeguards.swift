@@ -27,6 +27,7 @@ struct Safeguards {
     case .stopMerging:
       isStopping = true
       edits.forgetBoundItems()
+    case .openGame: isStopping = false
     case .committed(let ticket, let isRefused):
       scene.backend.tickets.noteCommit(through: ticket, isRefused: isRefused)
       PaidAnswers.release(&scene, &step)

@@ -160,6 +160,15 @@ extension Writer {
     for map in maps { linkMapName(map) }
   }
 
+  /// 3800, as `@broadcast` causes it: 17 bytes and the text.
+  package mutating func announcementFrame(_ text: [UInt8]) {
+    command(0x3800)
+    u16(UInt16(truncatingIfNeeded: 17 + text.count))
+    u32(0xff00_0000)
+    u64(0)
+    append(text + [0])
+  }
+
   /// 2b04.
   package mutating func othersMapsFrame(_ address: LinkAddress, _ maps: [LinkMapName]) {
     command(Command.othersMaps)

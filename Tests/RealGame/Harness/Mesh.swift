@@ -71,6 +71,12 @@ final class Mesh {
     try host.control(["join", invitation.token, "--name", host.name, "--yes"] + settings)
   }
 
+  /// For a host that is revoked. Its machine stays off.
+  func remove(_ host: Host) throws {
+    try host.machine.powerOff()
+    hosts.removeAll { $0 === host }
+  }
+
   /// Wipes every machine, and restores the backup on home's.
   func restore(_ backup: String, options: [String]? = nil, isInterrupted: Bool = false) throws {
     for host in hosts { try host.machine.powerOff() }

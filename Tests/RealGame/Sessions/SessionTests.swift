@@ -1,3 +1,4 @@
+import Control
 import Glibc
 import MeshLab
 
@@ -25,9 +26,15 @@ struct SessionTests {
         #points = @points;
         left_on$ = strcharinfo(3);
       }
+      -\tscript\tStarts\t-1,{
+      OnInit:
+        query_sql "CREATE TABLE IF NOT EXISTS starts (number INT)";
+        query_sql "INSERT INTO starts VALUES (1)";
+      }
       """,
     verbs: [
       "gain": "@points += 7; sc_start SC_BLESSING, 3000000, 10;",
+      "tally": "$count++; return $count;",
       "session": #"return logins + " " + logouts + " " + @points + " " + left_on$ + " " + getstatus(SC_BLESSING, 1);"#,
     ])
 
@@ -42,6 +49,7 @@ struct SessionTests {
     game.test("second-login", playSecondLogin)
     game.test("door-and-owner", tolerating: KnownLine.lostLinks, playDoorAndOwner)
     game.test("reboot", tolerating: KnownLine.lostLinks + [.finalStateUnsent], playReboot)
+    game.test("maintenance", tolerating: KnownLine.lostLinks, playMaintenance)
     game.test("undo", tolerating: KnownLine.lostLinks, playUndo)
   }
 
@@ -145,6 +153,46 @@ struct SessionTests {
     for player in players { player.disconnect() }
     try stage.reconnect()
     for player in players { try expect("2 1 7 \(player.map) 10", of: player) }
+  }
+
+  /// It outlasts a restart of all nodes, and ends like a start of plain rAthena.
+  private func playMaintenance() throws {
+    stage.dismissAll()
+    try mesh.settle()
+    let players: [GameClient] = try [.prontera, .geffen].map(winner)
+    func starts() throws -> Int { try mesh.rathena.query("SELECT 1 FROM starts").count }
+    let earlier: Int = try starts()
+    for (round, restartsNodes) in [(1, false), (2, true)] {
+      let count: String = try players[0].insist("tally")
+      for player in players { player.use(skill: SessionTests.firstAid) }
+      try mesh.hosts[1].control(["stop", "--yes", "--in", "3s", "--message", "Round \(round)."])
+      guard players.allSatisfy({ $0.view.announcements.keys.contains { $0.hasSuffix("seconds. Round \(round).") } })
+      else {
+        throw LabError("the players have heard \(players.map(\.view.announcements.keys))")
+      }
+      let stored: [Substring] = try mesh.rathena.query(
+        "SELECT value FROM mapreg WHERE varname = '$count'; SELECT name FROM `char` WHERE online;"
+          + "UPDATE mapreg SET value = \(round)00 WHERE varname = '$count'")
+      guard stored == [count[...]] else { throw LabError("the stopped game has \(stored) instead of \(count)") }
+      if restartsNodes {
+        try Host.stopNodes(of: mesh.hosts)
+        for host in mesh.hosts { try host.startNode() }
+        try game.loop.run(for: 10)
+      }
+      for host in mesh.hosts {
+        let causes: [String] = (try host.ask(.status) as StatusReply).warnings.filter { $0.cause == nil }.map(\.code)
+        guard causes.first == "M421", host.machine.processes(named: "map-server", with: "/map-servers/geffen/").isEmpty
+        else { throw LabError("\(host.name) reports \(causes), or has a map-server") }
+      }
+      try mesh.hosts[2].control(["start"])
+      for player in players { player.disconnect() }
+      try stage.reconnect()
+      for player in players { try expect("\(round + 1) \(round) 7 \(player.map) 10", of: player) }
+      let (counted, started): (String, Int) = try (players[1].insist("tally"), starts() - earlier)
+      guard counted == "\(round)01", started == round else {
+        throw LabError("start \(round) has counted to \(counted), after \(started) more runs of OnInit than \(earlier)")
+      }
+    }
   }
 
   private func playUndo() throws {

@@ -62,12 +62,17 @@ final class SmokeRounds {
     game.record(name, problems: problems, expecting: lines, tolerating: tolerated)
   }
 
-  private func lostVisits() throws -> [String] {
+  /// The characters that are out and lack a logout event, each with their number.
+  static func lostVisits(in rathena: Rathena) throws -> [Substring] {
     let query: String = """
       SELECT char_id, SUM(IF(`key` = 'logins', value, -value)) AS lost FROM char_reg_num JOIN `char` USING (char_id)
       WHERE `key` IN ('logins', 'visits') AND NOT online GROUP BY char_id HAVING lost
       """
-    let rows: Set<Substring> = Set(try game.mesh.rathena.query(query))
+    return try rathena.query(query)
+  }
+
+  private func lostVisits() throws -> [String] {
+    let rows: Set<Substring> = Set(try SmokeRounds.lostVisits(in: game.mesh.rathena))
     defer { reported.formUnion(rows) }
     return rows.subtracting(reported).sorted().map { "character and lost logout events: \($0)" }
   }

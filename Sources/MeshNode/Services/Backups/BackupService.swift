@@ -19,6 +19,8 @@ final class BackupService: Service {
   private let shared: BookService
   private var secondsAsHome: UInt64 = 0
   private var child: Child?
+  /// For the end of the child.
+  private var waiting: [ControlConnection] = []
 
   init(_ shell: Shell, shared: BookService) { (self.shell, self.shared) = (shell, shared) }
 
@@ -50,7 +52,8 @@ final class BackupService: Service {
       let entry = Book.Entry(key: BookKey.backupSchedule, stamp: 0, value: BackupBook.value(of: .standard, at: now))
       return shared.change { $0.merge(entry) }
     }
-    guard let schedule = book.schedule else { return }
+    // The map state can be saved only while map-servers run.
+    guard let schedule = book.schedule, !Maintenance(shared.book).isClosed(at: now.seconds) else { return }
     let late = UInt64((Int(DrillClock.localMinute) - schedule.minute + 1_440) % 1_440) * 60 + now.seconds % 60
     if secondsAsHome >= min(late, BackupService.settling),
       book.isDue(since: Timestamp(seconds: now.seconds - late), at: now)
@@ -69,6 +72,12 @@ final class BackupService: Service {
       try requireOperatorsHost()
       shared.set(BookKey.operatorKey, to: [])
       shared.whenFiled { [unowned self] in connection.send($0?.line() ?? reply.line()) }
+      return .later
+    case is BackupNowRequest:
+      guard isHome else { throw Fault(.backupFailed, ["reason": "home cannot be reached from this host"]) }
+      if child == nil { run() }
+      guard child != nil else { break }
+      waiting = waiting.filter(\.isOpen) + [connection]
       return .later
     case is BackupStatusRequest: break
     default: return nil
@@ -103,13 +112,15 @@ final class BackupService: Service {
     let options: RunOptions = shell.options
     let words: [String] = NodeSetup.options(
       directory: options.folder, configuration: options.configuration, options.assignments)
-    var plan = ChildPlan(ProgramFolder.path + "/mesh-ctl", ["backup", "run", "--quiet", "--no-input"] + words)
+    var plan = ChildPlan(
+      ProgramFolder.path + "/mesh-ctl", ["backup", "run", "--scheduled", "--quiet", "--no-input"] + words)
     plan.output = .null
     let earlier: BackupResult? = book.results.dailyAttempt
     do throws(UVError) {
       child = try loop.spawn(plan) { [weak self] _, exit in
         guard let self else { return }
         child = nil
+        defer { while let connection = waiting.popLast() { connection.send(reply.line()) } }
         // Normally the command has told its result itself.
         guard book.results.dailyAttempt == earlier else { return }
         note(

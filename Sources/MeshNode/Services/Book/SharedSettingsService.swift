@@ -6,7 +6,8 @@ import NodeRuntime
 import SharedBook
 import Wire
 
-/// Answers `mesh-ctl config set`. The serving bridge repeats the settings that volunteers need to them.
+/// Answers `mesh-ctl config set`. The serving bridge repeats to volunteers the settings that they need, and
+/// whether the game is stopped.
 final class SharedSettingsService: Service {
   /// Among the replies of the serving bridge.
   private static let topic: UInt8 = 46
@@ -38,9 +39,10 @@ final class SharedSettingsService: Service {
 
   func tick(_ count: UInt64) {
     guard shell.isActiveBridge else { return }
-    let entries: [Book.Entry] = shared.book.entries(under: BookKey.settings).filter {
-      Schema.setting(String($0.key.dropFirst(BookKey.settings.count)))?.concernsVolunteers == true
-    }
+    let entries: [Book.Entry] =
+      shared.book.entries(under: BookKey.settings).filter {
+        Schema.setting(String($0.key.dropFirst(BookKey.settings.count)))?.concernsVolunteers == true
+      } + shared.book.entries(under: BookKey.maintenance)
     if entries != repeated { repeater.restart() }
     repeated = entries
     let volunteers: [HostID] = entries.isEmpty ? [] : shell.linkedHosts.filter { !sharesBook($0) }
@@ -53,6 +55,8 @@ final class SharedSettingsService: Service {
     guard case .rathena(.reply(SharedSettingsService.topic, let bytes)) = event, let told = try? Book(bytes) else {
       return
     }
-    shared.change { book in for entry in told.entries(under: BookKey.settings) { book.merge(entry) } }
+    shared.change { book in
+      for entry in [BookKey.settings, BookKey.maintenance].flatMap(told.entries(under:)) { book.merge(entry) }
+    }
   }
 }

@@ -39,6 +39,8 @@ final class MapServerService: Service {
   var abilityChanged: () -> Void = {}
   /// The first map-servers wait until the private database has the operator's tables.
   var awaitsTables: () -> Bool = { false }
+  /// The operator has stopped the game.
+  var isStopped: () -> Bool = { false }
   /// `nil` on a host that runs no map-servers.
   private let supervisor: Supervisor?
   private let database: PrivateDatabase?
@@ -196,7 +198,7 @@ final class MapServerService: Service {
       seats[shard] = .standby
       if !world.shards.contains(where: { $0.id == shard }) { ability.clear(shard) }
     }
-    if shell.rathena?.databaseAge == .rolledBack { seats = [:] }
+    if shell.rathena?.databaseAge == .rolledBack || isStopped() { seats = [:] }
     treeKeeper?.prepareTree(rereadsSettings: false)
     if let mark = shell.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
     let wishes = world.shards.compactMap { shard in

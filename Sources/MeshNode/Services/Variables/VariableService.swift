@@ -60,11 +60,12 @@ final class VariableService: Service {
     mirror.tick()
   }
 
-  /// Before a leaving host releases its shards. After this, the table of a stopped game is complete.
+  /// Before a leaving host releases its shards, and at `mesh-ctl stop`. After this, the table of a stopped game is complete.
   func finish(then done: @escaping () -> Void) {
     guard let mirror else { return done() }
     finishingFor = 0
     mirror.finish(canWrite: mayWrite) { [unowned self] in
+      gather(.rathena(.tableMark(mirror.mark)))
       // The node may end before a write in the background does.
       do throws(Fault) {
         if mirror.mark != storedMark { try PrivateFile.replace(path, with: JSONLine.encode(mirror.mark)) }
@@ -74,6 +75,12 @@ final class VariableService: Service {
       }
       done()
     }
+  }
+
+  /// After `finish`, when a stopped game starts again.
+  func resume() {
+    mirror?.stop()
+    finishingFor = nil
   }
 
   private var mayWrite: Bool {

@@ -4,10 +4,12 @@ enum Consequences {
   private static let recoverySeconds: Double = 120
 
   /// Faults other than a lost host. Each comes before those that it can cause.
-  static let causes: [ErrorCode] = ErrorCode.homeOutages + [.nothingServed, .shardDown, .homeHostUnfit]
+  static let causes: [ErrorCode] =
+    [.gameStopped] + ErrorCode.homeOutages + [.nothingServed, .shardDown, .homeHostUnfit]
 
   static func of(_ code: ErrorCode) -> Set<ErrorCode> {
     switch code {
+    case .gameStopped: of(.mapsUnowned).union([.standbyMissing, .doorsClosed])
     case .noHome: of(.homeWithoutReplica).union([.bridgeSilent, .homeWithoutReplica])
     case .homeWithoutReplica, .databaseRolledBack: of(.databaseUnwritable).union([.databaseUnwritable])
     case .bridgeSilent: [.bridgeTroubled, .playersStalled, .sqlFailed, .scriptsWait]
@@ -53,6 +55,6 @@ extension ErrorCode {
   /// Some players cannot play during any of these.
   static let playOutages: [ErrorCode] = [
     .mapsUnowned, .mapsHeld, .nothingServed, .shardDown, .playersStalled, .doorsClosed, .shardLacksDatabase,
-    .databaseRolledBack,
+    .databaseRolledBack, .gameStopped,
   ]
 }

@@ -3,7 +3,7 @@ extension ServiceContract {
   static let backups: ServiceContract = ServiceContract(
     requests: [
       BeginCutRequest.self, EndCutRequest.self, BackupStatusRequest.self, BackupScheduleRequest.self,
-      BackupResultRequest.self, WithdrawKeyRequest.self,
+      BackupResultRequest.self, WithdrawKeyRequest.self, BackupNowRequest.self,
     ],
     replies: [
       ReplySchema(BackupReply.self, "backup run", "backup verify"),
@@ -75,6 +75,15 @@ package struct BackupResultRequest: ServiceRequest {
   package var target: String? { result.path }
 }
 
+/// Makes the daily backup now. Answered by `BackupStatusReply` when it has ended.
+package struct BackupNowRequest: ServiceRequest {
+  package static let verb: String = "backup.now"
+  package static let isForBridge: Bool = true
+  package static let changesSomething: Bool = true
+
+  package init() {}
+}
+
 /// Deletes the operator key on all hosts. Answered by `BackupStatusReply`.
 package struct WithdrawKeyRequest: ServiceRequest {
   package static let verb: String = "backup.withdraw-key"
@@ -112,7 +121,7 @@ extension ErrorCode {
     "M434", "daily backup failed", "the daily backup {problem}", help: "mesh-ctl backup status", severity: .notice,
     """
     Home repeats a failed daily backup every hour, and makes up for a missed one. If the schedule's folder is missing \
-    or its disk is not mounted, the backup goes to the node's data folder. Remove the cause, and run `mesh-ctl backup` at \
-    home. The warning ends with the next complete backup, or when another class 0 host has a copy.
+    or its disk is not mounted, the backup goes to the node's data folder. Remove the cause, and run `mesh-ctl backup`. \
+    The warning ends with the next complete backup, or when another class 0 host has a copy.
     """)
 }

@@ -80,6 +80,10 @@ struct BackupRunCommand: ParsableCommand {
   @Argument(help: "The backup becomes a new folder in this one (default: as the daily backup, with its copies).")
   var folder: String?
 
+  /// Home's node has started the command, and must not be asked in turn.
+  @Flag(name: .customLong("scheduled"), help: .private)
+  var isScheduled: Bool = false
+
   /// This is the default command, so it also gets a mistyped one.
   func validate() throws {
     if let folder, !folder.contains("/"), !PrivateFile.exists(folder) {
@@ -95,7 +99,7 @@ struct BackupRunCommand: ParsableCommand {
         let _: BackupStatusReply = try console.connect().ask(
           .service(BackupResultRequest(result, daily: folder == nil)))
       }
-      try BackupRun.requireHome(console)
+      guard try BackupRun.isHome(console) else { return try askHome(console) }
       var reply: BackupReply
       let problem: String?
       do throws(Fault) {
@@ -117,6 +121,23 @@ struct BackupRunCommand: ParsableCommand {
       }
       return console.show(reply)
     }
+  }
+
+  private func askHome(_ console: Console) throws(Fault) -> Control.ExitCode {
+    let isWithoutOptions: Bool = options.keep == nil && !options.noLogs && options.clientOptions == nil
+    guard folder == nil, isWithoutOptions, !isScheduled else {
+      let advice: String = "Without a folder or options, `mesh-ctl backup` works on every class 0 host."
+      throw Fault(.backupFailed, ["reason": "this host is not home"], notes: [advice] + console.homeAdvice)
+    }
+    let client: ControlClient = try console.connect(timeout: .seconds(12 * 3_600))
+    client.onSlow = nil
+    console.showIfSlow("home is making the backup")
+    let reply: BackupStatusReply = try client.ask(.service(BackupNowRequest()))
+    guard reply.lastAttempt?.path != nil else {
+      throw Fault(.backupFailed, ["reason": reply.lastAttempt?.problem ?? "home has given no reason"])
+    }
+    _ = console.show(reply)
+    return reply.lastAttempt?.problem == nil ? .ok : .degraded
   }
 }
 

@@ -27,11 +27,9 @@ struct BackupRun {
   private let store: ReleaseStore
   private let root: String
 
-  static func requireHome(_ console: Console) throws(Fault) {
+  static func isHome(_ console: Console) throws(Fault) -> Bool {
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
-    guard files.isSource, try console.setup().settings.hasOperatorTree else {
-      throw Fault(.backupFailed, ["reason": "this host is not home"], notes: console.homeAdvice)
-    }
+    return try console.setup().settings.hasOperatorTree && files.isSource
   }
 
   init(_ console: Console) throws(Fault) {

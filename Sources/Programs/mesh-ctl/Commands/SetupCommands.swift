@@ -92,6 +92,7 @@ struct SetupCommand: ParsableCommand {
         fault.help = undo ? "mesh-ctl home undo  # where you ran `home enable`" : "mesh-ctl deploy  # at home"
         throw fault
       }
+      if node.settings.bridge.isEnabled { try console.requireRunningGame(command: "setup") }
       let plan: any SetupPlan =
         undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes(console), node, console)
       return try plan.run(order, command: "setup", console)

@@ -28,6 +28,7 @@ struct Deploy {
     (self.command, self.console) = (command, console)
     let settings = try console.setup().settings
     Interruption.report("nothing was deployed, and the game is unchanged", console)
+    try console.bringHome(command.order, command: "deploy")
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
     guard files.isSource, settings.hasOperatorTree else {
       throw Fault(.deployBlocked, ["reason": "this host is not home"], notes: console.homeAdvice)

@@ -56,7 +56,7 @@ struct HomeEnableCommand: ParsableCommand {
     commandName: "enable", abstract: "Make two more class 0 hosts able to be home, or replace one of them.",
     discussion: """
         mesh-ctl home enable host2 host3
-      Run it at home. Shows a plan and asks once. Backs the game up, copies the database into a MariaDB server that the \
+      Run it at home, or on a home candidate. Shows a plan and asks once. Backs the game up, copies the database into a MariaDB server that the \
       node runs, and clones it to the two hosts. The command can be repeated, also after an interruption, or with a new \
       host in place of a lost one. Needs the operator key.
       """)
@@ -78,10 +78,13 @@ struct HomeEnableCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      try console.requireRunningGame(command: "home enable")
       let home = try HomeRecovery(command: "home enable", clientOptions: database.clientOptions, console)
       try home.awaitLock()
       for note in try home.finish() { console.say(note) }
-      return try HomeEnabling(self, home, console).run(order, command: "home enable", console)
+      try console.bringHome(order, command: "home enable")
+      return try HomeEnabling(hosts, backup: backup, operatorOptions, home, console)
+        .run(order, command: "home enable", console)
     }
   }
 }
@@ -102,47 +105,12 @@ struct HomeMoveCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      var reply = try console.homeStatus()
-      func hasArrived() -> Bool {
-        reply.home?.primary.map { $0.name == host || $0.id == host } == true
-          && reply.home?.hosts.contains { $0.role == .replica } == true
+      let plan: String = "Plan: move home to the host \"\(host.printable(limit: 40))\"."
+      if try !console.homeStatus().hasHome(at: host), try order.confirm(plan, command: "home move", console) {
+        try console.moveHome(to: host)
       }
-      if !hasArrived(),
-        try order.confirm(
-          "Plan: move home to the host \"\(host.printable(limit: 40))\".", command: "home move", console)
-      {
-        console.showIfSlow("moving home")
-        reply = try beginMove(console)
-        let isMoved = Polling.wait(upTo: .seconds(60), every: .milliseconds(200)) {
-          reply = (try? console.homeStatus()) ?? reply
-          return hasArrived()
-        }
-        guard isMoved else {
-          throw Fault(
-            .failoverBlocked, ["reason": "the move has not ended within a minute"],
-            evidence: reply.warnings.map(\.sentence))
-        }
-      }
-      console.show(home: reply)
+      console.show(home: try console.homeStatus())
       return .ok
-    }
-  }
-
-  /// A candidate that has just returned replicates before it has caught up, and home refuses the move until then.
-  private func beginMove(_ console: Console) throws(Fault) -> HomeReply {
-    let end: ContinuousClock.Instant = .now + .seconds(90)
-    while true {
-      do throws(Fault) {
-        return try console.connect().ask(.service(HomeMoveRequest(to: host)))
-      } catch {
-        let status: HomeReply = try console.homeStatus()
-        let target: HomeStatus.Host? = status.home?.hosts.first { $0.host.name == host || $0.host.id == host }
-        guard error.code == ErrorCode.failoverBlocked.rawValue, status.home?.primary != nil, let target,
-          target.role == .replica,
-          target.canServe, ContinuousClock.now < end
-        else { throw error }
-        sleep(1)
-      }
     }
   }
 }
@@ -152,7 +120,7 @@ struct HomeUndoCommand: ParsableCommand {
     commandName: "undo", abstract: "Return to a single home with your own database server.",
     discussion: """
         mesh-ctl home undo
-      Run it on the machine on which you ran `home enable`, while that machine is home. Shows a plan and asks once. Copies \
+      Run it on the machine on which you ran `home enable`. Shows a plan and asks once. Copies \
       the game's present data back. Players are disconnected once. The command can be repeated. Needs the operator key.
       """)
 
@@ -163,10 +131,11 @@ struct HomeUndoCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      try console.requireRunningGame(command: "home undo")
       let home = try HomeRecovery(command: "home undo", clientOptions: database.clientOptions, console)
       try home.awaitLock()
       try home.resumeGame()
-      return try HomeUndoing(operatorOptions, home, console).run(order, command: "home undo", console)
+      return try HomeUndoing(operatorOptions, order, home, console).run(order, command: "home undo", console)
     }
   }
 }

@@ -12,7 +12,8 @@ import Wire
 
 /// `mesh-ctl home enable`: switches failover on, or changes its hosts or settings.
 struct HomeEnabling: SetupPlan {
-  private let command: HomeEnableCommand
+  private let options: OperatorOptions
+  private let backupFolder: String
   private let node: LocalNode
   private let console: Console
   private let peers: HomePeers
@@ -26,10 +27,13 @@ struct HomeEnabling: SetupPlan {
   private let conversion: HomeConversion?
   let steps: [String]
 
-  init(_ command: HomeEnableCommand, _ home: HomeRecovery, _ console: Console) throws(Fault) {
+  init(_ hosts: [String], backup: String?, _ options: OperatorOptions, _ home: HomeRecovery, _ console: Console)
+    throws(Fault)
+  {
     let node = try home.node()
     let peers = HomePeers(node, console)
-    (self.command, self.node, self.console, self.peers, self.home) = (command, node, console, peers, home)
+    (self.options, self.node, self.console, self.peers, self.home) = (options, node, console, peers, home)
+    backupFolder = backup ?? node.directory + "/backups"
     let (own, isFirst) = (try node.keyring.files.certificate(), !node.settings.home.isEnabled)
     let isSource = (try console.connect().ask(.service(GameFilesRequest())) as GameFilesReply).isSource
     guard isSource || isFirst && node.settings.bridge.isEnabled else {
@@ -40,7 +44,7 @@ struct HomeEnabling: SetupPlan {
     }
     console.say("checking the hosts and the database ...")
     var obstacles = Obstacles()
-    let others = command.hosts.compactMap { name in
+    let others = hosts.compactMap { name in
       obstacles.check { () throws(Fault) in try HomeEnabling.find(name, peers) }
     }
     if Set(([own] + others).map(\.hostID)).count <= others.count {
@@ -54,9 +58,9 @@ struct HomeEnabling: SetupPlan {
     self.others = others
     replaced = try peers.holders().map(\.certificate).filter { host in !others.contains { $0.hostID == host.hostID } }
     charter = try HomeEnabling.charter(for: [own] + others, conversion, home.folder, node.settings)
-    voters = try peers.voterChange(to: [own] + others)
+    voters = try peers.voterChange(to: ([own] + others).map(\.hostID.description))
     let names = others.map(\.name).joined(separator: " and ")
-    var steps = isFirst ? ["Back the game up to \(command.backup ?? node.directory + "/backups")"] : []
+    var steps = isFirst ? ["Back the game up to \(backupFolder)"] : []
     if voters != nil { steps.append("Make \(own.name), \(names) the voters") }
     steps += replaced.map { "Take the roles bridge and home from the host \($0.name)" }
     if try home.folder.charter()?.stamp != charter.stamp {
@@ -71,7 +75,7 @@ struct HomeEnabling: SetupPlan {
 
   // MARK: Checks
 
-  private static func find(_ name: String, _ peers: HomePeers) throws(Fault) -> Certificate {
+  static func find(_ name: String, _ peers: HomePeers) throws(Fault) -> Certificate {
     func search() throws(Fault) -> [(certificate: Certificate, isAlive: Bool)] {
       try peers.certificates().filter { [$0.certificate.name, $0.certificate.hostID.description].contains(name) }
     }
@@ -135,12 +139,16 @@ struct HomeEnabling: SetupPlan {
   // MARK: Steps
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
-    let (keyring, network) = (node.keyring, try node.keyring.files.network())
-    var signer: OperatorSigner? = try keyring.withOperator(
-      command.operatorOptions, of: network, command: "home enable", console
+    var signer: OperatorSigner? = try node.keyring.withOperator(
+      options, of: node.keyring.files.network(), command: "home enable", console
     ) { $0 }
+    return try apply(by: &signer)
+  }
+
+  /// Drops the key as soon as it can.
+  func apply(by signer: inout OperatorSigner?) throws(Fault) -> (result: String, notes: [String]) {
     if conversion != nil { try backUp() }
-    if let signer, let voters { try peers.changeVoters(to: voters, by: signer) }
+    if let signer, let voters { try peers.changeVoters(to: voters, for: "home enable", by: signer) }
     var warnings: [String] = []
     if let conversion {
       warnings = try home.perform { () throws(Fault) in
@@ -164,7 +172,7 @@ struct HomeEnabling: SetupPlan {
 
   /// In a process of its own, because a backup keeps the lock of deploys.
   private func backUp() throws(Fault) {
-    let words = ["backup", "run", command.backup ?? node.directory + "/backups", "--quiet", "--no-input"]
+    let words = ["backup", "run", backupFolder, "--quiet", "--no-input"]
     console.say("backing up ...")
     try Account.root.run { () throws(Fault) in
       try Subprocess([ProgramFolder.path + "/mesh-ctl"] + words + home.options, output: .standardError)

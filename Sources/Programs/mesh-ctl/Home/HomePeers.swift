@@ -184,19 +184,17 @@ struct HomePeers {
   }
 
   /// Nil if these are the voters already.
-  func voterChange(to hosts: [Certificate]) throws(Fault) -> VoterSetDescription? {
-    let (before, ids): (VotersReply, [String]) = (
-      try console.connect().ask(.word(.voters)), hosts.map(\.hostID.description)
-    )
+  func voterChange(to ids: [String]) throws(Fault) -> VoterSetDescription? {
+    let before: VotersReply = try console.connect().ask(.word(.voters))
     guard Set(before.voters.map(\.host.id)) != Set(ids) || before.voters.contains(where: { $0.state == .lost }) else {
       return nil
     }
     return try VoterChoice(hosts: ids).next(before, (console.connect().ask(.members) as MembersReply).members)
   }
 
-  func changeVoters(to set: VoterSetDescription, by signer: OperatorSigner) throws(Fault) {
+  func changeVoters(to set: VoterSetDescription, for command: String, by signer: OperatorSigner) throws(Fault) {
     console.say("changing the voters ...")
-    _ = try VotersSetCommand.publish(set, reason: "home enable", signer: signer, console)
+    _ = try VotersSetCommand.publish(set, reason: command, signer: signer, console)
     try node.wait(for: "the new voters", upTo: .seconds(120), .word(.voters)) { (reply: VotersReply) in
       reply.number >= set.number && reply.voters.allSatisfy { $0.state == .voting } ? nil : reply.verdict
     }

@@ -21,7 +21,7 @@ struct HomeUndoing: SetupPlan {
   private let server: ReplicaServer?
   let steps: [String]
 
-  init(_ options: OperatorOptions, _ home: HomeRecovery, _ console: Console) throws(Fault) {
+  init(_ options: OperatorOptions, _ order: OrderOptions, _ home: HomeRecovery, _ console: Console) throws(Fault) {
     let node = try home.node()
     let peers = HomePeers(node, console)
     (self.options, self.node, self.console, self.peers, self.home) = (options, node, console, peers, home)
@@ -43,6 +43,7 @@ struct HomeUndoing: SetupPlan {
     }
     let server = ReplicaServer(
       home.folder, charter, ports: node.settings.home.ports, host: try node.keyring.files.certificate().hostID)
+    try console.bringHome(order, command: "home undo")
     console.say("checking the hosts and the databases ...")
     var obstacles = Obstacles()
     obstacles.check { () throws(Fault) in try HomeUndoing.requirePrimary(node, console) }

@@ -183,6 +183,11 @@ struct Sessions {
     return true
   }
 
+  /// Until the player's last saves are settled.
+  func hasSession(_ player: PlayerKey) -> Bool {
+    presence.row(account: player.account) != nil && logins[player.account]?.isShop == false
+  }
+
   /// A login event must see what the logout event of the last session saves. A shard that stays down keeps nobody out.
   mutating func awaitsLogout(before player: DoorPlayer, since: UInt64, _ backend: inout Backend, _ step: inout Step)
     -> Bool

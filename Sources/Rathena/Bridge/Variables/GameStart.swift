@@ -33,11 +33,14 @@ package struct GameStart: Equatable, Sendable {
     (self.secret, self.mark) = (secret, mark)
   }
 
-  init(_ mesh: any MeshView, secret: [UInt8], mark: TableMark?) {
+  /// - Parameter number: another one counts like a restart of all nodes.
+  init(_ mesh: any MeshView, secret: [UInt8], mark: TableMark?, number: UInt64) {
     var generations: [HostID: UInt64] = [:]
     for host in mesh.hosts(withRole: []) + [mesh.host(mesh.ownHost)] where host.trustClass == 0 {
-      generations[host.id] = mesh.generation(of: host.id)
+      generations[host.id] = mesh.generation(of: host.id).map { $0 ^ number }
     }
+    var secret: [UInt8] = secret
+    for index in 0..<8 { secret[index] ^= UInt8(truncatingIfNeeded: number >> (8 * index)) }
     self.init(generations: generations, secret: secret, mark: mark)
   }
 

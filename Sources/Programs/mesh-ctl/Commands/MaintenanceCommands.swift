@@ -1,0 +1,100 @@
+import ArgumentParser
+import Control
+import KeyStore
+
+struct StopCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "stop", abstract: "Stop the whole game for maintenance.",
+    discussion: """
+        mesh-ctl stop
+        mesh-ctl stop --in 10m --message "Back at 14:00."
+
+      Warns the players, logs them out and ends all map-servers. The command returns when the database has everything. \
+      The game stays stopped, also after a reboot, until `mesh-ctl start`. Ctrl-C ends only the waiting.
+      """)
+
+  @OptionGroup var global: GlobalOptions
+  @OptionGroup var order: OrderOptions
+
+  @Option(
+    name: .customLong("in"), help: ArgumentHelp("How long players are warned, if any are online.", valueName: "time"))
+  var delay: Span = Span(.seconds(60))
+
+  @Option(name: .long, help: ArgumentHelp("Added to the announcements.", valueName: "text"))
+  var message: String = ""
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      let request = StopGameRequest(seconds: UInt64(delay.seconds), message: message)
+      try request.validate()
+      var reply: MaintenanceReply = try console.connect().ask(.service(MaintenanceRequest()))
+      let plan: String = "Plan: warn the players for \(delay.duration.shown), log them out, and end all map-servers."
+      if try order.confirm(plan, command: "stop", console) {
+        reply = try console.connect().ask(.service(request))
+        console.showIfSlow("stopping the game")
+        let limit: Duration = delay.duration + .seconds(180)
+        let hasEnded: Bool = Polling.wait(upTo: limit, every: .milliseconds(200)) {
+          reply = (try? console.connect().ask(.service(MaintenanceRequest()))) ?? reply
+          return reply.state == .stopped || reply.state == .running
+        }
+        guard hasEnded else { throw console.stillWaiting(for: "stopping the game", after: limit) }
+      }
+      console.show(reply)
+      return reply.state == .stopped || order.dryRun ? .ok : .failed
+    }
+  }
+}
+
+struct StartCommand: ParsableCommand {
+  static let configuration: CommandConfiguration = CommandConfiguration(
+    commandName: "start", abstract: "Start the game after `stop`, or cancel an announced stop.",
+    discussion: """
+        mesh-ctl start
+
+      Returns when every shard has a map-server.
+      """)
+
+  /// Map-servers load two at a time, for some ten seconds each.
+  private static let loadingTime: Duration = .seconds(600)
+
+  @OptionGroup var global: GlobalOptions
+
+  func run() throws {
+    try Console.run(global) { console throws(Fault) in
+      let reply: MaintenanceReply = try console.connect().ask(.service(StartGameRequest()))
+      console.showIfSlow("waiting for the map-servers")
+      let isOpen: Bool = Polling.wait(upTo: StartCommand.loadingTime, every: .milliseconds(200)) {
+        console.warnings(among: [.gameStopped, .nothingServed, .shardDown, .bridgeSilent])?.isEmpty == true
+      }
+      guard isOpen else { throw console.stillWaiting(for: "starting the game", after: StartCommand.loadingTime) }
+      console.show(reply)
+      return .ok
+    }
+  }
+}
+
+extension Console {
+  /// For commands that wait for map-servers, or move players.
+  func requireRunningGame(command: String) throws(Fault) {
+    guard warnings(among: [.gameStopped])?.isEmpty == false else { return }
+    var fault = Fault(.setupBlocked, ["reason": "the game is stopped for maintenance", "command": command])
+    fault.help = "mesh-ctl start"
+    throw fault
+  }
+
+  /// Nil if the node does not answer.
+  fileprivate func warnings(among codes: [ErrorCode]) -> [Warning]? {
+    (try? connect().ask(.status, for: StatusReply.self))?.warnings.filter { $0.isOne(of: codes) }
+  }
+
+  fileprivate func stillWaiting(for action: String, after time: Duration) -> Fault {
+    let reasons: [Warning] = warnings(among: ErrorCode.homeOutages + [.shardDown]) ?? []
+    return Fault(.actionGoesOn, ["action": action, "time": time.shown], evidence: reasons.map(\.sentence))
+  }
+
+  fileprivate func show(_ reply: MaintenanceReply) {
+    let state: String = reply.state == .announced ? "about to stop" : reply.state.rawValue
+    let text: String = "the game is \(state)\n"
+    show(reply, text: text, plain: reply.state.rawValue + "\n", verdict: text)
+  }
+}

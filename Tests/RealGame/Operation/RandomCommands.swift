@@ -1,0 +1,173 @@
+import Control
+import MeshLab
+import Wire
+
+/// Runs the operator's commands in a seeded order and on seeded hosts, while players earn. After each, the books and
+/// logouts must be right, and every host must have the same pins, setting and script.
+final class RandomCommands {
+  private enum Action: String, CaseIterable {
+    case enable, move, undo, deploy, rollback, join, replace, backup, restore, stop, pin, set
+  }
+
+  static var plan: GamePlan {
+    GamePlan(shards: ShardLayout.towns, contents: [Earners.content, SmokeRounds.content, content], hasSingle: false)
+  }
+
+  private static let editionPath: String = "npc/edition.txt"
+  private static let setting: String = "firewall.hourly_zeny"
+  private static let content: SceneContent = SceneContent(
+    verbs: ["edition": #"return callfunc("Edition");"#],
+    files: [editionPath: script(0), "conf/import/map_conf.txt": "\nnpc: \(editionPath)\n"])
+  /// What the servers correctly report when home's servers restart, or another host becomes home.
+  private static let changeOfHome: [KnownLine] = KnownLine.lostLinks + [.finalStateUnsent, .doorStalled]
+
+  private let game: Game
+  private let homes: ThreeHomes
+  private let earners: Earners
+  private var chance: Chance
+  private var steps: Int = 0
+  /// The name of each pinned shard's host.
+  private var pins: [String: String] = [:]
+  private var value: Int?
+  /// Those that rollbacks return to, and the live one.
+  private var editions: [Int] = [0]
+
+  private var mesh: Mesh { game.mesh }
+  private var hasFailover: Bool { mesh.activeHome != nil }
+
+  init(_ game: Game) throws {
+    (self.game, homes, chance) = (game, try ThreeHomes(game), Chance(seed: mix64(game.options.seed)))
+    earners = try Earners(game.meshed, places: [.prontera, .geffen, .payon, .prontera, .geffen, .payon])
+  }
+
+  func play() throws {
+    // Every later command must keep these.
+    for action in [Action.pin, .set] + Action.allCases.shuffled(using: &chance) { try play(action) }
+  }
+
+  private static func script(_ edition: Int) -> String { "function\tscript\tEdition\t{ return \(edition); }\n" }
+  private func any<Element>(of elements: [Element]) -> Element { elements[chance.below(elements.count)] }
+
+  /// Each step needs those before it, so an error ends the suite.
+  private func play(_ action: Action) throws {
+    if [.move, .undo].contains(action), !hasFailover { try play(.enable) }
+    if action == .rollback, editions.count == 1 { try play(.deploy) }
+    if action == .enable, hasFailover { return }
+    steps += 1
+    let host: Host = any(of: mesh.hosts)
+    Report.note("\(action) begins at \(host.name)")
+    try earners.earn()
+    try carryOut(action, at: host)
+    if hasFailover { try homes.awaitWhole() } else { try mesh.settle() }
+    try earners.earn()
+    try earners.pause()
+    let live: [String] = try game.meshed.players.map { try $0.insist("edition") }
+    let problems: [String] =
+      try earners.audit() + SmokeRounds.lostVisits(in: mesh.rathena).map { "character and lost logout events: \($0)" }
+      + Set(live).subtracting(["\(editions[editions.count - 1])"]).map { "a shard has the edition \($0)" }
+      + mesh.hosts.flatMap(differences)
+    game.record("\(steps).\(action)", problems: problems, tolerating: RandomCommands.changeOfHome)
+  }
+
+  private func carryOut(_ action: Action, at host: Host) throws {
+    // A single home is the only host with the tree.
+    let withTree: Host = hasFailover ? host : mesh.home
+    switch action {
+    case .enable: try homes.enable()
+    case .move:
+      let next: Host = any(of: homes.replicas)
+      try host.control(["home", "move", next.name, "--yes"])
+      try homes.awaitHome(among: [next])
+    case .undo:
+      try mesh.hosts[0].control(homes.undoing)
+      homes.forget()
+    case .deploy:
+      let root: String = withTree === mesh.hosts[0] ? mesh.rathena.tree.root : withTree.nodeFolder + "/home-rathena"
+      try Files.replace("\(root)/\(RandomCommands.editionPath)", with: RandomCommands.script(steps))
+      try withTree.control(["deploy", "--yes", "--no-trial"] + mesh.passphrase)
+      editions.append(steps)
+    case .rollback:
+      try withTree.control(["deploy", "--rollback", "--yes"] + mesh.passphrase)
+      editions.removeLast()
+    case .join: try joinAndRevoke(at: host)
+    case .replace: try replace(any(of: Array(mesh.hosts.dropFirst())))
+    case .backup:
+      try host.control(["backup"])
+      try game.loop.wait(for: "the backup's copies", upTo: 120, every: 1) {
+        let status: BackupStatusReply = try host.ask(.service(BackupStatusRequest()))
+        return status.copies?.count { $0.path != nil && $0.at == status.lastBackup?.at } == 2
+      }
+    case .restore: try restore()
+    case .stop:
+      try host.control(["stop", "--yes", "--in", "2s"])
+      try earners.compareDatabase()
+      try any(of: mesh.hosts).control(["start"])
+    case .pin:
+      let (shard, owner): (String, Host) = (any(of: ShardLayout.townNames), any(of: mesh.hosts))
+      try host.control(["pin", shard, owner.name, "--yes"])
+      pins[shard] = owner.name
+    case .set:
+      value = 70_000_000 + steps
+      try host.control(["config", "set", RandomCommands.setting, "\(70_000_000 + steps)"])
+    }
+  }
+
+  private func joinAndRevoke(at host: Host) throws {
+    let volunteer: Host = try mesh.join(game.network.addMachine("guest\(steps)"), trustClass: 1)
+    try mesh.settle()
+    try host.control(["drain", volunteer.name, "--yes", "--for", "300s"])
+    try host.control(
+      ["revoke", volunteer.name, "--reason", "retired", "--confirm", volunteer.name] + mesh.passphrase)
+    try mesh.remove(volunteer)
+  }
+
+  private func replace(_ lost: Host) throws {
+    // A crash may lose the last fraction of a second.
+    try earners.pause()
+    try game.loop.run(for: 2)
+    try mesh.remove(lost)
+    // A client would take a minute to notice that its door is gone.
+    for player in game.meshed.players { player.disconnect() }
+    let survivor: Host = any(of: mesh.hosts)
+    if hasFailover {
+      homes.doors.set(mesh.hosts.map(\.machine.address))
+      try homes.awaitHome(among: mesh.hosts)
+    }
+    try earners.earn()
+    let successor: Host = try mesh.join(game.network.addMachine("new\(steps)"), trustClass: 0)
+    try survivor.control(["replace", lost.name, successor.name, "--yes"] + mesh.passphrase)
+    pins = pins.mapValues { $0 == lost.name ? successor.name : $0 }
+    if hasFailover { try homes.adopt() }
+    let voters: [String?] = (try survivor.ask(.word(.voters)) as VotersReply).voters.map(\.host.name)
+    guard Set(voters) == Set(mesh.hosts.map(\.name)) else { throw LabError("the voters are \(voters)") }
+  }
+
+  /// The other hosts join again with new keys, so only home's pins stay.
+  private func restore() throws {
+    // The restored home has the name of the backup's host.
+    let first: Host = mesh.hosts[0]
+    if mesh.home !== first { try homes.move(to: first) }
+    if let problem = try earners.audit().first { throw LabError(problem) }
+    let backup: BackupReply = try first.control(json: ["backup", first.machine.folder + "/../backups"])
+    homes.forget()
+    try mesh.restore(backup.path, options: mesh.passphrase + ["--address", first.machine.address])
+    for host in mesh.hosts.dropFirst() { try mesh.invite(host) }
+    pins = pins.filter { $0.value == first.name }
+  }
+
+  private func differences(at host: Host) throws -> [String] {
+    var found: [String] = []
+    // A host that has just joined gets the book a moment later.
+    try? game.loop.wait(for: "the book", upTo: 10, every: 0.5) {
+      let shards: [MapsReply.Shard] = (try host.ask(.shards(.maps)) as MapsReply).shards
+      let pinned: [String: String] = shards.reduce(into: [:]) { $0[$1.name] = $1.pinned?.name }
+      let settings: String = try host.control(["config", "show", "--changed", "--plain"])
+      let hasValue: Bool = value.map { settings.contains("\(RandomCommands.setting)\t\($0)") } ?? true
+      found =
+        (pinned == pins ? [] : ["\(host.name) has the pins \(pinned) instead of \(pins)"])
+        + (hasValue ? [] : ["\(host.name) lacks the setting: \(settings)"])
+      return found.isEmpty
+    }
+    return found
+  }
+}
