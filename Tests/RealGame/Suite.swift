@@ -112,7 +112,9 @@ struct Suite {
     let commands: [String] = ["voters", "status", "drill", "deploy.", "manual"]
     return [
       Suite("quickstart", .quick, part: Part(name: "commands", tests: commands)) { _ in
-        GamePlan(contents: [DeployTests.content], hasWholeWorld: true, buildsExtension: true, rehearses: true)
+        GamePlan(
+          contents: [DeployTests.content], hasWholeWorld: true, buildsExtension: true, rehearses: true,
+          hasOneToken: true)
       } play: { game in
         try OperatorTests(game: game).playQuickstart()
         try DeployTests(game)?.playExamples()

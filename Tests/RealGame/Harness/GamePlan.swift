@@ -31,6 +31,8 @@ struct GamePlan {
   var databaseUser: String = "game"
   /// In bytes, for each host of the mesh from `setup` on.
   var memoryLimit: Int?
+  /// As in the quickstart, one token admits all of `hosts`.
+  var hasOneToken: Bool = false
   /// Only the mesh gets it. Its first use builds the whole map-server.
   var mod: SourceMod?
 

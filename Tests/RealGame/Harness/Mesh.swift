@@ -28,6 +28,8 @@ final class Mesh {
   /// The value of `--game`.
   private let game: String?
   private let loop: GameLoop
+  /// See `GamePlan.hasOneToken`.
+  private var sharedToken: String?
 
   init(_ rathena: Rathena, plan: GamePlan, release: String, draws: [String], game: String? = nil, loop: GameLoop) throws
   {
@@ -67,8 +69,11 @@ final class Mesh {
   func invite(_ host: Host, key: [String]? = nil) throws {
     let number = 3_000_000 + (hosts.firstIndex { $0 === host } ?? 0)
     let terms = host.trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(number)"]
-    let invitation: InviteReply = try home.control(json: ["invite"] + terms + (key ?? passphrase))
-    try host.control(["join", invitation.token, "--name", host.name, "--yes"] + settings)
+    let count: [String] = plan.hasOneToken ? ["--hosts", "\(plan.hosts.count)"] : []
+    let token: String =
+      try sharedToken ?? (home.control(json: ["invite"] + terms + count + (key ?? passphrase)) as InviteReply).token
+    if plan.hasOneToken { sharedToken = token }
+    try host.control(["join", token, "--name", host.name, "--yes"] + settings)
   }
 
   /// For a host that is revoked. Its machine stays off.
