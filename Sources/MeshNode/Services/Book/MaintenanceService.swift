@@ -45,7 +45,7 @@ final class MaintenanceService: Service {
     tellBridge()
     guard !shell.ending.hasBegun else { return }
     let (order, now): (Maintenance, UInt64) = (order, loop.now.wallSeconds)
-    guard let sessions, order.isClosed(at: now) else {
+    guard order.isClosed(at: now), let sessions else {
       if isFinishing { variables.resume() }
       (secondsClosed, isFinishing, isFinished) = (0, false, false)
       return announce(order, at: now)
