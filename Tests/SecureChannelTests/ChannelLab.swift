@@ -144,6 +144,8 @@ final class Lab {
   var streamTap: ((_ from: Int, _ bytes: [UInt8]) -> [UInt8])?
   /// Sees everything that a node writes, also on connections of strangers.
   var onWrite: ((_ node: Int, _ bytes: [UInt8]) -> Void)?
+  /// No TCP passes between these two nodes.
+  var streamsCut: Set<Int> = []
   /// No `.drained` for this node's writes: its peer does not read.
   var stuckSenders: Set<Int> = []
   /// Datagrams that no node of ours sent or got, by destination.
@@ -315,6 +317,7 @@ final class Lab {
       guard let other = nodes.first(where: { $0.endpoint == to && $0.isRunning }) else {
         return tell(.closed(connection), node, after: 2 * latency)
       }
+      if streamsCut == [node.index, other.index] { return }
       other.acceptedConnections += 1
       let there = Socket(
         node: other.index,
@@ -325,7 +328,8 @@ final class Lab {
       tell(.connected(connection), node, after: 2 * latency)
     case .write(let connection, let message):
       onWrite?(node.index, [UInt8](UnsafeRawBufferPointer(buffer.bytes(of: message))))
-      guard let there = pipes[Socket(node: node.index, connection: connection)] else { return }
+      guard let there = pipes[Socket(node: node.index, connection: connection)], streamsCut != [node.index, there.node]
+      else { return }
       var bytes = [UInt8](UnsafeRawBufferPointer(buffer.bytes(of: message)))
       if let streamTap { bytes = streamTap(node.index, bytes) }
       if !bytes.isEmpty { tell(.received(there.connection, bytes), nodes[there.node], after: latency) }
@@ -340,6 +344,7 @@ final class Lab {
       guard let there = pipes[here] else { return }
       pipes[here] = nil
       pipes[there] = nil
+      if streamsCut == [node.index, there.node] { return }
       tell(.closed(there.connection), nodes[there.node], after: latency)
     }
   }

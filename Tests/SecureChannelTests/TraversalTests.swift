@@ -124,18 +124,6 @@ import Wire
     #expect(heard("after", at: one) && two.linkFrames.last?.body == [7])
   }
 
-  @Test func aBrokenPathBetweenReachableHostsIsNotRelayed() throws {
-    let lab = try mesh(reachable: 3, hidden: 0)
-    let (relay, one, two) = (lab.nodes[0], lab.nodes[1], lab.nodes[2])
-    for node in [one, two] { lab.command(.wantLink(relay.host, true), node) }
-    lab.tap = { Set([$0.from, $0.to]) == [one.endpoint, two.endpoint] ? [] : [$0] }
-    for _ in 0..<10 {
-      lab.send("lost", from: one, to: two)
-      lab.run(seconds: 1)
-    }
-    #expect(!heard("lost", at: two) && relay.counted(.framesRelayed) == 0 && relay.counted(.relayRefused) > 0)
-  }
-
   @Test func oneHostHoldsLinksToHundreds() throws {
     let lab = Lab(seed: 3)
     let bridge = try lab.add()

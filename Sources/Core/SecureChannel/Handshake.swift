@@ -128,7 +128,7 @@ extension Channel {
 
   /// A datagram or a link waits, or a session in use wants to be renewed.
   private func hasReasonToAsk(_ peer: Int, now: Now) -> Bool {
-    if !peers[peer].waiting.isEmpty || streams.waits(for: peer) { return true }
+    if !peers[peer].waiting.isEmpty || streams.waits(for: peer) || needsSignOfLife(peer) { return true }
     guard let current = peers[peer].current, sessions[current].maySend(at: now.monotonic) else {
       return peers[peer].wantsLink && peers[peer].linkRetryAt <= now.monotonic
     }
@@ -154,7 +154,7 @@ extension Channel {
       endAttempt(peer)
       return
     }
-    // The peer may be behind a NAT. The first copy that arrives decides the path.
+    // The peer may be behind a NAT or a broken path. The first copy that arrives decides the path.
     let isDirect = !target.isRelayed && mayReach(target)
     let usesRelays = !isDirect || peers[peer].attempt.tries > 0 || peers[peer].isUnreachable
     let relays = usesRelays ? relays(for: peer, now: now) : []
@@ -179,9 +179,7 @@ extension Channel {
     if let message = writeHello(peer, key: key, now: now, into: &effects) {
       counters.add(.hellosSent)
       if isDirect { transmit(message, to: target, now: now, into: &effects) }
-      for relay in relays {
-        transmit(message, to: RelayedAddress(host: peers[peer].host, relay: relay).endpoint, now: now, into: &effects)
-      }
+      transmit(message, to: peer, through: relays, now: now, into: &effects)
     } else {
       counters.add(.secretMemoryRefused)
     }

@@ -9,11 +9,16 @@ extension Channel {
     peers[peer].isLinkRequested = wanted
     if let link = peers[peer].link {
       if wanted { link.link?.neededAt = now.monotonic }
-      if link.phase == .open { say(.keepalive(isNeeded: peers[peer].wantsLink), on: link, now: now, into: &effects) }
+      sayKeepalive(to: peer, now: now, into: &effects)
     } else if wanted {
       peers[peer].linkRetryAt = 0
       openWantedLink(peer, now: now, into: &effects)
     }
+  }
+
+  mutating func sayKeepalive(to peer: Int, now: Now, into effects: inout ChannelEffects) {
+    guard let link = peers[peer].link, link.phase == .open else { return }
+    say(.keepalive(isNeeded: peers[peer].wantsLink), on: link, now: now, into: &effects)
   }
 
   mutating func openWantedLink(_ peer: Int, now: Now, into effects: inout ChannelEffects) {
@@ -28,12 +33,17 @@ extension Channel {
       counters.add(.linkLimitRefused)
       return postponeLink(peer, now: now)
     }
+    let stream = newLink(to: peer, now: now)
+    peers[peer].link = stream
+    announce(stream, now: now, into: &effects)
+  }
+
+  mutating func newLink(to peer: Int, now: Now) -> Stream {
     let stream = Stream(
       peer: peer, host: peers[peer].host, isOpener: true, purpose: nil, phase: .waiting, now: now.monotonic)
     stream.link = LinkState(now: now.monotonic)
     streams.add(stream)
-    peers[peer].link = stream
-    announce(stream, now: now, into: &effects)
+    return stream
   }
 
   /// Tries again later, and more and more rarely.
@@ -59,17 +69,18 @@ extension Channel {
   }
 
   mutating func linkIsOpen(_ stream: Stream, now: Now, into effects: inout ChannelEffects) {
-    // The peer opens a new one only when it has lost the old.
+    // The peer opens a new one only when it has lost the old, or to leave a relay.
     if let former = peers[stream.peer].link, former !== stream {
       fail(former, .connectionLost, now: now, into: &effects)
     }
     peers[stream.peer].link = stream
     peers[stream.peer].linkFailures = 0
+    peers[stream.peer].hasLostPath = false
     // Each link begins with a new declaration.
     peers[stream.peer].isUnreachable = false
     stream.link?.heardAt = now.monotonic
     stream.link?.neededAt = now.monotonic
-    say(.keepalive(isNeeded: peers[stream.peer].wantsLink), on: stream, now: now, into: &effects)
+    sayKeepalive(to: stream.peer, now: now, into: &effects)
     declareReachability(on: stream, now: now, into: &effects)
     // The preface proves the side that has connected; the other has to be heard first.
     if !stream.hasSentPreface { linkIsUp(stream, into: &effects) }
@@ -94,7 +105,11 @@ extension Channel {
   ) {
     if peers[stream.peer].link === stream {
       peers[stream.peer].link = nil
-      postponeLink(stream.peer, now: now)
+      if stream.link?.silence.doubtedAt == nil {
+        postponeLink(stream.peer, now: now)
+      } else {
+        peers[stream.peer].hasLostPath = true
+      }
     }
     guard stream.link?.isUp == true else { return }
     counters.add(.linksClosed)
@@ -259,6 +274,8 @@ extension Channel {
       counters.add(.streamTimeouts)
       return fail(stream, .timedOut, now: now, into: &effects)
     }
+    guard watchSilence(of: stream, now: now, into: &effects) else { return }
+    leaveRelay(of: stream, now: now, into: &effects)
     let isNeeded = peers[stream.peer].wantsLink
     if isNeeded || link.isNeededByPeer { stream.link?.neededAt = now.monotonic }
     if !isNeeded, !link.isNeededByPeer, now.monotonic &- link.neededAt >= LinkState.needlessFor {

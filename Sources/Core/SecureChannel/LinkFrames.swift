@@ -29,6 +29,9 @@ struct LinkState {
   var neededAt: UInt64
   var heardAt: UInt64
   var saidAt: UInt64
+  var silence: LinkSilence = LinkSilence()
+  /// When a direct link was last impossible or tried.
+  var detourNeededAt: UInt64
   var outlets: [LinkOutlet] = LinkChannel.allCases.map { LinkOutlet(channel: $0) }
   var inlets: [LinkInlet] = LinkChannel.allCases.map { LinkInlet(channel: $0) }
 
@@ -36,6 +39,7 @@ struct LinkState {
     neededAt = now
     heardAt = now
     saidAt = now
+    detourNeededAt = now
   }
 
   var mostUrgentOutlet: Int? {

@@ -83,6 +83,8 @@ struct Peer {
   /// When a link that could not be opened is tried again, and how many tries have failed.
   var linkRetryAt: UInt64 = 0
   var linkFailures = 0
+  /// The last link had fallen silent before it ended.
+  var hasLostPath: Bool = false
 
   /// Smoothed, in milliseconds.
   var roundTrip: UInt32?

@@ -203,12 +203,15 @@ extension Channel {
     session.bootID = sender.bootID
     session.createdAt = now.monotonic
     session.origin = from
+    // The last RESPONSE has not arrived, so the path may work only towards this host.
+    let relays = peers[sender.peer].next != nil && !from.isRelayed ? relays(for: sender.peer, now: now) : []
     if let replaced = peers[sender.peer].next { sessions.remove(replaced) }
     peers[sender.peer].next = nil
     guard let slot = place(session, now: now, into: &effects) else { return }
     peers[sender.peer].next = slot
     counters.add(.responsesSent)
     transmit(message, to: from, now: now, into: &effects)
+    transmit(message, to: sender.peer, through: relays, now: now, into: &effects)
   }
 
   private func writeResponse(

@@ -48,7 +48,9 @@ extension Channel {
     if peers[peer].next == slot { peers[peer].next = nil }
     // It received our RESPONSE at the address that its HELLO came from; from there it proves that path. From elsewhere
     // it proves none: a path that has been proven stays until the new one answers a challenge.
-    let proven = from == sessions[slot].origin || !peers[peer].isUp ? from : peers[peer].path ?? from
+    // Through a relay it answers the copy of our RESPONSE.
+    let isProven = from == sessions[slot].origin || from.isRelayed || !peers[peer].isUp
+    let proven = isProven ? from : peers[peer].path ?? from
     install(slot, of: peer, at: proven, now: now, into: &effects)
     if peers[peer].attempt.phase == .asking { endAttempt(peer) }
     peers[peer].attempt.tries = 0
@@ -69,6 +71,7 @@ extension Channel {
     // Whoever answers is there: what failed while he was away says nothing any more.
     peers[peer].linkFailures = 0
     peers[peer].linkRetryAt = 0
+    sayKeepalive(to: peer, now: now, into: &effects)
     if let current = peers[peer].current {
       counters.add(.sessionsRenewed)
       if let previous = peers[peer].previous { sessions.remove(previous) }

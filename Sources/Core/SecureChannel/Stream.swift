@@ -151,7 +151,9 @@ struct StreamTable {
   let scratch = ChunkBuffer()
 
   /// Something needs the quick beat of the upkeep.
-  var isBusy: Bool { !prefaces.isEmpty || streams.contains { !$0.isLink || $0.phase != .open } }
+  var isBusy: Bool {
+    !prefaces.isEmpty || streams.contains { !$0.isLink || $0.phase != .open || $0.link?.silence.doubtedAt != nil }
+  }
 
   mutating func add(_ stream: Stream) { streams.append(stream) }
 
@@ -224,6 +226,7 @@ struct StreamTable {
       later(&stream.openedAt)
       later(&stream.progressAt)
       if stream.link != nil { later(&stream.link!.heardAt) }
+      stream.link?.silence = LinkSilence()
     }
   }
 }

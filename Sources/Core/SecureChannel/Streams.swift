@@ -227,6 +227,7 @@ extension Channel {
   ) {
     guard stream.phase == .open, let sealed = stream.sealed else { return }
     stream.progressAt = now.monotonic
+    stream.link?.silence = LinkSilence()
     var rest = bytes
     while stream.phase == .open {
       let chunk: SealedStream.Chunk?

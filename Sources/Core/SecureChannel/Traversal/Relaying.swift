@@ -2,7 +2,7 @@ import Wire
 
 /// Carries datagrams and streams over the links of a third host, and does the same for others.
 extension Channel {
-  /// How many relays a host behind NAT keeps links to, and how many get a copy of a repeated HELLO.
+  /// How many relays a host behind NAT keeps links to, and how many get a copy of a repeated HELLO or RESPONSE.
   static let relayCount: Int = 3
 
   // MARK: Choosing
@@ -25,7 +25,8 @@ extension Channel {
   }
 
   private func isSilent(_ peer: Int, now: Now) -> Bool {
-    peers[peer].linkFailures > 2 || peers[peer].current.map { sessions[$0].isDoubtful(at: now.monotonic) } ?? true
+    peers[peer].linkFailures > 2 || peers[peer].link?.link?.silence.doubtedAt != nil
+      || peers[peer].current.map { sessions[$0].isDoubtful(at: now.monotonic) } ?? true
   }
 
   /// Tunnels are not nested.
@@ -42,6 +43,14 @@ extension Channel {
   private mutating func send(_ frame: RelayFrame, over peer: Int) -> Bool {
     guard let link = relayLink(to: peer) else { return false }
     return frame.bytes.withUnsafeBytes { enqueue($0, on: frame.channel, of: link, isSecret: true) }
+  }
+
+  mutating func transmit(
+    _ message: MessageRange, to peer: Int, through relays: [Int], now: Now, into effects: inout ChannelEffects
+  ) {
+    for relay in relays {
+      transmit(message, to: RelayedAddress(host: peers[peer].host, relay: relay).endpoint, now: now, into: &effects)
+    }
   }
 
   mutating func relay(_ datagram: UnsafeRawBufferPointer, to address: RelayedAddress, now: Now) {
@@ -140,11 +149,8 @@ extension Channel {
     }
   }
 
-  /// Only for hosts that have declared themselves unreachable. Between others, a broken path stays visible to gossip.
   private mutating func forward(_ frame: RelayFrame, from link: Stream) {
-    if let target = peers.slot(of: frame.host), peers[target].isUnreachable || peers[link.peer].isUnreachable,
-      send(RelayFrame(.fromRelay, link.host, frame.content), over: target)
-    {
+    if let target = peers.slot(of: frame.host), send(RelayFrame(.fromRelay, link.host, frame.content), over: target) {
       return counters.add(.framesRelayed)
     }
     counters.add(.relayRefused)

@@ -17,14 +17,17 @@ struct RoutePlan {
   private var attempts: Int = 0
   private var endsAt: UInt64 = 0
 
+  static func routes(isOpenerReachable: Bool, isAcceptorReachable: Bool) -> [Route] {
+    switch (isOpenerReachable, isAcceptorReachable) {
+    case (_, true): [.direct, .callBack, .tunnel]
+    case (true, false): [.callBack, .direct, .tunnel]
+    case (false, false): [.tunnel, .direct, .tunnel, .callBack]
+    }
+  }
+
   /// - Parameter roundTrip: to the acceptor, in milliseconds.
-  init(isOpenerReachable: Bool, isAcceptorReachable: Bool, roundTrip: UInt32) {
-    routes =
-      switch (isOpenerReachable, isAcceptorReachable) {
-      case (_, true): [.direct, .callBack, .tunnel]
-      case (true, false): [.callBack, .direct, .tunnel]
-      case (false, false): [.tunnel, .direct, .tunnel, .callBack]
-      }
+  init(_ routes: [Route], roundTrip: UInt32) {
+    self.routes = routes
     attemptTime = RoutePlan.patience + 3 * Nanoseconds.milliseconds(UInt64(roundTrip))
   }
 

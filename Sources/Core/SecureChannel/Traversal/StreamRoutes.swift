@@ -7,9 +7,15 @@ extension Channel {
     stream.phase = .connecting
     stream.progressAt = now.monotonic
     if !isAcceptorReachable { peers[stream.peer].isUnreachable = true }
-    stream.plan = RoutePlan(
-      isOpenerReachable: mayBeReached(by: stream.peer), isAcceptorReachable: isAcceptorReachable,
-      roundTrip: peers[stream.peer].roundTrip ?? 0)
+    var routes = RoutePlan.routes(
+      isOpenerReachable: mayBeReached(by: stream.peer), isAcceptorReachable: isAcceptorReachable)
+    if stream.isLink, peers[stream.peer].link !== stream {
+      // It is to replace a link through a relay.
+      routes.removeAll { $0 == .tunnel }
+    } else if peers[stream.peer].hasLostPath, peers[stream.peer].path?.isRelayed == true {
+      routes.insert(.tunnel, at: 0)
+    }
+    stream.plan = RoutePlan(routes, roundTrip: peers[stream.peer].roundTrip ?? 0)
     keepRouting(stream, now: now, into: &effects)
   }
 
