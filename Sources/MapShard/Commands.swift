@@ -16,6 +16,8 @@ extension ShardHost {
     case .releaseAll:
       isStopping = true
       for index in replicas.indices { release(index, &effects) }
+    case .release(let shard): if let index = index(of: shard) { release(index, &effects) }
+    case .lineWorked(let time): sets.lineWorkedAt = time
     case .abstain(let abstains):
       isAbstaining = abstains
       touchAll()

@@ -12,6 +12,7 @@ extension ShardHost {
       $0.isLinked = false
       $0.heard = nil
       $0.answeredAt = 0
+      $0.unansweredSince = 0
     }
     if !fits { counters.limitsHit += 1 }
     for index in replicas.indices { replicas[index].isSetStale = true }

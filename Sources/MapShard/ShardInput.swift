@@ -59,6 +59,10 @@ package enum ShardCommand: Sendable {
   case restore(ShardID, to: ShardContent, request: UInt64)
   /// Give up all shards (clean stop).
   case releaseAll
+  /// This host cannot serve the shard, and a member could.
+  case release(ShardID)
+  /// When this host last heard somebody outside the mesh.
+  case lineWorked(at: UInt64)
   /// While true, this host keeps its copies but takes no shard over.
   case abstain(Bool)
   /// What is known here of a shard's record seems old: the register is read, if it was not a moment ago.

@@ -259,6 +259,20 @@ import Wire
     }
   }
 
+  @Test(arguments: UInt64(1)...10) func aHostWithoutTheBridgeKeepsItsCopiesAndGetsNoShard(seed: UInt64) throws {
+    var sample = PlacementSample(seed: seed)
+    let calm = sample.view(hosts: 5, shards: 60)
+    let before = calm.placed()
+    var view = calm.fulfilled(before)
+    let host = view.hosts[0].id
+    view.hosts[0].lacksBridge = true
+    #expect(view.placed().shards.map(\.replicas) == before.shards.map(\.replicas))
+    let index = try #require(view.shards.firstIndex { $0.standing?.owner != host && $0.standing?.members.contains(host) == true })
+    view.shards[index].pin = host
+    #expect(view.placed().shard(view.shards[index].id)?.owner == view.shards[index].standing?.owner)
+    #expect(view.obstacles().first { $0.host.id == host }?.unfit == .bridge)
+  }
+
   @Test func whoIsBackKeepsItsShardsAndIsGivenNone() throws {
     for seed in UInt64(1)...20 {
       var sample = PlacementSample(seed: seed)

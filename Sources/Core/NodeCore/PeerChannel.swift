@@ -38,10 +38,13 @@ package protocol PeerChannel {
 
   /// False for this or another host once it is known to accept no connections.
   func isReachable(_ host: HostID) -> Bool
+
+  func pathFault(to host: HostID) -> PathFault?
 }
 
 extension PeerChannel {
   package func isReachable(_ host: HostID) -> Bool { true }
+  package func pathFault(to host: HostID) -> PathFault? { nil }
 
   package mutating func sendLinkFrame(
     _ channel: LinkChannel, _ body: UnsafeRawBufferPointer, to host: HostID, isSecret: Bool, now: Now,

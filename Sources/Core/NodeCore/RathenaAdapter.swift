@@ -29,7 +29,7 @@ extension Node {
     guard rathena.duties.isDoor || rathena.duties.runsMapServers else { return nil }
     var report = PlayReport(guests: rathena.unsortedGuests, links: rathena.links) { shards.acts(for: $0, at: now) }
     report.isDoor = rathena.duties.isDoor
-    report.lacksBridge = !rathena.isActive && rathena.bridge.map(linkQueues.isLinked) != true
+    report.lacksBridge = !hearsBridge(now: now)
     report.hasOtherTree = stewardship.hasOtherTree
     report.doorDistance = doorDistance
     for (shard, entry) in report.shards where entry.server == .standby {
@@ -116,9 +116,12 @@ extension Node {
       send(.pulse(pulse(now: now)), to: bridge, now: now, into: &effects)
     }
     // Without the bridge's counts, `status` adds up the play reports, which are otherwise several seconds old.
-    if health.isReportLate(now: now), playReport(now: now) != stewardship.play.current(of: membership.host, now: now) {
+    let announced = stewardship.play.current(of: membership.host, now: now)
+    if health.isReportLate(now: now) || announced?.lacksBridge == true, playReport(now: now) != announced {
       announcePlay(now: now, into: &effects)
     }
+    watchBridge(now: now, into: &effects)
+    shards.handle(.command(.lineWorked(at: rathena.playerHeardAt)), now: now, into: &effects.shards)
   }
 
   mutating func note(_ pulse: HostPulse, from host: HostID, now: Now) {
@@ -335,7 +338,7 @@ extension Node {
     let costs = TakeoverCosts(
       players: stewardship.play.playersByServedShard(now: now), loaded: loaded,
       canServeMaps: rathena.duties.runsMapServers && stewardship.own?.resources.cores != 0,
-      isBridge: rathena.duties.bridge != nil, bridges: withRoles(now) { $1.hosts(withRole: .bridge).count })
+      lacksBridge: health.secondsWithoutBridge > 0, isBridge: rathena.duties.bridge != nil, bridges: withRoles(now) { $1.hosts(withRole: .bridge).count })
     shards.handle(.command(.delays(costs.delays)), now: now, into: &effects.shards)
   }
 

@@ -71,6 +71,7 @@ package struct RathenaRoles {
   }
   package func outputWaits(now: Now) -> [HostID: UInt64] { mapHost.outputWaits(now: now) }
   package var guests: [DoorGuest] { door.guests }
+  var playerHeardAt: UInt64 { door.playerHeardAt }
   var unsortedGuests: [DoorGuest] { door.unsortedGuests }
 
   package var sight: RathenaSight {

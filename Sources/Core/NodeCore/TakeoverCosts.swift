@@ -13,6 +13,8 @@ struct TakeoverCosts {
   /// The shards that this host could serve at once.
   let loaded: Set<ShardID>
   let canServeMaps: Bool
+  /// Other hosts reach it.
+  var lacksBridge: Bool = false
   let isBridge: Bool
   let bridges: Int
 
@@ -20,13 +22,14 @@ struct TakeoverCosts {
   var delays: [ShardID: TakeoverDelay] {
     guard !players.isEmpty else { return [:] }
     var delays: [ShardID: TakeoverDelay] = [:]
+    let behind: UInt64 = lacksBridge ? 2 : 0
     for (shard, count) in players {
       delays[shard] =
         if loaded.contains(shard) {
-          TakeoverDelay(whileLinked: TakeoverCosts.reEntry(of: count), turns: 0)
+          TakeoverDelay(whileLinked: TakeoverCosts.reEntry(of: count), turns: behind)
         } else {
           // The owner's map-server may yet play on, until one is loaded here.
-          TakeoverDelay(whileLinked: nil, turns: canServeMaps ? 1 : 2)
+          TakeoverDelay(whileLinked: nil, turns: behind + (canServeMaps ? 1 : 2))
         }
     }
     // A restarted bridge is no member, so another host must take the shard to give it back.

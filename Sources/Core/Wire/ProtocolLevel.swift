@@ -2,7 +2,8 @@
 package struct ProtocolLevel: Hashable, Comparable, Sendable {
   /// The previous release. A node refuses older peers.
   package static let oldest: ProtocolLevel = ProtocolLevel(major: 0, minor: 4)
-  /// Has the shared book, forwarded commands, copies of backups, and certificates without an end.
+  /// Has the shared book, forwarded commands, copies of backups, certificates without an end, and reports of who hears
+  /// the bridge.
   package static let sharedBook: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
 
   private let major: UInt8

@@ -31,7 +31,7 @@ struct Drafting {
     var total: UInt64 = 0
     for row in sorted.indices where sorted[row].kind == .maps { total += weighed[row] }
     totalLoad = total
-    anybodyIsAway = table.hosts.contains { $0.presence == .gone || $0.presence == .returning }
+    anybodyIsAway = table.hosts.contains { $0.presence == .gone || !$0.reservations.isEmpty }
     lists = [HostList](repeating: HostList(), count: sorted.count)
     lasting = anybodyIsAway ? lists : []
     degraded = [Degraded](repeating: [], count: sorted.count)

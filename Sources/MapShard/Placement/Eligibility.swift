@@ -2,9 +2,9 @@ import Wire
 
 /// Why a host may not own shards, or not this one. Empty: it may.
 package struct Unfit: OptionSet, Hashable, Sendable {
-  package let rawValue: UInt16
+  package let rawValue: UInt32
 
-  package init(rawValue: UInt16) { self.rawValue = rawValue }
+  package init(rawValue: UInt32) { self.rawValue = rawValue }
 
   package static let gone = Unfit(rawValue: 1)
   package static let draining = Unfit(rawValue: 2)
@@ -28,6 +28,7 @@ package struct Unfit: OptionSet, Hashable, Sendable {
   package static let returning = Unfit(rawValue: 16_384)
   /// The host does not meet this shard's `DatabaseNeed`.
   package static let database: Unfit = Unfit(rawValue: 32_768)
+  package static let bridge: Unfit = Unfit(rawValue: 65_536)
 
   package static let holdsNothing: Unfit = [.gone, .draining, .impaired, .role, .observer, .withoutWeight]
   package static let requirements: Unfit = [.cores, .memory, .bandwidth, .uptime]
@@ -101,8 +102,6 @@ extension PlacementView {
   /// What keeps each host from owning shards of maps, whatever the shard.
   package func obstacles() -> [(host: PlacementHost, unfit: Unfit)] {
     let eligibility = Eligibility(hosts, rules)
-    return hosts.map { host in
-      (host, eligibility.obstacles(of: host, for: .maps).union(host.presence == .returning ? .returning : []))
-    }
+    return hosts.map { ($0, eligibility.obstacles(of: $0, for: .maps).union($0.reservations)) }
   }
 }

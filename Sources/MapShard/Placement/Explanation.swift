@@ -75,7 +75,7 @@ extension Drafting {
         unfit: table.eligibility.obstacles(of: host, for: shard.kind)
           .union(table.weights[index] < leastWeight ? .load : [])
           .union(shard.databaseNeed.admits(host) ? [] : .database)
-          .union(table.takesNew(index) ? [] : .returning)
+          .union(host.reservations)
       )
     }
     let sorted = scored.sorted { left, right in
@@ -130,6 +130,7 @@ extension Unfit {
     let all: [(Unfit, String)] = [
       (.gone, "is not there"),
       (.returning, "was dead a short time ago: keeps what it has, takes nothing new yet"),
+      (.bridge, "does not reach the bridge"),
       (.draining, "is being drained"),
       (.impaired, "cannot be reached as it should"),
       (.role, "its certificate lacks the role"),

@@ -23,6 +23,11 @@ package struct PlacementHost: Hashable, Sendable {
   package var doorDistance: DoorDistance = .none
   package var grade: HostGrade = .good
   package var isNearDatabase: Bool = false
+  /// Others reach the serving bridge, and this host does not. It gets nothing new, and gives its shards away by itself.
+  package var lacksBridge: Bool = false
+
+  /// Why it is given no shard or copy that it did not have before.
+  var reservations: Unfit { (presence == .returning ? Unfit.returning : []).union(lacksBridge ? .bridge : []) }
 
   /// By gossip's *stable* events.
   package enum Presence: UInt8, Sendable, Comparable {
@@ -188,7 +193,7 @@ package struct PlacementView: Sendable {
       let flags =
         UInt64(host.roles.rawValue) | UInt64(host.trustClass) << 8 | UInt64(min(255, max(0, host.weight))) << 16
         | UInt64(host.presence.rawValue) << 24 | (host.isDraining ? 1 << 32 : 0) | (host.hasActiveWorld ? 1 << 33 : 0)
-        | (host.isImpaired ? 1 << 34 : 0)
+        | (host.isImpaired ? 1 << 34 : 0) | (host.lacksBridge ? 1 << 35 : 0)
       version = salt(version, host.id.rawValue)
       version = salt(version, flags)
       version = salt(version, host.zone ^ UInt64(host.contributor) << 1)

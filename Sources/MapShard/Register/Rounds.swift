@@ -233,7 +233,8 @@ extension ShardHost {
       if round.outbidBy != nil {
         startAttempt(&round, shard)
       } else {
-        round.resendAt = now &+ Round.resend
+        // More and more rarely, because a silent link delivers every copy in the end.
+        round.resendAt = min(now &+ max(Round.resend, now &- round.since), round.since &+ Round.limit)
       }
       voter.rounds[shard] = round
       sendRound(shard, &effects)

@@ -13,6 +13,9 @@ struct VoterSets: Hashable, Sendable {
   /// See `isCutOff` and `areVotersDown`.
   var cutOffUntil: UInt64 = 0
   var downUntil: UInt64 = 0
+  var askForSignAt: UInt64 = 0
+  /// When a player was last heard.
+  var lineWorkedAt: UInt64 = 0
   /// Reads sent so far: they go to the voters in turn.
   var reads = 0
   /// Old voters that this host copies from.

@@ -14,12 +14,17 @@ extension ShardHost {
 
   /// Drops members that are silent or do not get on. `act` is not needed: it only gives up copies.
   private mutating func shrink(_ index: Int, _ effects: inout ShardEffects) -> Bool {
-    let silent = replicas[index].others.filter { $0.isMember && isSilent(index, $0) }.map(\.member)
+    let silent = replicas[index].others.filter { $0.isMember && isSilent(index, $0) }
     guard !silent.isEmpty else {
       wakeForSilence(index)
       return false
     }
-    let members = replicas[index].members.filter { !silent.contains($0) }
+    guard silent.allSatisfy({ $0.hasResigned || peers.isDead($0.member) }) || mayBlameOthers else {
+      askVotersForSignOfLife(&effects)
+      replicas[index].wake(at: sets.askForSignAt)
+      return true
+    }
+    let members = replicas[index].members.filter { member in !silent.contains { $0.member == member } }
     guard let record = next(index, members: members, reason: .shrink) else { return false }
     propose(index, .shrink, record, &effects)
     refreshSet(index)

@@ -32,6 +32,8 @@ struct Peer: Hashable, Sendable {
   var heard: Heard?
   /// An answer came last; for the decision to drop a silent member.
   var answeredAt: UInt64 = 0
+  /// The first heartbeat since then; 0: none.
+  var unansweredSince: UInt64 = 0
 
   struct Heard: Hashable, Sendable {
     var life: Life

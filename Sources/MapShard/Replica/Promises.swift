@@ -5,14 +5,22 @@ extension ShardHost {
   mutating func receiveHeartbeat(
     _ bytes: UnsafeRawBufferPointer, from: Member, _ effects: inout ShardEffects
   ) {
-    guard isPresent(from) else { return }
     var reader = Reader(bytes)
     do {
       let message = try HeartbeatMessage(&reader)
       try reader.expectEnd()
+      if case .heartbeat(me.life, HeartbeatMessage.noPromise) = message {
+        // It does not count as heard, or its lease and the voters' veto would keep its shards paused.
+        return send(.answer(stamp: HeartbeatMessage.noPromise, life: me.life, series: 0), to: from.host, &effects)
+      }
+      guard isPresent(from) else { return }
       switch message {
       case .heartbeat(let toLife, let stamp): promise(toLife, stamp, to: from, &effects)
-      case .answer(let stamp, let life, let series): hear(stamp, life, series, from: from)
+      case .answer(let stamp, let life, let series):
+        let wasGivenUp = isGivenUp(from.host)
+        peers.update(from.host) { $0.unansweredSince = 0 }
+        if stamp == HeartbeatMessage.noPromise { touchAll() } else { hear(stamp, life, series, from: from) }
+        if wasGivenUp { sendHeartbeat(to: from.host, &effects) }
       }
     } catch {
       counters.malformed += 1
@@ -85,7 +93,15 @@ extension ShardHost {
   mutating func sendHeartbeat(to host: HostID, _ effects: inout ShardEffects) {
     guard let life = peers.life(of: host) else { return }
     counters.heartbeatsSent += 1
-    send(HeartbeatMessage.heartbeat(toLife: life, stamp: now), to: host, &effects)
+    let time = now
+    if peers[host]?.unansweredSince == 0 { peers.update(host) { $0.unansweredSince = time } }
+    send(.heartbeat(toLife: life, stamp: isGivenUp(host) ? HeartbeatMessage.noPromise : now), to: host, &effects)
+  }
+
+  /// No answer has come in time to be of use. The member may still hear this host, and would renew its promise for ever.
+  private func isGivenUp(_ host: HostID) -> Bool {
+    guard let since = peers[host]?.unansweredSince, since > 0 else { return false }
+    return now >= since &+ settings.hold
   }
 
   /// Every host with which this one shares a shard that it owns, sorted.
@@ -107,6 +123,16 @@ extension ShardHost {
     guard isRound else { return }
     beatenAt = now
     wantLinks(&effects)
+  }
+
+  /// For `mayBlameOthers`. The answers touch the shards.
+  mutating func askVotersForSignOfLife(_ effects: inout ShardEffects) {
+    guard now >= sets.askForSignAt else { return }
+    sets.askForSignAt = now &+ settings.heartbeatPeriod / 3
+    for voter in sets.current?.voters ?? [] {
+      guard let life = peers.life(of: voter.host) else { continue }
+      send(.heartbeat(toLife: life, stamp: HeartbeatMessage.noPromise), to: voter.host, &effects)
+    }
   }
 
   /// The last heartbeat or its answer may be lost. It is repeated soon: `out` has room for one period only, and a

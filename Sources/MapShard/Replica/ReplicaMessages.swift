@@ -7,6 +7,8 @@ package enum HeartbeatMessage: Hashable {
   case answer(stamp: UInt64, life: Life, series: UInt64)
 
   static let sizeLimit = 32
+  /// The stamp of an owner that gets no answers. It asks for a sign of life, and for no promise.
+  static let noPromise: UInt64 = .max
 
   package func write(into writer: inout Writer) {
     switch self {

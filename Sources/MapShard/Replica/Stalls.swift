@@ -10,6 +10,7 @@ extension ShardHost {
     peers.updateAll { peer in
       shift(&peer.lastHeard)
       shift(&peer.answeredAt)
+      shift(&peer.unansweredSince)
       if let given = peer.given { peer.given = (given.life, min(given.until &+ span, time &+ give)) }
     }
     for index in replicas.indices {

@@ -35,6 +35,8 @@ package struct Door {
   package var events: [DoorEvent] = []
   /// To players, since the start.
   package private(set) var bytesSent: UInt64 = 0
+  /// When the map door last received something.
+  package private(set) var playerHeardAt: UInt64 = 0
 
   private var connections: [PlainConnectionID: Connection] = [:]
   private var clients: ClientGuard = ClientGuard()
@@ -182,7 +184,7 @@ package struct Door {
       noteRejections()
       return true
     }
-    if case .closed = input { connections[id] = nil }
+    if case .closed = input { connections[id] = nil } else { playerHeardAt = mesh.now.monotonic }
     switch (connection, input) {
     case (.player(let number), .received(let bytes)): run(.client(bytes), number, mesh, &effects)
     case (.player(let number), .closed), (.newcomer(let number, _), .closed): run(.clientClosed, number, mesh, &effects)

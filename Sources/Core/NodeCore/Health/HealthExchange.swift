@@ -10,6 +10,8 @@ struct HealthExchange {
   var meter: PulseMeter = PulseMeter()
   /// For `HostPulse.warning`.
   var ownWarning: UInt16 = 0
+  /// See `Node.watchBridge`.
+  var secondsWithoutBridge: Int = 0
   private var pulses: [HostID: (pulse: HostPulse, at: UInt64)] = [:]
   private var report: (health: GameHealth, at: UInt64)?
   private(set) var reporter: HostID?

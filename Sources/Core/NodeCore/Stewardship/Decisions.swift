@@ -88,6 +88,7 @@ extension Node {
     placed.hasActiveWorld = stewardship.world.map { received.hasWorld($0.version, at: now) } ?? false
     placed.isImpaired = stewardship.impaired.contains(host)
     placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
+    placed.lacksBridge = lacksBridge(host, now: now)
     placed.grade = stewardship.grades[host] ?? .good
     // A volunteer could claim any distance.
     placed.isNearDatabase = certificate.trustClass == 0 && stewardship.queries.isNear(host)

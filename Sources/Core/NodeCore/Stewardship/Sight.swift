@@ -9,7 +9,7 @@ import Wire
 /// cores 2, memory 8, uplink 8, uptime 2, presence 1, flags 1 (1 drains, 2 has the world, 4 impaired, bits 3 to 5 the door
 /// distance, 6 and 7 the grade), count 2, per shard:
 /// id 8, load 4, class 1, players 2, size 4, pin 8, record 1 (0 none, 2 with a game in progress), owner 8, members (count 1, 8 each), learners (count 1, 8 each)}.
-/// Presence also has 32 (near the database), and record 16 (queries often).
+/// Presence also has 32 (near the database) and 64 (lacks the bridge), and record 16 (queries often).
 package struct StewardSight: Sendable {
   /// Version of the world by which it was decided: salt, rules and maps are those of the world.
   package var world: UInt64
@@ -64,7 +64,7 @@ package struct StewardSight: Sendable {
     writer.u64(host.zone)
     writer.u8(UInt8(clamping: host.weight))
     host.resources.write(into: &writer)
-    writer.u8(host.presence.rawValue | (host.isNearDatabase ? 32 : 0))
+    writer.u8(host.presence.rawValue | (host.isNearDatabase ? 32 : 0) | (host.lacksBridge ? 64 : 0))
     let flags: UInt8 = (host.isDraining ? 1 : 0) | (host.hasActiveWorld ? 2 : 0) | (host.isImpaired ? 4 : 0)
     writer.u8(flags | UInt8(host.doorDistance.steps << 3) | host.grade.rawValue << 6)
   }
@@ -106,7 +106,7 @@ package struct StewardSight: Sendable {
     let weight = Int(try reader.u8())
     let resources = try HostResources(&reader)
     let state = try reader.u8()
-    guard weight <= Weight.limit, let presence = PlacementHost.Presence(rawValue: state & ~48) else {
+    guard weight <= Weight.limit, let presence = PlacementHost.Presence(rawValue: state & ~112) else {
       throw .invalid
     }
     let flags = try reader.u8()
@@ -116,6 +116,7 @@ package struct StewardSight: Sendable {
       weight: weight, resources: resources)
     host.presence = presence
     host.isNearDatabase = state & 32 != 0
+    host.lacksBridge = state & 64 != 0
     host.isDraining = flags & 1 != 0
     host.hasActiveWorld = flags & 2 != 0
     host.isImpaired = flags & 4 != 0
