@@ -45,18 +45,23 @@ struct DiagnosisTests {
       [Warning(.homeHostUnfit, subject: first), report(of: .homeHostUnfit, by: h2)])
   }
 
+  @Test func aCutPathExplainsTheSilenceOfARunningHost() {
+    let others = [Warning(.pathCut, subject: first), Warning(.doorSilent, subject: first)]
+    #expect(messages(status(failover: false, [.bridgeSilent, .worldMissing], others)) == ["M546 -"])
+  }
+
   @Test func aLostHomeIsOneMessage() {
     let screen = StatusScreen.text(afterTakeover, for: Terminal(width: 120, isTerminal: true))
     let expected = """
 
 
-        ! M012  the host "home" does not answer on ADDRESS; h3 is home now, and the game goes on
+        ! M012  the host "home" does not answer on ADDRESS; h3 is home now, and the game goes on at the other doors
                 mesh-ctl invite --class 0  # replace it unless it returns: docs/runbooks/home-lost.md
                 6 consequences; see --wide
 
       """
     #expect(screen.hasSuffix(expected), "\(screen)")
-    #expect(afterTakeover.verdict.sentence.hasSuffix("the game goes on"))
+    #expect(afterTakeover.verdict.sentence.hasSuffix("the game goes on at the other doors"))
   }
 
   @Test func everyConsequenceCanBeSeen() {

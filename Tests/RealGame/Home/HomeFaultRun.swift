@@ -306,7 +306,8 @@ final class HomeFaultRun {
       said = try hosts.map {
         try ($0.ask(.status) as StatusReply).warnings.filter { $0.cause == nil && $0.health > .ok }
       }
-      return said.allSatisfy { $0.map(\.effect) == ["\(mesh.home.name) is home now, and the game goes on"] }
+      let effect = "\(mesh.home.name) is home now, and the game goes on at the other doors"
+      return said.allSatisfy { $0.map(\.effect) == [effect] }
     }
   }
 

@@ -143,7 +143,7 @@ final class StatusService: Service {
         subject: hostName(host))
     }
     warnings += ownWarnings(now: now) + certificateWarnings(views, now: now) + doorWarnings(views)
-    warnings += releaseWarnings + bridgeWarnings
+    warnings += releaseWarnings + bridgeWarnings + pathWarnings(views).prefix(StatusService.warningsOfAKind)
     return warnings
   }
 
@@ -184,6 +184,18 @@ final class StatusService: Service {
       warnings.append(Warning(.memoryNotLocked, ["reason": "the limit on locked memory is too small"], subject: own))
     }
     return warnings
+  }
+
+  private func pathWarnings(_ views: [MemberView]) -> [Warning] {
+    views.filter { $0.status == .alive }.compactMap { view in
+      let (own, host) = (name(of: identity.host), name(of: view.host))
+      return switch shell.channel.pathFault(to: view.host) {
+      case .cut: Warning(.pathCut, ["own": own, "host": host], subject: hostName(view.host))
+      case .detour(let relay):
+        Warning(.pathRelayed, ["own": own, "host": host, "relay": name(of: relay)], subject: hostName(view.host))
+      case nil: nil
+      }
+    }
   }
 
   private var releaseWarnings: [Warning] {

@@ -48,7 +48,9 @@ package struct Diagnosis {
       warnings[root].effect = "logins and saves wait" + (stopsPlay ? ", and some players cannot play" : "")
     } else if loss.state != .suspect, let bridge = situation.livingBridge {
       let home = isHomeHost && !isReported(ErrorCode.homeOutages) ? "\(bridge.inSentence) is home now" : nil
-      let play = stopsPlay ? "some players cannot play" : isGameWell ? "the game goes on" : nil
+      // A door that is only cut off keeps its players waiting.
+      let rest = loss.state == .dead && loss.roles.contains("door") ? " at the other doors" : ""
+      let play = stopsPlay ? "some players cannot play" : isGameWell ? "the game goes on" + rest : nil
       let parts = [home, play].compactMap(\.self)
       warnings[root].effect = parts.isEmpty ? nil : parts.joined(separator: stopsPlay ? ", but " : ", and ")
     }

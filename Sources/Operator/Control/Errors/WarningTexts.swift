@@ -4,7 +4,7 @@ extension ErrorCode {
     .notJoined, .hostSuspect, .hostDead, .viewsDiffer, .impaired, .identityConflict, .folderCopied,
     .certificateExpiring, .renewalsEnding, .untrustedDoor, .certificateExpired, .settingsDiffer, .alone, .revokedHere,
     .stateNotWritten, .memoryNotLocked, .limitHit, .selfTestFailed, .unsafeEnvironment, .auditBroken,
-    .hostTooOld, .secondBridge,
+    .hostTooOld, .secondBridge, .pathRelayed, .pathCut,
   ]
 
   package static let notJoined = ErrorCode(
@@ -32,6 +32,22 @@ extension ErrorCode {
     it is reachable again. On a host without the systemd unit, start mesh-node by hand. \
     If the machine is gone for good and you want its keys refused for ever, revoke it: \
     `mesh-ctl revoke NAME --reason TEXT`.
+    """)
+
+  package static let pathRelayed: ErrorCode = ErrorCode(
+    "M545", "path broken", "the path between {own} and {host} is broken; {relay} forwards their traffic",
+    help: "mesh-ctl doctor  # on {own} and on {host}",
+    """
+    Both hosts run, and the game goes on with a longer round trip. Look for a firewall rule or a routing fault, in both \
+    directions. The hosts return to the direct path when it has worked for a minute.
+    """)
+
+  package static let pathCut: ErrorCode = ErrorCode(
+    "M546", "host out of reach", "{host} runs, but {own} cannot reach it, not even through other hosts",
+    help: "mesh-ctl doctor  # on {own} and on {host}",
+    """
+    Restarting a node does not help. Look for a firewall rule or a routing fault, for UDP and TCP and in both \
+    directions. A host that cannot reach the bridge gives its shards to one that can.
     """)
 
   package static let viewsDiffer = ErrorCode(
