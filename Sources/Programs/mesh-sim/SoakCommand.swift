@@ -20,7 +20,7 @@ struct SoakCommand: ParsableCommand {
     /// Ownership alone.
     case shards
     /// Whole nodes that serve a game.
-    case game, breaks, crowd, economy, moves, mail, stalls
+    case game, breaks, crowd, economy, moves, mail, stalls, cuts
   }
 
   private static let seedsForAllBranches: Int = 300
@@ -38,6 +38,7 @@ struct SoakCommand: ParsableCommand {
       mail: the same with mail, guild-bound items, late answers, stalled hosts and small queues. \
       From \(seedsForAllBranches) seeds on, it also fails if no seed reaches one of the bridge's rare branches.
       stalls: 1,000 players with mail, slow disks and stalled hosts. Nothing may be restarted or resent.
+      cuts: paths between hosts fail in one direction or both. Players must play again within 10 s if a host can serve them.
       gossip: membership of 5 to 48 nodes, 10 simulated minutes. shards: ownership of 3 to 6 hosts, 40 simulated seconds.
       """)
 
@@ -62,7 +63,7 @@ struct SoakCommand: ParsableCommand {
   func validate() throws {
     if seeds < 1 { throw ValidationError("--seeds must be at least 1") }
     if mail, ![.breaks, .economy, .moves].contains(world) { throw ValidationError("--mail is for breaks, economy and moves") }
-    if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves, .mail, .stalls].contains(world) || seeds > 1 || json {
+    if trace, ![.shards, .game, .breaks, .crowd, .economy, .moves, .mail, .stalls, .cuts].contains(world) || seeds > 1 || json {
       throw ValidationError("--trace is for one world: --seeds 1 of shards, or of a world with a game")
     }
   }
@@ -73,10 +74,12 @@ struct SoakCommand: ParsableCommand {
     var report = SoakReport(world: world.rawValue, firstSeed: firstSeed)
     var failed: String?
     var reached: [RareBranch: Int] = [:]
+    var waits: [UInt64] = []
     for seed in firstSeed..<(firstSeed &+ UInt64(seeds)) {
       let result = play(seed)
       report.add(result)
       for branch in result.rareBranches { reached[branch, default: 0] += 1 }
+      if let wait = result.longestWaitInCut { waits.append(wait) }
       if seeds == 1, !json { printWorld(result) }
       if report.seeds % 50 == 0 { complain("\(report.seeds) of \(seeds) seeds") }
       if let violation = result.violation {
@@ -90,6 +93,12 @@ struct SoakCommand: ParsableCommand {
         failed = "no seed has reached the branch \(missed)"
         report.failures += [failed].compactMap { $0 }
       }
+    }
+    if !waits.isEmpty {
+      let sorted = waits.sorted().map { shortNumber(Double($0) / 1e9) }
+      complain(
+        "\(waits.count) cuts left a host able to serve; the longest wait was \(sorted[waits.count / 2]) s in the median, "
+          + "and \(sorted[waits.count - 1]) s at most")
     }
     report.wallSeconds = Double((clock.now - began) / .milliseconds(1)) / 1_000
     if json {
@@ -120,6 +129,7 @@ struct SoakCommand: ParsableCommand {
     case .moves: SoakOutcome(GameSoak.run(seed: seed, kind: .moves, addsMail: mail), isTraced: trace)
     case .mail: SoakOutcome(GameSoak.run(seed: seed, kind: .mail), isTraced: trace)
     case .stalls: SoakOutcome(GameSoak.run(seed: seed, kind: .stalls), isTraced: trace)
+    case .cuts: SoakOutcome(GameSoak.run(seed: seed, kind: .cuts), isTraced: trace)
     case .crowd: SoakOutcome(GameSoak.run(seed: seed, kind: .crowd), isTraced: trace)
     }
   }
@@ -141,6 +151,7 @@ struct SoakOutcome {
   let faults: [String]
   var acknowledged = 0
   var rareBranches: Set<RareBranch> = []
+  var longestWaitInCut: UInt64?
   /// One line per event, where it was asked for.
   var trace: [String] = []
   /// In full, and in one line.
@@ -166,6 +177,7 @@ struct SoakOutcome {
       hashText: result.hashText, faults: result.faults, trace: (isTraced ? result.diary : []) + [result.figures],
       violation: result.violation.map { ("\($0)", $0.summary) })
     rareBranches = result.rareBranches
+    longestWaitInCut = result.longestWaitInCut
   }
 
   init(_ result: ShardSoakResult) {

@@ -31,7 +31,7 @@ package struct GameSettings: Sendable {
   var players: Int { scenario?.players ?? (isTranscribed ? Transcript.players : kind.players) }
 
   /// Players move value around instead of gaining it.
-  var isEconomy: Bool { kind == .economy || kind == .moves || hasMail }
+  var isEconomy: Bool { kind == .economy || kind == .moves || kind == .cuts || hasMail }
   var hasMail: Bool { kind == .mail || kind == .stalls || addsMail }
 
   func checksDatabase(on machine: Int) -> Bool { hasMail && machine == 0 }
@@ -83,6 +83,7 @@ final class Game {
   var economy: Economy = Economy()
   /// Set while no further recovery is allowed.
   var recoveries: Recoveries?
+  var cut: StandingCut?
 
   init(_ settings: GameSettings) {
     self.settings = settings

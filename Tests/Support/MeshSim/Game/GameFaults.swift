@@ -32,6 +32,9 @@ package enum GameFault: Hashable, Sendable {
   case expel(player: Int)
   /// From all others, from players and from the char-server.
   case cutOff(Int, for: UInt64)
+  case cut(Cut, for: UInt64)
+  /// All paths between hosts lose this share of their packets.
+  case loss(Double, for: UInt64)
   /// Its links to all others break, and can be made again at once.
   case breakLinks(Int)
   case drain(Int, for: UInt64)
@@ -92,6 +95,8 @@ extension GameFault: CustomStringConvertible {
         + late.faults.map { "; after \(seconds($0.after)) s, \($0.fault)" }.joined()
     case .expel(let player): "expel player \(player)"
     case .cutOff(let host, let span): "cut off host \(host) for \(seconds(span)) s"
+    case .cut(let cut, let span): "cut \(cut) for \(seconds(span)) s"
+    case .loss(let share, let span): "lose \(Int(100 * share)) % for \(seconds(span)) s"
     case .drain(let host, let span): "drain host \(host) for \(seconds(span)) s"
     case .pin(let shard, let host, let span): "pin shard \(shard) on host \(host) for \(seconds(span)) s"
     case .newFiles: "other files of rAthena"
@@ -189,6 +194,11 @@ extension Simulation {
       game.ledger.trouble(until: time + span, at: host)
       apply(.split(1 << UInt64(host)))
       schedule(.mendSplit, at: time + span)
+    case .cut(let cut, let span): begin(cut, for: span, game)
+    case .loss(let share, let span):
+      game.ledger.unrest(until: time + span)
+      apply(Fault.loss(share))
+      schedule(Fault.loss(0), at: time + span)
     case .drain(let host, let span):
       apply(.drain(host, true))
       schedule(.drain(host, false), at: time + span)

@@ -71,6 +71,8 @@ struct GameLedger {
   var losses = 0
   var longestLoss: UInt64 = 0
   var longestGap: UInt64 = 0
+  /// At the doors that must serve.
+  var longestWaitInCut: UInt64 = 0
   var saves = 0
   var bridgeStops: Int = 0
   var reentries: [LimboCause: Int] = [:]
@@ -110,6 +112,7 @@ enum GameRule: Int {
   case transcriptHolds = 55
   case slowIsNotFailed = 56
   case eventsPair = 57
+  case cutsAreBypassed = 58
   case verdictTrue = 60
   case playersCounted = 61
 
@@ -133,6 +136,7 @@ enum GameRule: Int {
     case .transcriptHolds: "a transcript gets what it expects"
     case .slowIsNotFailed: "a stall causes no recovery"
     case .eventsPair: "one logout event follows each login event"
+    case .cutsAreBypassed: "players play whenever some host could serve them"
     case .batchesWhole: "a trade, drop or kill counts whole or not at all"
     }
   }
@@ -173,6 +177,7 @@ extension Simulation {
       return
     default: return
     }
+    checkWait(of: index, game)
     let gap = time - game.ledger.players[index].servedAt
     if game.ledger.players[index].servedAt > 0 { game.ledger.longestGap = max(game.ledger.longestGap, gap) }
     game.ledger.players[index].servedAt = time
@@ -303,6 +308,7 @@ extension Simulation {
         .noStaleSave, "character \(character) counts again since \(seconds(before.since)) s, and had \(before.counter)")
     }
     for (index, player) in game.ledger.players.enumerated() {
+      checkWait(of: index, game)
       let since = max(player.servedAt, game.ledger.isCalmFrom)
       if time > since + patience {
         game.ledger.suspect = index

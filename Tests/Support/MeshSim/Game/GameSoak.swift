@@ -26,6 +26,8 @@ package struct GameSoakResult: Sendable {
   package let reEntries: Int
   /// Proposed after the world has settled. Only for worlds in which no node restarts.
   package fileprivate(set) var takeovers: Int = 0
+  /// Nil unless a cut has left some door able to serve.
+  package let longestWaitInCut: UInt64?
   package let figures: String
   package let violation: Violation?
 
@@ -44,6 +46,7 @@ package struct GameSoakResult: Sendable {
       + "\(ledger.losses) losses of up to \(seconds(ledger.longestLoss)) s, \(ledger.saves) saves, "
       + "longest gap \(seconds(ledger.longestGap)) s"
       + (game.settings.isEconomy ? ", \(game.economy.deeds) deeds" : "")
+    longestWaitInCut = game.cut?.servedDoors.isEmpty == false ? ledger.longestWaitInCut : nil
     violation = world.explainedViolation(game, seed: seed, replay: replay)
     rareBranches = world.reachedBranches(game)
   }
@@ -67,6 +70,8 @@ package enum GameSoak {
     case mail
     /// 1,000 players with mail, slow disks and stalled hosts. Nothing may be restarted, resent or taken over.
     case stalls
+    /// The play of `economy`, while paths between hosts fail in one direction or both.
+    case cuts
 
     var players: Int { self == .stalls ? StallPlan.players : self == .crowd ? 300 : 10 }
   }
@@ -90,6 +95,16 @@ package enum GameSoak {
     whole.shards = 4
     whole.clients = 0
     whole.voters = faults == nil && chance.below(2) == 0 ? 1 : 3
+    var faults = faults
+    if kind == .cuts, faults == nil {
+      let cut = Cut(seed: seed, &chance)
+      settings.hosts = cut.hosts
+      whole.voters = seed.isMultiple(of: 2) ? 3 : 1
+      // The product's defaults.
+      (whole.replicationFactor, whole.minimum) = (3, 2)
+      // Some outlast the 30 s after which a silent link closes.
+      faults = [.cut(cut, for: Nanoseconds.seconds(15) + chance.below(Nanoseconds.seconds(25)))]
+    }
     var game = GameSettings()
     game.bridges = whole.voters == 1 ? 1 : 2
     game.kind = kind
@@ -107,10 +122,11 @@ package enum GameSoak {
   ) -> GameSoakResult {
     let (world, game) = SecureSimulation.playing(settings, &chance)
     // Brief runs, so that many seeds are cheap.
-    let isBrief = game.settings.kind == .economy || game.settings.hasMail
+    let isBrief = game.settings.kind == .economy || game.settings.kind == .cuts || game.settings.hasMail
     let faulty = isBrief ? Nanoseconds.seconds(6) : faulty
     if game.settings.kind == .stalls { world.pinShards() }
-    world.run(until: isBrief ? game.ledger.isCalmFrom : settling)
+    // The time in which players must play again presumes loaded standbys.
+    world.run(until: isBrief && game.settings.kind != .cuts ? game.ledger.isCalmFrom : settling)
     if game.settings.kind == .stalls { world.forbidRecoveries(game) }
     var takeovers: Int { world.machines.reduce(0) { $0 + Int($1.process?.node.shards.counters.takes ?? 0) } }
     let takeoversAtStart: Int = takeovers
@@ -238,9 +254,10 @@ extension Simulation {
   /// The same, but each phase ends as soon as it can.
   func finishBriefly(_ game: Game) {
     game.lateAnswers = []
+    let awaitsService: Bool = game.settings.hasMail || game.cut != nil
     let end = max(time, game.ledger.isCalmFrom) + GameSoak.calm
     run(until: max(time, game.ledger.isCalmFrom))
-    run(until: end) { (game.settings.kind == .stalls || astray(game) == nil) && (!game.settings.hasMail || isEverybodyServed(game)) }
+    run(until: end) { (game.settings.kind == .stalls || astray(game) == nil) && (!awaitsService || isEverybodyServed(game)) }
     // Of many players, one is always crossing.
     if game.settings.kind != .stalls { expectEverybodyIn(game) }
     if game.settings.hasMail { expectAnswersGiven(game) }

@@ -42,6 +42,10 @@ struct Streams {
     case open(attempt: Int)
     /// Bytes of `side` go out (again).
     case transmit(side: Int, [UInt8], attempt: Int)
+    /// `side` sends nothing new until the path back carries an acknowledgement.
+    case awaitAcknowledgement(side: Int, attempt: Int)
+    /// `side` learns that the other one has closed, once the path lets it.
+    case learnOfClose(side: Int)
     case deliver(side: Int, Input)
   }
 
@@ -94,6 +98,21 @@ struct Streams {
       if streams[event.stream]?[side].isResending == false {
         resume(event.stream, side: side, network: &network, now: now)
       }
+      return nil
+    case .awaitAcknowledgement(let side, let attempt):
+      if network.isBlocked(from: stream[1 - side].host, to: stream[side].host) {
+        retry(event.stream, side: side, after: attempt, now: now) { .awaitAcknowledgement(side: side, attempt: $0) }
+      } else {
+        streams[event.stream]?[side].isResending = false
+        schedule(event.stream, .deliver(side: side, .drained), at: now)
+        resume(event.stream, side: side, network: &network, now: now)
+      }
+      return nil
+    case .learnOfClose(let side):
+      guard stream[side].isOpen, network.isBlocked(from: stream[1 - side].host, to: stream[side].host) else {
+        return step(Event(stream: event.stream, step: .deliver(side: side, .closed)), network: &network, now: now, life: life)
+      }
+      schedule(event.stream, event.step, at: now + Nanoseconds.seconds(1))
       return nil
     case .deliver(let side, let input):
       let end = stream[side]
@@ -159,22 +178,27 @@ struct Streams {
     let (from, to) = (stream[side].host, stream[1 - side].host)
     // Nobody acknowledges what is sent to a machine without power.
     guard !stream[1 - side].isGone, let delay = network.segmentDelay(from: from, to: to) else {
-      if attempt >= Streams.attempts {
-        schedule(id, .deliver(side: 0, .closed), at: now)
-        schedule(id, .deliver(side: 1, .closed), at: now)
-      } else {
-        streams[id]?[side].isResending = true
-        schedule(
-          id, .transmit(side: side, bytes, attempt: attempt + 1), at: now + Streams.firstRetry << UInt64(attempt))
-      }
-      return
+      return retry(id, side: side, after: attempt, now: now) { .transmit(side: side, bytes, attempt: $0) }
     }
     let sending = UInt64(bytes.count) * 1_000_000_000 / network.settings.bandwidth
     let arrival = max(now + delay, stream[side].arrived) + sending
     streams[id]?[side].arrived = arrival
     streams[id]?[side].isResending = false
     schedule(id, .deliver(side: 1 - side, .received(bytes)), at: arrival)
-    schedule(id, .deliver(side: side, .drained), at: arrival + delay)
+    guard network.isBlocked(from: to, to: from) else {
+      return schedule(id, .deliver(side: side, .drained), at: arrival + delay)
+    }
+    retry(id, side: side, after: 0, now: now) { .awaitAcknowledgement(side: side, attempt: $0) }
+  }
+
+  private mutating func retry(_ id: Int, side: Int, after attempt: Int, now: UInt64, _ next: (Int) -> Step) {
+    if attempt >= Streams.attempts {
+      schedule(id, .deliver(side: 0, .closed), at: now)
+      schedule(id, .deliver(side: 1, .closed), at: now)
+    } else {
+      streams[id]?[side].isResending = true
+      schedule(id, next(attempt + 1), at: now + Streams.firstRetry << UInt64(attempt))
+    }
   }
 
   /// One end closes: the other hears of it after what was written has arrived, or at once after a reset.
@@ -182,7 +206,7 @@ struct Streams {
     guard let stream = streams[id] else { return }
     streams[id]?[side].isOpen = false
     let at = reset ? now : max(now, stream[side].arrived)
-    schedule(id, .deliver(side: 1 - side, .closed), at: at + Nanoseconds.milliseconds(1))
+    schedule(id, .learnOfClose(side: 1 - side), at: at + Nanoseconds.milliseconds(1))
   }
 
   /// Everything that a host held ends with its process.

@@ -110,6 +110,11 @@ struct Wires {
     }
   }
 
+  /// Whether nothing at all gets through.
+  func isBlocked(from: Int, to: Int) -> Bool {
+    !isOpen(from: from, to: to) || egressLoss[from] == 1 || ingressLoss[to] == 1 || pairLoss[Wires.pair(from, to)] == 1
+  }
+
   /// Whether everybody is on the other side of a split: the first host, and who is no host.
   func isCutOff(_ host: Int) -> Bool { cut != .none && side[host] != 0 }
 
