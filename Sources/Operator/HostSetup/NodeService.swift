@@ -46,10 +46,12 @@ package struct NodeService {
   /// Gives the package's folder and unit to the user who owns the rAthena tree, and acts as that user from now on.
   package func assign(to account: Account) throws(Fault) {
     guard isPackaged else { return }
-    if PrivateFile.exists(directory), try Account(ownerOf: directory).user == account.user { return }
-    try stop()
+    let isOwned: Bool = PrivateFile.exists(directory) ? try Account(ownerOf: directory).user == account.user : false
+    if !isOwned { try stop() }
     try Account.root.run { () throws(Fault) in
+      // A purge of the package removes this, and keeps the folder.
       try NodeService.setUser(account, of: unit)
+      guard !isOwned else { return }
       try PrivateFile.makeFolder(directory)
       // The folder itself changes last, so an interrupted run is repeated.
       try Subprocess(["chown", "-hR", "\(account.user):\(account.group)", directory], output: .standardError)
