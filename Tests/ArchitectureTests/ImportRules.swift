@@ -38,7 +38,7 @@ private let allowedImports: [String: Set<String>] = [
   "Enrolment": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "Glibc", "SystemPackage"],
   "GameFiles": [
     "Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "Glibc", "Synchronization",
-    "GameSQL", "SystemPackage",
+    "GameSQL", "ProcessLaunch", "SystemPackage",
   ],
   "HostSetup": [
     "Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc", "SystemPackage",
@@ -72,7 +72,7 @@ private let allowedImports: [String: Set<String>] = [
   ],
   "MeshNode": [
     "NodeRuntime", "SharedBook", "Backups",
-    "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
+    "GameLogs", "GameSQL", "GameFiles", "HostReports", "HomeFailover", "HomeHost", "HostSetup",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "FoundationEssentials", "Glibc",

@@ -28,10 +28,10 @@ struct PlumbingRule: Sendable, CustomTestStringConvertible {
       pattern: #"^(?!.*\bwait(pid|id)\().*\bEINTR\b"#, example: "if count < 0, errno == EINTR { continue }",
       replacement: "`FileDescriptor.pieces`, `.content` or `.writeAll`",
       exceptions: [
-        "MeshNode/Services/MapServers/Sandbox/ShortCommand.swift": (1, "swift-system has no `poll`"),
         "Operator/Backups/LoadClient.swift": (1, "only `send` avoids SIGPIPE"),
         "Operator/Control/ControlClient.swift": (4, "swift-system has no `connect`, `send`, `recv` or `poll`"),
         "Operator/Enrolment/FramedSocket.swift": (1, "a single read of a non-blocking socket, without a retry"),
+        "Operator/GameFiles/Sandbox/ShortCommand.swift": (1, "swift-system has no `poll`"),
       ]),
     PlumbingRule(
       pattern: #"\b(opendir|readdir|scandir)\("#, example: "opendir(folder)", replacement: "`Paths.names(in:)`"),

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <linux/audit.h>
 #include <linux/seccomp.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -159,13 +160,31 @@ static void deny_sockets_and_processes(call_filter *program) {
 #endif
 }
 
-int call_filter_enforce(call_filter program) {
+static int install(call_filter program, unsigned flags) {
   if (ARCHITECTURE == 0) {
     errno = ENOTSUP;
     return -1;
   }
   const struct sock_fprog whole = {program.count, program.steps};
-  return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &whole);
+  return (int)syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &whole);
+}
+
+int call_filter_enforce(call_filter program) { return install(program, 0); }
+
+int call_filter_divert_network(void) {
+  call_filter program = new_filter();
+  // Only TCP needs `connect` or `listen`, and even TCP can connect with its first bytes.
+  deny(&program, SYS_socket, EACCES, 1, SOCKET_TYPE_MASK, UNLESS_LISTED, VALUES(SOCK_STREAM));
+  deny(&program, SYS_socket, EACCES, 2, ALL_BITS, UNLESS_LISTED, VALUES(0, IPPROTO_TCP));
+  deny(&program, SYS_sendto, EACCES, 3, MSG_FASTOPEN, IF_LISTED, VALUES(MSG_FASTOPEN));
+  deny(&program, SYS_sendmsg, EACCES, 2, MSG_FASTOPEN, IF_LISTED, VALUES(MSG_FASTOPEN));
+  deny(&program, SYS_sendmmsg, EACCES, 3, MSG_FASTOPEN, IF_LISTED, VALUES(MSG_FASTOPEN));
+  // It succeeds, and does nothing.
+  end_call(&program, SYS_bind, SECCOMP_RET_ERRNO);
+  end_call(&program, SYS_connect, SECCOMP_RET_USER_NOTIF);
+  end_call(&program, SYS_listen, SECCOMP_RET_USER_NOTIF);
+  add(&program, BPF_RET | BPF_K, SECCOMP_RET_ALLOW, 0, 0);
+  return install(program, SECCOMP_FILTER_FLAG_NEW_LISTENER);
 }
 
 call_filter call_filter_make_for_trial(void) {

@@ -20,5 +20,8 @@ call_filter call_filter_make_for_trial(void);
 
 // Returns -1 and sets errno on failure.
 int call_filter_enforce(call_filter filter);
+// Denies every way into the network but `connect` and `listen`, and leaves these to another process. Returns the
+// descriptor at which they arrive, or -1 with errno.
+int call_filter_divert_network(void);
 
 #endif

@@ -1,8 +1,8 @@
 #ifndef MESH_KERNEL_H
 #define MESH_KERNEL_H
 
-// Calls that the C library has no function for.
-enum { CALL_CLOSE_RANGE = 436, CALL_RESTRICT_SELF = 446 };
+// The C library has no function for it.
+enum { CALL_RESTRICT_SELF = 446 };
 
 // The first Landlock versions that restrict signals and connections to Unix sockets.
 enum { ABI_SIGNALS = 6, ABI_UNIX_SOCKETS = 9 };

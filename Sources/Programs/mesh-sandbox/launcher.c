@@ -14,7 +14,6 @@
 #include "call_filter.h"
 #include "exits.h"
 #include "file_rules.h"
-#include "kernel.h"
 #include "template_link.h"
 #include "trial.h"
 
@@ -49,7 +48,8 @@ static const char usage[] =
     "  --read PATH     Show it, although it is in a hidden folder.\n"
     "  --write PATH    Allow real writes.\n"
     "  --port N        Allow connecting to this TCP port of 127.0.0.1.\n"
-    "  --no-isolation  Only kill the processes. This needs no user namespaces.\n"
+    "  --no-namespaces Restrict only the network, and take no paths. PROGRAM must be mesh-sandbox, for the rest.\n"
+    "  --no-isolation  Only kill the processes.\n"
     "  --listen PATH   As the first option: PROGRAM is a template.\n"
     "\n"
     "A folder includes everything below it. Paths that do not exist are skipped.\n"
@@ -113,7 +113,7 @@ static void enter_sandbox(const launch *plan) {
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0) fail("cannot forbid new privileges", "");
   if (drop_capabilities() < 0) fail("cannot drop capabilities", "");
   if (file_rules_enforce(plan->rules) < 0) fail("cannot enforce Landlock rules", "");
-  if (syscall(CALL_CLOSE_RANGE, 3, ~0u, 0) < 0) fail("cannot close inherited files", "");
+  closefrom(3);
   const program_role role = plan->listen != NULL ? ROLE_TEMPLATE : ROLE_ALONE;
   if (call_filter_enforce(call_filter_make(plan->abi, plan->allows_unix_sockets, role, getpid())) < 0) {
     fail("cannot install the seccomp filter", "");
@@ -173,7 +173,7 @@ int main(int count, char **arguments) {
     enter_sandbox(&plan);
   } else if (plan.listen != NULL) {
     // A program that still has an inherited socket refuses to be a template.
-    syscall(CALL_CLOSE_RANGE, 3, ~0u, 0);
+    closefrom(3);
   }
   if (is_probe) _exit(dprintf(STDOUT_FILENO, "%d\n", plan.abi) < 0);
   execute(arguments + end + 1);

@@ -30,18 +30,39 @@ static struct sockaddr_in loopback(uint16_t port) {
   return (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
 }
 
+static int discard(int descriptor) {
+  const int error = errno;
+  close(descriptor);
+  errno = error;
+  return -1;
+}
+
+int loopback_listen(uint16_t port) {
+  const struct sockaddr_in address = loopback(port);
+  const int own = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+  if (own < 0) return -1;
+  const int result = bind(own, (const struct sockaddr *)&address, sizeof address);
+  return result < 0 || listen(own, SIDE_LIMIT) < 0 ? discard(own) : own;
+}
+
+// It connects in the background, because mesh-ctl may not be accepting yet.
+int loopback_connect(uint16_t port) {
+  const struct sockaddr_in address = loopback(port);
+  const int own = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0), yes = 1;
+  if (own < 0) return -1;
+  setsockopt(own, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
+  const int result = connect(own, (const struct sockaddr *)&address, sizeof address);
+  return result < 0 && errno != EINPROGRESS ? discard(own) : own;
+}
+
 void port_relay_listen(port_list *ports) {
   const int control = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
   struct ifreq interface = {.ifr_name = "lo", .ifr_flags = IFF_UP};
   if (ioctl(control, SIOCSIFFLAGS, &interface) < 0) fail("cannot set up a private network", "");
   close(control);
   for (size_t index = 0; index < ports->count; index++) {
-    const struct sockaddr_in address = loopback(ports->numbers[index]);
-    const int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (bind(listener, (const struct sockaddr *)&address, sizeof address) < 0 || listen(listener, SIDE_LIMIT) < 0) {
-      fail("cannot listen in the private network", "");
-    }
-    ports->listeners[index] = listener;
+    ports->listeners[index] = loopback_listen(ports->numbers[index]);
+    if (ports->listeners[index] < 0) fail("cannot listen in the private network", "");
   }
 }
 
@@ -61,14 +82,11 @@ static void admit(int listener, uint16_t port) {
     close(inner);
     return;
   }
-  // It connects in the background, because mesh-ctl may not be accepting yet.
-  const int outer = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), yes = 1;
+  const int outer = loopback_connect(port), yes = 1;
   sides[index] = (side){.socket = inner};
   sides[index + 1] = (side){.socket = outer};
   setsockopt(inner, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-  setsockopt(outer, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
-  const struct sockaddr_in address = loopback(port);
-  if (connect(outer, (const struct sockaddr *)&address, sizeof address) < 0 && errno != EINPROGRESS) disconnect(index);
+  if (outer < 0) disconnect(index);
 }
 
 static struct pollfd awaited_by(size_t index) {

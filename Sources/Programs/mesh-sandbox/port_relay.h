@@ -12,6 +12,10 @@ typedef struct {
   int listeners[PORT_LIMIT];
 } port_list;
 
+// Each returns a TCP socket of 127.0.0.1 that does not block, or -1 with errno.
+int loopback_listen(uint16_t port);
+int loopback_connect(uint16_t port);
+
 // These functions end the process on failure.
 
 // In a new network namespace: listens at the ports of its 127.0.0.1.

@@ -1,8 +1,8 @@
 // `mesh-sandbox --trial`. This process stays outside and relays the ports. Its child, the keeper, is the first process
 // of new namespaces, and starts the program.
 //
-// Landlock would not do: Debian 12's cannot restrict the network, and a refused write can stop a program that starts
-// well without a sandbox.
+// Where user namespaces are denied, this process brokers the program's sockets instead, and the program enters the
+// sandbox of a real map-server. That is the second choice, because it refuses the writes that namespaces only discard.
 #define _GNU_SOURCE
 #include "trial.h"
 
@@ -23,16 +23,20 @@
 
 #include "call_filter.h"
 #include "exits.h"
-#include "kernel.h"
 #include "port_relay.h"
 #include "private_files.h"
+#include "socket_broker.h"
 #include "template_link.h"
 
+typedef enum { BY_NAMESPACES, BY_BROKER, NOT_ISOLATED } isolation;
+
 typedef struct {
-  bool is_isolated;
+  isolation isolation;
   place places[PLACE_LIMIT];
   size_t place_count;
   port_list ports;
+  // Where the broker gets the program's calls.
+  int calls;
   // The socket of a template, or 0.
   int listener;
   char **program;
@@ -52,6 +56,7 @@ static void add_option(trial *plan, const char *option, const char *value) {
   int kind = PLACE_SCRATCH;
   while (kind <= PLACE_WRITE && strcmp(option, names[kind]) != 0) kind++;
   if (kind > PLACE_WRITE) misuse("unknown option ", option);
+  if (plan->isolation == BY_BROKER) misuse("--no-namespaces excludes ", option);
   if (plan->place_count == PLACE_LIMIT) misuse("too many paths", "");
   char *path = realpath(value, NULL);
   if (path == NULL && errno != ENOENT && errno != EACCES) fail("cannot find ", value);
@@ -68,10 +73,11 @@ static void read_options(trial *plan, char **words) {
     plan->listener = template_listen(words[1]);
     words += 2;
   }
-  plan->is_isolated = *words == NULL || strcmp(*words, "--no-isolation") != 0;
-  if (!plan->is_isolated) words++;
+  if (*words != NULL && strcmp(*words, "--no-namespaces") == 0) plan->isolation = BY_BROKER;
+  if (*words != NULL && strcmp(*words, "--no-isolation") == 0) plan->isolation = NOT_ISOLATED;
+  if (plan->isolation != BY_NAMESPACES) words++;
   for (; *words != NULL && strcmp(*words, "--") != 0; words += 2) {
-    if (!plan->is_isolated) misuse("--no-isolation excludes ", words[0]);
+    if (plan->isolation == NOT_ISOLATED) misuse("--no-isolation excludes ", words[0]);
     if (words[1] == NULL) misuse("a value is missing after ", words[0]);
     add_option(plan, words[0], words[1]);
   }
@@ -103,11 +109,12 @@ static void map_ids(pid_t keeper, const char *name, unsigned own) {
   write_process_file(keeper, name, text);
 }
 
-// Sends or receives the listeners. Fails if the other process has ended.
-static bool pass_listeners(port_list *ports, int link, bool sends) {
-  const size_t size = ports->count * sizeof(int);
+// Sends or receives the descriptors that the outer process serves. Fails if the other process has ended.
+static bool pass_listeners(trial *plan, int link, bool sends) {
+  int *const listeners = plan->isolation == BY_BROKER ? &plan->calls : plan->ports.listeners;
+  const size_t size = (plan->isolation == BY_BROKER ? 1 : plan->ports.count) * sizeof(int);
   union {
-    char bytes[CMSG_SPACE(sizeof ports->listeners)];
+    char bytes[CMSG_SPACE(sizeof plan->ports.listeners)];
     struct cmsghdr header;
   } control = {{0}};
   control.header = (struct cmsghdr){.cmsg_len = CMSG_LEN(size), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
@@ -115,9 +122,9 @@ static bool pass_listeners(port_list *ports, int link, bool sends) {
   struct iovec data = {&byte, 1};
   struct msghdr message = {
       .msg_iov = &data, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = CMSG_SPACE(size)};
-  memcpy(control.bytes + CMSG_LEN(0), ports->listeners, size);
+  memcpy(control.bytes + CMSG_LEN(0), listeners, size);
   const ssize_t passed = sends ? sendmsg(link, &message, MSG_NOSIGNAL) : recvmsg(link, &message, 0);
-  memcpy(ports->listeners, control.bytes + CMSG_LEN(0), size);
+  memcpy(listeners, control.bytes + CMSG_LEN(0), size);
   return passed == 1;
 }
 
@@ -132,6 +139,11 @@ static void isolate(trial *plan) {
   if (call_filter_enforce(call_filter_make_for_trial()) < 0) fail("cannot install the seccomp filter", "");
 }
 
+static void divert_network(trial *plan) {
+  plan->calls = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0 ? -1 : call_filter_divert_network();
+  if (plan->calls < 0) fail("cannot restrict the network with seccomp", "");
+}
+
 static int wait_for(pid_t child) {
   int status = 0;
   for (pid_t ended; (ended = wait(&status)) != child;) {
@@ -144,14 +156,15 @@ static _Noreturn void keep(trial *plan, int link) {
   char byte;
   // The byte comes once the ids are mapped.
   if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || read(link, &byte, 1) != 1) _exit(EXIT_NO_SANDBOX);
-  if (plan->is_isolated) isolate(plan);
-  if (!pass_listeners(&plan->ports, link, true)) _exit(EXIT_NO_SANDBOX);
+  if (plan->isolation == BY_NAMESPACES) isolate(plan);
+  if (plan->isolation == BY_BROKER) divert_network(plan);
+  if (!pass_listeners(plan, link, true)) _exit(EXIT_NO_SANDBOX);
   const pid_t child = fork();
   if (child < 0) fail("cannot start ", plan->program[0]);
   if (child > 0) _exit(wait_for(child));
   const int input = plan->listener != 0 ? plan->listener : open("/dev/null", O_RDONLY | O_CLOEXEC);
   if (dup2(input, STDIN_FILENO) < 0) fail("cannot open ", "/dev/null");
-  if (plan->is_isolated && syscall(CALL_CLOSE_RANGE, 3, ~0u, 0) < 0) fail("cannot close inherited files", "");
+  closefrom(3);
   execute(plan->program);
 }
 
@@ -179,18 +192,21 @@ int trial_run(char **words) {
     fail("cannot prepare the trial", "");
   }
   const long namespaces = CLONE_NEWUSER | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC;
-  const pid_t keeper = plan.is_isolated ? (pid_t)syscall(SYS_clone, namespaces | SIGCHLD, 0L, 0L, 0L, 0L) : fork();
-  if (keeper < 0) fail(plan.is_isolated ? "cannot create user namespaces" : "cannot start a process", "");
+  const bool has_namespaces = plan.isolation == BY_NAMESPACES;
+  const pid_t keeper = has_namespaces ? (pid_t)syscall(SYS_clone, namespaces | SIGCHLD, 0L, 0L, 0L, 0L) : fork();
+  if (keeper < 0) fail(has_namespaces ? "cannot create user namespaces" : "cannot start a process", "");
   close(link[keeper == 0 ? 0 : 1]);
   if (keeper == 0) keep(&plan, link[1]);
-  if (plan.is_isolated) {
+  if (has_namespaces) {
     if (geteuid() != 0) write_process_file(keeper, "setgroups", "deny");
     map_ids(keeper, "uid_map", geteuid());
     map_ids(keeper, "gid_map", getegid());
   }
+  if (plan.isolation == BY_BROKER) socket_broker_check(keeper);
   // The link closes when the keeper exits, after its status is fixed.
-  if (send(link[0], "", 1, MSG_NOSIGNAL) == 1 && pass_listeners(&plan.ports, link[0], false)) {
-    port_relay_run(&plan.ports, STDIN_FILENO, link[0]);
+  if (send(link[0], "", 1, MSG_NOSIGNAL) == 1 && pass_listeners(&plan, link[0], false)) {
+    plan.isolation == BY_BROKER ? socket_broker_run(plan.calls, &plan.ports, STDIN_FILENO, link[0])
+                                : port_relay_run(&plan.ports, STDIN_FILENO, link[0]);
   }
   kill(keeper, SIGKILL);
   const int status = wait_for(keeper);

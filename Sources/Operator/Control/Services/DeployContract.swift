@@ -90,9 +90,9 @@ extension ErrorCode {
     "M528", "trial not isolated", "supervisor.sandbox is required, but the trial cannot be isolated: {reason}",
     help: "mesh-ctl deploy --no-trial", exit: .refused,
     """
-    Isolating a trial needs Linux 5.12 and user namespaces. Debian allows them; Docker and Ubuntu 24.04 do not by \
-    default. Without them, whatever your map-server does with files or the network at its start also happens in each \
-    trial. This is only a warning, unless supervisor.sandbox is required.
+    Isolating a trial needs Linux 5.12 with user namespaces, or Linux 5.13 with Landlock. With neither, whatever your \
+    map-server does with files or the network at its start also happens in each trial. This is only a warning, unless \
+    supervisor.sandbox is required.
     """)
 
   package static let deployInterrupted: ErrorCode = ErrorCode(

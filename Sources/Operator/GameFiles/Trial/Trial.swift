@@ -108,7 +108,8 @@ package final class Trial {
 
   private func notes(for error: LoadError?) -> [String] {
     let mayBeCause = site.sandbox.obstacle == nil && error?.location == nil
-    let isolation = "A trial has no network, and cannot change tables. If only that causes the error, add --no-trial."
+    let isolation =
+      "A trial has no network, and cannot change files or tables. If only that causes the error, add --no-trial."
     return ["The game is unchanged. The map-server's output: \(log)"] + (mayBeCause ? [isolation] : [])
   }
 

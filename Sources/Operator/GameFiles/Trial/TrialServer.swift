@@ -20,17 +20,18 @@ package struct TrialSite {
   /// - Parameters:
   ///   - hasFailover: only the tree itself names the operator's database, and `interConfiguration` the host's own.
   ///   - timeZone: a value of `TZ`, or empty for this process's.
-  ///   - writable, secrets: as for `TrialSandbox`.
+  ///   - readable, writable, secrets: as for `TrialSandbox`.
   package init(
     root: String, interConfiguration: String, hasFailover: Bool, timeZone: String, usesTemplate: Bool,
-    store: ReleaseStore,
-    writable: [String], secrets: [String]
+    store: ReleaseStore, readable: [String], writable: [String], secrets: [String]
   ) throws(Fault) {
     (self.root, self.hasFailover, self.timeZone, self.usesTemplate) = (root, hasFailover, timeZone, usesTemplate)
     interFile = interConfiguration.isEmpty ? "" : try PrivateFile.whole(interConfiguration)
     try store.create()
     folder = try PrivateFile.whole(store.folder)
-    sandbox = try TrialSandbox(root: root, writable: writable, secrets: secrets, log: folder + "/sandbox.log")
+    sandbox = try TrialSandbox(
+      root: root, interFile: interFile, readable: readable, writable: writable, secrets: secrets,
+      log: folder + "/sandbox.log")
   }
 }
 
@@ -83,8 +84,8 @@ final class TrialServer {
   func start(observer: OpenedFiles? = nil) throws(Fault) {
     begin(
       try site.sandbox.start(
-        variables(hasOtherShards: maps != nil) + program, in: observer?.view ?? site.root, ports: ports,
-        readable: [files.map, files.inter, site.interFile], ownFolder: observer?.folder.path, socket: nil, log: log))
+        variables(hasOtherShards: maps != nil) + program, ports: ports,
+        readable: [files.map, files.inter, site.interFile], observer: observer, socket: nil, log: log))
   }
 
   /// Starts as the template of these servers, and returns its socket.
@@ -93,9 +94,9 @@ final class TrialServer {
     unlink(socket)
     begin(
       try site.sandbox.start(
-        variables(hasOtherShards: true) + ["\(TemplatePlace.variable)=/dev/null"] + program, in: site.root,
+        variables(hasOtherShards: true) + ["\(TemplatePlace.variable)=/dev/null"] + program,
         ports: all.flatMap(\.ports), readable: all.flatMap { [$0.files.map, $0.files.inter] } + [site.interFile],
-        ownFolder: nil, socket: socket, log: log))
+        observer: nil, socket: socket, log: log))
     return socket
   }
 
@@ -107,7 +108,7 @@ final class TrialServer {
     let readable: [String] = TrialServer.systemFolders + [site.root, files.map, files.inter, site.interFile]
     begin(
       try site.sandbox.fork(
-        program, from: socket, variables: all, in: site.root, readable: reloads == nil ? nil : readable, log: log))
+        program, from: socket, variables: all, readable: reloads == nil ? nil : readable, log: log))
   }
 
   private func begin(_ new: TrialSandbox.Run) { (run, deadline) = (new, .now + TrialServer.startTime) }

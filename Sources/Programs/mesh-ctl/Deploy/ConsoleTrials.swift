@@ -13,7 +13,7 @@ extension Console {
     let site = try TrialSite(
       root: root, interConfiguration: settings.supervisor.interConfiguration, hasFailover: settings.home.isEnabled,
       timeZone: settings.bridge.timeZone, usesTemplate: settings.supervisor.usesTemplate,
-      store: releaseStore(of: network),
+      store: releaseStore(of: network), readable: settings.supervisor.sandboxReadable,
       writable: settings.supervisor.sandboxWritable,
       secrets: settings.secretPaths.compactMap { try? PrivateFile.whole($0) })
     guard let obstacle = site.sandbox.obstacle else { return site }

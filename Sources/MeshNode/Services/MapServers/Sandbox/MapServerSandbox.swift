@@ -18,27 +18,14 @@ package struct MapServerSandbox: Sendable {
 
   /// The first Landlock version that restricts connections to Unix sockets.
   private static let unixSocketVersion: Int = 9
-  /// Programs, libraries, name resolution, time zones and certificates. Not all of /etc, which holds passwords.
-  private static let systemPaths: [String] =
-    ["/usr", "/bin", "/lib", "/lib64", "/dev/zero", "/dev/random", "/dev/urandom", "/sys/devices/system/cpu"]
-    + ["cpuinfo", "meminfo", "stat"].map { "/proc/" + $0 }
-    + [
-      "ld.so.cache", "ld.so.preload", "localtime", "nsswitch.conf", "hosts", "host.conf", "resolv.conf", "gai.conf",
-      "services", "protocols", "passwd", "group", "ssl/certs", "ssl/openssl.cnf",
-    ].map { "/etc/" + $0 }
   /// Where distributions put MariaDB's socket. A rule for the folder survives a restart of the database.
   private static let databaseSockets: [String] = ["/run/mysqld", "/var/lib/mysql", "/tmp/mysql.sock"]
-  private static let inheritedVariables: [String] = [
-    "PATH", "TZ", "LANG", "LC_ALL", "LD_LIBRARY_PATH", "MYSQL_UNIX_PORT",
-  ]
 
   private let settings: Settings.Supervisor
   private let isOperators: Bool
   private let launcher: String
   private let deployedFolder: String
-  private let secrets: [String]
-  private let homes: [String]
-  private let environment: [String]
+  private let common: SandboxGrants
   private let databaseSocket: String?
 
   /// - Parameters:
@@ -53,9 +40,7 @@ package struct MapServerSandbox: Sendable {
     self.isOperators = isOperators
     self.launcher = launcher ?? ProgramFolder.path + "/mesh-sandbox"
     deployedFolder = DeployedTree.folder(in: settings.node.dataDirectory)
-    secrets = settings.secretPaths
-    homes = [variable("HOME"), getpwuid(geteuid())?.pointee.pw_dir.map { String(cString: $0) }].compactMap(\.self)
-    environment = MapServerSandbox.inheritedVariables.compactMap { name in variable(name).map { "\(name)=\($0)" } }
+    common = SandboxGrants(secrets: settings.secretPaths, variable: variable)
     databaseSocket = variable("MYSQL_UNIX_PORT")
   }
 
@@ -82,7 +67,7 @@ package struct MapServerSandbox: Sendable {
     let inputs: MapServerInputs? =
       settings.sandbox == .off ? nil : try MapServerInputs(of: root, interConfiguration: settings.interConfiguration)
     let status = status(of: root, inputs)
-    if status != .off, status != .customWrapper { plan.environment = environment }
+    if status != .off, status != .customWrapper { plan.environment = common.environment }
     if isRequired, let remedy = status.remedy {
       throw Fault(
         .mapServerRefused, ["reason": "supervisor.sandbox is required, but \(status.sentence)"], notes: [remedy])
@@ -111,8 +96,7 @@ package struct MapServerSandbox: Sendable {
   private func grantsForForks(in place: TemplatePlace, _ root: String) -> [String] {
     let workspace: String = (try? PrivateFile.whole(settings.rathenaDirectory)) ?? root
     let paths: [String] = workspace == root ? [] : TreeListing.roots.map { "\(workspace)/\($0)" }
-    return ["--read", place.parent, "--create", place.parent]
-      + paths.flatMap(ProtectedPaths(secrets: secrets, homes: homes).allowedParts).flatMap { ["--read", $0] }
+    return ["--read", place.parent, "--create", place.parent] + common.options("--read", paths)
   }
 
   /// The probe is a child process because a service manager's system call filter kills the caller.
@@ -122,7 +106,7 @@ package struct MapServerSandbox: Sendable {
     if isOperators, !isRequired, ProgramFiles.isCustomWrapper("\(root)/\(MapServerPlace.program)") {
       return .customWrapper
     }
-    let probe = ShortCommand([launcher, "--probe"], environment: environment)
+    let probe = ShortCommand([launcher, "--probe"], environment: common.environment)
     let line = String(probe.output.prefix { $0 != "\n" })
     guard probe.succeeded, let version = Int(line) else { return .unavailable(reason: line.printable(limit: 200)) }
     return !sockets(for: inputs).isEmpty && version < MapServerSandbox.unixSocketVersion
@@ -135,24 +119,17 @@ package struct MapServerSandbox: Sendable {
   }
 
   private func grants(_ root: String, _ inputs: MapServerInputs) -> [String] {
-    let protected = ProtectedPaths(secrets: secrets, homes: homes)
-    func options(_ option: String, _ paths: [String]) -> [String] {
-      Set(paths.flatMap(protected.allowedParts)).sorted().flatMap { [option, $0] }
-    }
-    let program = ProgramFiles.of("\(root)/\(MapServerPlace.program)", environment: environment)
     // This one file may lie among the keys, since the host's own settings name it.
     let inter = (try? PrivateFile.whole(settings.interConfiguration)).map { ["--read", $0] } ?? []
     // Home's copy lies among the node's data, and links to the rest of the workspace.
     var deployed: [String] = []
     if let folder = try? PrivateFile.whole(deployedFolder), root.hasPrefix(folder + "/") {
       let entries = (try? MapServerInputs.entries(of: String(root.dropFirst(folder.count)))) ?? []
-      deployed = ["--read", folder] + options("--read", entries)
+      deployed = ["--read", folder] + common.options("--read", entries)
     }
-    // The launcher resolves /proc/self, to its own process.
-    let fixed: [String] = ["--read", "/proc/self"] + deployed + inter
-    return fixed
-      + options("--read", MapServerSandbox.systemPaths + program + Array(inputs.readable) + settings.sandboxReadable)
-      + options("--write", ["/dev/null"] + [inputs.logFolder].compactMap(\.self) + settings.sandboxWritable)
-      + options("--socket", sockets(for: inputs))
+    return deployed + inter
+      + common.options(forRunning: "\(root)/\(MapServerPlace.program)", inputs, alsoReading: settings.sandboxReadable)
+      + common.options("--write", [inputs.logFolder].compactMap(\.self) + settings.sandboxWritable)
+      + common.options("--socket", sockets(for: inputs))
   }
 }

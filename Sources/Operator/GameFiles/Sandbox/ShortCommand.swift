@@ -3,16 +3,16 @@ import Glibc
 import ProcessLaunch
 import SystemPackage
 
-/// Runs a program that finishes at once, and collects what it prints. Blocks, so it belongs on the pool.
-struct ShortCommand {
+/// Runs a program that finishes at once, and collects what it prints. Blocks, so a node runs it on the pool.
+package struct ShortCommand {
   private static let outputLimit: Int = 64 << 10
   private static let silenceLimitMilliseconds: Int32 = 10_000
 
-  let succeeded: Bool
+  package let succeeded: Bool
   /// Standard output and standard error, or why the program did not run.
-  let output: String
+  package let output: String
 
-  init(_ words: [String], environment: [String]) {
+  package init(_ words: [String], environment: [String]) {
     var ends: [Int32] = [-1, -1]
     guard socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends) == 0 else {
       (succeeded, output) = (false, "cannot run \(words[0]): \(Errno.last)")

@@ -3,7 +3,7 @@ import Glibc
 import SystemPackage
 
 /// The files needed to start a program: the program, what it runs if it is a wrapper script, and shared libraries.
-enum ProgramFiles {
+package enum ProgramFiles {
   private static let scriptLimit: Int = 4_096
 
   static func of(_ program: String, environment: [String]) -> [String] {
@@ -21,7 +21,7 @@ enum ProgramFiles {
   }
 
   /// Whether `program` is a script with more than an `exec` line, so that the files it uses are unknown.
-  static func isCustomWrapper(_ program: String) -> Bool {
+  package static func isCustomWrapper(_ program: String) -> Bool {
     script(at: program)?.split(separator: "\n").map { $0.drop(while: \.isWhitespace) }
       .contains { !$0.isEmpty && !$0.hasPrefix("#") && !$0.hasPrefix("exec ") } ?? false
   }
