@@ -183,7 +183,10 @@ let package = Package(
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", system]),
     bulk(
       "GameFiles",
-      ["Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL", system]),
+      [
+        "Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "GameSQL",
+        "ProcessLaunch", system,
+      ]),
     bulk(
       "Backups",
       [
@@ -209,7 +212,7 @@ let package = Package(
       "MeshNode",
       [
         "NodeRuntime", "SharedBook", "Backups",
-        "GameLogs", "GameSQL", "GameFiles", "HostReports", "ProcessLaunch", "HomeFailover", "HomeHost", "HostSetup",
+        "GameLogs", "GameSQL", "GameFiles", "HostReports", "HomeFailover", "HomeHost", "HostSetup",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "Configuration", "Control", "KeyStore", .product(name: "Logging", package: "swift-log"), system,
@@ -365,7 +368,7 @@ let package = Package(
       [
         "MeshLab", "Control", "Summary", "SimulatedInternet", "SeededDraws", "KeyStore",
         "SecureChannel", "Wire", "WorldData",
-      ]),
+      ], exclude: ["restrict.c"]),
     tests(
       "MeshNodeTests",
       [

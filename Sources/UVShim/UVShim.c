@@ -17,6 +17,7 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -388,6 +389,12 @@ int uvshim_forbid_core_dumps(void) {
 }
 
 int uvshim_is_dumpable(void) { return prctl(PR_GET_DUMPABLE, 0, 0, 0, 0); }
+
+int uvshim_has_statx(void) {
+  struct statx status;
+  // The C library's function would imitate it.
+  return syscall(SYS_statx, AT_FDCWD, "/", 0, 0, &status) == 0;
+}
 
 int uvshim_forbid_new_privileges(void) { return result(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0)); }
 

@@ -50,19 +50,18 @@ import Testing
     #expect(loaded.origin(of: "node.keys_dir")?.description == "conf/main.conf:4")
     #expect(loaded.origin(of: "network.max_connections")?.description == "--set")
     #expect(loaded.origin(of: "node.log_level") == .builtIn)
-    #expect(loaded.origin(of: "security.locked_memory") == .preset(.high))
+    #expect(loaded.origin(of: "security.certificate_lifetime") == .preset(.high))
     #expect(loaded.files == ["conf/main.conf", "conf/import/mine.txt"])
   }
 
-  @Test(
-    arguments: [(SecurityLevel.low, 90, LockedMemory.wanted), (.medium, 30, .wanted), (.high, 7, .required)])
-  func presetsLieBelowFiles(level: SecurityLevel, days: Int, memory: LockedMemory) throws {
+  @Test(arguments: [(SecurityLevel.low, 90), (.medium, 30), (.high, 7)])
+  func presetsLieBelowFiles(level: SecurityLevel, days: Int) throws {
     let plain = try #require(load("p2p_settings.security_level: \(level.rawValue)").settings)
-    #expect(plain.security.certificateLifetime == Span(days: UInt16(days)) && plain.security.lockedMemory == memory)
+    #expect(plain.security.certificateLifetime == Span(days: UInt16(days)) && plain.security.lockedMemory == .wanted)
     // Wherever the level stands, a value that was set itself stays.
     let other = load("p2p_settings.security.certificate_lifetime: 2h", options: ["security_level=\(level.rawValue)"])
     #expect(try #require(other.settings).security.certificateLifetime == Span(seconds: 7200))
-    #expect(other.origin(of: "security.locked_memory") == .preset(level))
+    #expect(other.origin(of: "firewall.on_duplicate") == .preset(level))
   }
 
   @Test func listsReplaceOrAppend() throws {

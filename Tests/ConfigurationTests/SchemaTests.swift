@@ -28,7 +28,7 @@ import Testing
     ("firewall.hourly_items", ["5"]), ("firewall.settle_time", ["1h"]), ("firewall.history_gb", ["10"]),
     ("enable", ["no"]), ("security_level", ["low", "medium"]),
     ("security.certificate_lifetime", ["90d", "1h", "5400s"]),
-    ("security.locked_memory", ["wanted"]), ("host_requirements.min_cpu_cores", ["0", "1024"]),
+    ("security.locked_memory", ["required"]), ("host_requirements.min_cpu_cores", ["0", "1024"]),
     ("host_requirements.min_memory_gb", ["0GB", "1500MB", "1B", "65536GB"]),
     ("host_requirements.min_bandwidth_mbps", ["1gbps", "1500kbps"]),
     ("host_requirements.min_uptime_percent", ["0%", "99.9%", "100%"]), ("map_settings.auto_distribute", ["no"]),

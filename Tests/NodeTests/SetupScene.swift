@@ -26,6 +26,7 @@ final class SetupScene {
   private let machines: [LabNamespace]
   private var plainServers: [LabProcess] = []
   private var runs = 0
+  private var restriction: [String] = []
 
   /// Returns `nil`, and says so, without namespaces.
   init?(name: String) throws {
@@ -174,10 +175,19 @@ final class SetupScene {
 
   func on(_ host: Int, _ words: [String]) -> [String] { machines[host].prefix + words }
 
+  /// Further commands, and all that they start, run on a system that restrict.c names.
+  func imitate(_ system: String) throws {
+    let source: String = URL(filePath: #filePath).deletingLastPathComponent().path + "/restrict.c"
+    try LabCommand.demand(["cc", "-o", folder + "/restrict", source], folder: folder)
+    restriction = [folder + "/restrict", system]
+  }
+
   func command(_ host: Int, _ words: [String], directory: String? = nil) -> [String] {
     let signs =
       ["setup", "invite", "deploy", "restore"].contains(words[0]) ? ["--passphrase-file", folder + "/passphrase"] : []
-    return on(host, ["env"] + draws + [programs + "/mesh-ctl"] + words + signs + ["--dir", directory ?? node(host)])
+    return on(
+      host,
+      restriction + ["env"] + draws + [programs + "/mesh-ctl"] + words + signs + ["--dir", directory ?? node(host)])
   }
 
   @discardableResult

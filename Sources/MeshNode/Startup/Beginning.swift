@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import Glibc
+import KeyStore
 import Logging
 import NodeCore
 import NodeRuntime
@@ -97,7 +98,7 @@ extension Shell {
       tell(
         Announcement(
           name: .nodeMemoryUnlocked, level: .warning, subject: identity.host,
-          text: "keys may be written to swap: the limit on locked memory is too small (ulimit -l)",
+          text: "keys may be written to swap: " + SecretArena.lockRefusal,
           code: .memoryNotLocked))
     }
   }

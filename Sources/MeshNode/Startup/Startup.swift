@@ -195,8 +195,7 @@ package enum Startup {
     let certificate = try files.certificate(at: now)
     if !files.arena.isLocked, settings.security.lockedMemory == .required {
       throw Fault(
-        .memoryNotLocked, ["reason": "the limit on locked memory is too small (ulimit -l)"],
-        notes: ["security.locked_memory is required at security_level \(settings.securityLevel.rawValue)"])
+        .memoryNotLocked, ["reason": SecretArena.lockRefusal], notes: ["security.locked_memory is set to required."])
     }
     let roster = Roster(network: network, identity: identity)
     guard certificate.key == identity.key else {

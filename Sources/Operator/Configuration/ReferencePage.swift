@@ -16,7 +16,7 @@ package enum ReferencePage {
     | layer | the last one that sets a value wins |
     |---|---|
     | defaults | built in; `mesh-ctl config show --defaults` |
-    | `security_level` | sets the section `security` and the firewall's responses; `mesh-ctl config explain security_level` |
+    | `security_level` | sets the lifetime of certificates and the firewall's responses; `mesh-ctl config explain security_level` |
     | `p2p_athena.conf` | shipped |
     | `import/p2p_conf.txt` | yours, in sections or as `p2p_settings.network.compression: no` |
     | `--set network.compression=no` | for one run; may be repeated |

@@ -113,11 +113,11 @@ package enum Schema {
 
   /// What `security_level` stands for: values below those of the files.
   static func preset(_ level: SecurityLevel) -> [(path: String, value: Value)] {
-    let (lifetime, memory): (Span, LockedMemory) =
+    let lifetime: Span =
       switch level {
-      case .low: (Span(days: 90), .wanted)
-      case .medium: (Span(days: 30), .wanted)
-      case .high: (Span(days: 7), .required)
+      case .low: Span(days: 90)
+      case .medium: Span(days: 30)
+      case .high: Span(days: 7)
       }
     let (hard, duplicates): (FirewallOptions.Response, FirewallOptions.Response) =
       switch level {
@@ -126,7 +126,7 @@ package enum Schema {
       case .high: (.quarantine, .hold)
       }
     return [
-      (root + ".security.certificate_lifetime", lifetime.value), (root + ".security.locked_memory", memory.value),
+      (root + ".security.certificate_lifetime", lifetime.value),
       (root + ".firewall.on_hard_limit", hard.value), (root + ".firewall.on_duplicate", duplicates.value),
     ]
   }

@@ -32,7 +32,7 @@ extension Schema {
       "Whether this host takes part in the mesh. With `no`, mesh-node reports that the mesh is disabled and exits."),
     Setting(
       "security_level", \.securityLevel, words(SecurityLevel.self), .restart, meshWide: true,
-      "A preset for the `security` section and the firewall's responses. Certificates last 90 days at low, 30 at medium and 7 at high. High also requires locked memory for keys. A host that exceeds a hard limit causes an alert at low, has its saves held at medium and is quarantined at high."
+      "A preset for the lifetime of certificates and the firewall's responses. Certificates last 90 days at low, 30 at medium and 7 at high. A host that exceeds a hard limit causes an alert at low, has its saves held at medium and is quarantined at high."
     ),
 
     // MARK: Security
@@ -42,7 +42,7 @@ extension Schema {
     ),
     Setting(
       "security.locked_memory", \.security.lockedMemory, words(LockedMemory.self), .restart,
-      "What to do if keys cannot be locked in memory to keep them out of swap. required: refuse to start. wanted: warn. Set LimitMEMLOCK= or `ulimit -l` to at least 1 MB. Defaults to the `security_level` preset."
+      "What to do if keys cannot be locked in memory to keep them out of swap. required: refuse to start. wanted: warn. Set LimitMEMLOCK= or `ulimit -l` to at least 1 MB. A container may also need CAP_IPC_LOCK."
     ),
 
     // MARK: Host requirements

@@ -27,7 +27,7 @@ package struct Settings: Sendable {
     /// Lifetime of a certificate that `mesh-ctl admit` and `renew` sign.
     package var certificateLifetime = Span(days: 7)
     /// Whether a node may run when the memory of its keys cannot be locked.
-    package var lockedMemory = LockedMemory.required
+    package var lockedMemory = LockedMemory.wanted
   }
 
   /// `p2p_settings.host_requirements`: a host below one of them joins and holds copies, but owns nothing.

@@ -7,9 +7,13 @@ final class ProcessTracer {
     #if arch(x86_64)
       /// select, pselect6, epoll_wait and epoll_pwait.
       private static let waits: Set<UInt64> = [23, 270, 232, 281]
+      /// `orig_rax` and `rdi`.
+      fileprivate static let registers: (number: Int, firstArgument: Int) = (15, 14)
     #else
       /// pselect6 and epoll_pwait, as all newer architectures number them.
       private static let waits: Set<UInt64> = [72, 22]
+      /// ARM64's `x8` and `x0`.
+      fileprivate static let registers: (number: Int, firstArgument: Int) = (8, 0)
     #endif
 
     fileprivate let number: UInt64
@@ -22,15 +26,17 @@ final class ProcessTracer {
   private enum Request: Int32 {
     case detach = 17
     case resume = 24
+    case readRegisters = 0x4204
     case seize = 0x4206
     case interrupt = 0x4207
-    case describeCall = 0x420e
   }
 
   private let process: Int32
   /// The signal that the held process is about to get, or 0. Nil while it runs.
   private var heldSignal: Int?
   private var isAttached: Bool = true
+  /// The process is held before and after each call. Only Linux 5.3 and later could tell which of the two it is.
+  private var isInCall: Bool = false
 
   /// Nil if the system forbids it, or a debugger has the process.
   init?(_ process: Int32) {
@@ -45,14 +51,22 @@ final class ProcessTracer {
     while .now < deadline {
       if let signal = heldSignal.take() { send(.resume, data: signal) }
       guard awaitHold(before: deadline) else { return nil }
-      // The start of `ptrace_syscall_info`. Its first byte is 1 before a call.
-      var info: [UInt64] = Array(repeating: 0, count: 5)
-      let isEntry: Bool = info.withUnsafeMutableBytes {
-        send(.describeCall, address: $0.count, data: Int(bitPattern: $0.baseAddress)) && $0[0] == 1
-      }
-      if isEntry { return Call(number: info[3], firstArgument: info[4]) }
+      if isInCall { return heldCall() }
     }
     return nil
+  }
+
+  private func heldCall() -> Call? {
+    let generalRegisters: Int = 1  // NT_PRSTATUS
+    var values: [UInt64] = Array(repeating: 0, count: 16)
+    let isRead: Bool = values.withUnsafeMutableBytes { bytes in
+      var place: iovec = iovec(iov_base: bytes.baseAddress, iov_len: bytes.count)
+      return withUnsafeMutablePointer(to: &place) {
+        send(.readRegisters, address: generalRegisters, data: Int(bitPattern: $0))
+      }
+    }
+    return isRead
+      ? Call(number: values[Call.registers.number], firstArgument: values[Call.registers.firstArgument]) : nil
   }
 
   func detach() {
@@ -69,6 +83,7 @@ final class ProcessTracer {
       if result > 0, status & 0xff == 0x7f {
         // Higher values stand for a system call, or for the tracer's own interruption.
         heldSignal = status >> 8 < 0x80 ? Int(status >> 8) : 0
+        isInCall = !isInCall && status >> 8 == SIGTRAP | 0x80
         return true
       }
       isAttached = result == 0

@@ -138,3 +138,8 @@ package struct KeyFiles {
     Fault(.fileDamaged, ["file": path, "reason": "this is not \(what), or it was cut or altered"], at: path)
   }
 }
+
+extension SecretArena {
+  /// Why `isLocked` can be false.
+  package static let lockRefusal: String = "`ulimit -l` or a container forbids locking their memory"
+}

@@ -40,6 +40,9 @@ package struct File: Hashable, Sendable {
     /// The same; 0 where the file system does not know. No program can set it.
     package let created: UInt64
 
+    /// Otherwise libuv reports the time of the last `chown` or `chmod` as that of the creation.
+    private static let knowsCreation: Bool = uvshim_has_statx() != 0
+
     fileprivate init(_ raw: uv_stat_t) {
       size = raw.st_size
       mode = UInt32(truncatingIfNeeded: raw.st_mode & 0o7777)
@@ -52,7 +55,7 @@ package struct File: Hashable, Sendable {
         UInt64(clamping: time.tv_sec) &* 1_000_000_000 &+ UInt64(clamping: time.tv_nsec)
       }
       modified = nanoseconds(raw.st_mtim)
-      created = nanoseconds(raw.st_birthtim)
+      created = Information.knowsCreation ? nanoseconds(raw.st_birthtim) : 0
     }
   }
 

@@ -149,6 +149,8 @@ void uvshim_ignore_sigpipe(void);
 int uvshim_forbid_core_dumps(void);
 /// PR_GET_DUMPABLE.
 int uvshim_is_dumpable(void);
+/// 0 before Linux 4.11, and where a container denies that call.
+int uvshim_has_statx(void);
 /// 1 if the hard RLIMIT_LOCKS of the process is 0, otherwise 0 or a negative error number. `pid` 0 is the caller.
 int uvshim_forbids_file_locks(int pid);
 /// PR_SET_NO_NEW_PRIVS: neither this process nor its children gain rights by exec.

@@ -181,7 +181,7 @@ final class StatusService: Service {
       warnings.append(Warning(.shardStopped, ["shard": name(of: shard), "why": why], subject: own))
     }
     if !identity.arena.isLocked {
-      warnings.append(Warning(.memoryNotLocked, ["reason": "the limit on locked memory is too small"], subject: own))
+      warnings.append(Warning(.memoryNotLocked, ["reason": SecretArena.lockRefusal], subject: own))
     }
     return warnings
   }

@@ -172,11 +172,12 @@ extension ErrorCode {
 
   package static let memoryNotLocked = ErrorCode(
     "M022", "memory not locked", "keys may be written to swap: {reason}",
-    help: "systemctl edit mesh-node  # raise LimitMEMLOCK", severity: .notice,
+    help: "mesh-ctl explain M022", severity: .notice,
     """
-    The node keeps its keys in memory that is locked, so that it never reaches a swap file. The limit on locked \
-    memory (ulimit -l, LimitMEMLOCK= of a unit) was too small, or a container forbids locking (give it \
-    CAP_IPC_LOCK). With security_level high the node refuses to start.
+    The node locks the memory of its keys, so that they never reach a swap file. Either the limit on locked memory \
+    is too small (ulimit -l, or LimitMEMLOCK= of a unit), or a container forbids locking (give it CAP_IPC_LOCK). \
+    Without swap, or with encrypted swap, this is harmless. The node runs anyway, unless security.locked_memory is \
+    required.
     """)
 
   package static let limitHit = ErrorCode(
