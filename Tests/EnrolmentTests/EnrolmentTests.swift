@@ -18,6 +18,7 @@ private final class Scene: EnrolmentAuthority {
   var invitation: Invitation
   var admitted: [String] = []
   var failsToSave = false
+  var members: [HostKey: MemberState] = [:]
 
   init(hosts: Int = 1) throws {
     (arena, entropy) = (try #require(SecretArena()), try #require(SodiumEntropy()))
@@ -44,6 +45,8 @@ private final class Scene: EnrolmentAuthority {
   }
 
   var invitations: [Invitation] { [invitation] }
+
+  func member(with key: HostKey) -> (name: String, state: MemberState)? { members[key].map { ("prt", $0) } }
 
   func admit(_ request: AdmissionRequest, _ invitation: Invitation) -> String {
     admitted.append(request.name)
@@ -93,6 +96,16 @@ struct EnrolmentTests {
       scene.invitation = try Invitation(bytes: scene.invitation.bytes)
     }
     #expect(try scene.enrol(scene.host()) == .used && scene.admitted.count == 3)
+  }
+
+  @Test(arguments: MemberState.allCases)
+  func theKeysOfARunningOrRevokedHostGetNoCertificate(state: MemberState) throws {
+    let scene = try Scene()
+    let host = try scene.host()
+    scene.members[host.key] = state
+    let isAdmitted: Bool = try scene.enrol(host) == .welcome("welcome 1")
+    #expect(isAdmitted == ![.alive, .revoked].contains(state))
+    #expect(scene.admitted.isEmpty != isAdmitted && scene.invitation.isUsedUp == isAdmitted)
   }
 
   @Test func theInvitersClockDecidesExpiry() throws {

@@ -203,7 +203,9 @@ extension NodeTests {
       try await onOwnThread {
         guard let scene = try SetupScene(name: "fail") else { return }
         try checkFailedSetups(scene)
+        try checkWrongPassphrase(scene)
         try checkTokens(scene)
+        try checkClones(scene)
         try scene.expectPlayersGetIn(from: 2)
       }
     }
@@ -216,6 +218,7 @@ extension NodeTests {
       try scene.database.rows("UPDATE login SET user_pass = 'hashed'", in: "ragnarok")
       try scene.expect(.setupBlocked, 0, "setup", root, "--yes")
       try scene.database.rows("UPDATE login SET user_pass = 'p1'", in: "ragnarok")
+      try scene.expect(.portInUse, 0, "setup", root, "--yes", "--set", "network.port_range=6121-7120")
       #expect(!FileManager.default.fileExists(atPath: scene.node(0)))
 
       let killed = try scene.start(scene.command(0, ["setup", root, "--yes"]))
@@ -228,6 +231,41 @@ extension NodeTests {
       #expect(try scene.homeConfiguration() == plain && scene.serverPassword() == "p1")
       try scene.expectPlayersGetIn(from: 0)
       try scene.succeed(0, "setup", root, "--yes", "--set", "bridge.char_door=10.77.0.1:6121")
+    }
+
+    private func checkWrongPassphrase(_ scene: SetupScene) throws {
+      func state() -> [String] {
+        ["\((scene.ask(0, .status) as StatusReply?)?.own.processId ?? 0)", scene.text(scene.node(0) + "/setup.conf")]
+      }
+      let (before, file) = (state(), scene.folder + "/passphrase")
+      let passphrase: String = scene.text(file)
+      try scene.write("another passphrase\n", to: file, mode: 0o600)
+      try scene.expect(.passphraseWrong, 0, "setup", "--yes", "--shards", "auto 1", "--set", "node.log_level=debug")
+      try scene.write(passphrase, to: file, mode: 0o600)
+      #expect(state() == before)
+    }
+
+    /// The third machine gets a copy of the second one's folder.
+    private func checkClones(_ scene: SetupScene) throws {
+      let (clone, token) = (scene.folder + "/clone", try scene.succeed(0, "invite", "--class", "2").token)
+      func signed() throws -> [Data?] {
+        let folder: String = scene.node(0) + "/keys/renewals/"
+        return try FileManager.default.contentsOfDirectory(atPath: folder).sorted().map {
+          FileManager.default.contents(atPath: folder + $0)
+        }
+      }
+      let before: [Data?] = try signed()
+      _ = try scene.run(["cp", "-a", scene.node(1), clone])
+      try scene.expect(.folderCopied, 2, "join", token, "--no-maps", "--name", "gef", directory: clone)
+      try scene.expect(.folderCopied, 2, "init", "--name", "gef", directory: clone)
+      // Now only the inviter can tell.
+      try FileManager.default.removeItem(atPath: clone + "/data")
+      try scene.expect(.enrolmentRefused, 2, "join", token, "--no-maps", "--name", "gef", directory: clone)
+      let request: String = try scene.run(scene.command(2, ["init", "--name", "gef"], directory: clone)).token
+      try scene.expect(.identityConflict, 0, "admit", request, "--passphrase-file", scene.folder + "/passphrase")
+      #expect(try signed() == before)
+      let renamed = try scene.succeed(1, "join", token, "--no-maps", "--name", "gef")
+      #expect(renamed.output.contains("gef has joined rathena in class 2"), renamed.comment)
     }
 
     private func checkTokens(_ scene: SetupScene) throws {

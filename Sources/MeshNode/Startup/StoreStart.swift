@@ -56,23 +56,7 @@ package struct StoreStart {
   private static func checkPlace(
     _ folder: String, _ host: HostID, against earlier: StorePlace?, cards: [UInt64]
   ) throws(Fault) {
-    let file = StateFolder.path(of: .store, in: folder)
-    let place: StorePlace
-    do throws(UVError) {
-      place = StorePlace(try Files.information(file), cards: cards)
-    } catch {
-      throw Fault(.cannotRead, ["file": file, "reason": error.message], at: file)
-    }
-    if let reason = earlier.flatMap(place.difference) {
-      throw Fault(
-        .folderCopied, ["folder": folder], at: folder, evidence: [reason],
-        notes: [
-          "moved here after the node had stopped, and never to run at the old place again: rm "
-            + StateFolder.path(of: .place, in: folder),
-          "from a backup, and other hosts have replicas: mv \(folder)/\(StoreDisk.folderName) \(folder)/store.old",
-          "to be one more host: it needs keys of its own, `mesh-ctl init` in an empty folder",
-        ])
-    }
+    let place = try StorePlace.checked(folder, against: earlier, cards: cards)
     if place != earlier { try write(.place, place.bytes, in: folder, of: host) }
   }
 

@@ -1,5 +1,7 @@
+package import Control
 package import EventLoop
-import Wire
+import KeyStore
+package import Wire
 
 /// Where a store lies, in facts that a copy does not take along. Ownership rests on a store living once and never going back: a
 /// copy would be a second voter in the same seat, and a backup one that has forgotten its votes.
@@ -44,6 +46,41 @@ package struct StorePlace: Equatable, Sendable {
       return "this machine has none of the network cards of the last start"
     }
     return nil
+  }
+
+  /// Where the store of a data folder lies now.
+  ///
+  /// - Throws: M028 if that is not the earlier place.
+  package static func checked(_ folder: String, against earlier: StorePlace?, cards: [UInt64]) throws(Fault)
+    -> StorePlace
+  {
+    let file = StateFolder.path(of: .store, in: folder)
+    let place: StorePlace
+    do throws(UVError) {
+      place = StorePlace(try Files.information(file), cards: cards)
+    } catch {
+      throw Fault(.cannotRead, ["file": file, "reason": error.message], at: file)
+    }
+    guard let reason = earlier.flatMap(place.difference) else { return place }
+    throw Fault(
+      .folderCopied, ["folder": folder], at: folder, evidence: [reason],
+      notes: [
+        "moved here after the node had stopped, and never to run at the old place again: rm "
+          + StateFolder.path(of: .place, in: folder),
+        "from a backup, and other hosts have replicas: mv \(folder)/\(StoreDisk.folderName) \(folder)/store.old",
+        "to be one more host: it needs keys of its own, so remove the folders `keys` and `data` here, and join",
+      ])
+  }
+
+  /// Throws M028 if the node would, and changes nothing. Missing and damaged files are left to the node.
+  package static func refuseCopy(_ folder: String, of host: HostID) throws(Fault) {
+    func content(of file: StateFile) -> [UInt8]? {
+      try? PrivateFile.read(StateFolder.path(of: file, in: folder), limit: file.sizeLimit) {
+        try? StateEnvelope.unwrap(file, of: host, $0)
+      } ?? nil
+    }
+    guard PrivateFile.exists("\(folder)/\(StoreDisk.folderName)"), content(of: .store) != nil else { return }
+    _ = try checked(folder, against: content(of: .place).flatMap { StorePlace($0) }, cards: cardsOfThisMachine())
   }
 
   /// The permanent addresses of this machine's network cards. None in a container, and under WSL, which draws one at each start.

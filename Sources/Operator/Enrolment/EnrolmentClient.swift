@@ -11,13 +11,16 @@ package enum EnrolmentClient {
   private static let answerTime: Duration = .seconds(60)
 
   /// Exchanges a request line for a welcome line.
+  ///
+  /// - Parameter isMember: this machine's node is in the mesh at present.
   package static func redeem(
-    _ token: InvitationToken, request line: String, identity: Identity, arena: SecretArena, entropy: any Entropy
+    _ token: InvitationToken, request line: String, isMember: Bool, identity: Identity, arena: SecretArena,
+    entropy: any Entropy
   ) throws(Fault) -> String {
     guard
       let handshake = EnrolmentHandshake(
         secret: token.secret, identity: identity, inviterKey: token.inviterKey, arena: arena, entropy: entropy),
-      let request = handshake.request(line, secret: token.secret)
+      let request = handshake.request(line + (isMember ? EnrolmentHandshake.memberMark : ""), secret: token.secret)
     else { throw Fault(.tokenDamaged, ["reason": "the inviter's key in it is unusable"]) }
     switch try exchange(request, with: token.endpoint).flatMap(handshake.answer(inResponse:)) {
     case .welcome(let welcome): return welcome

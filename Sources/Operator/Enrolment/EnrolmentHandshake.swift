@@ -60,6 +60,8 @@ package enum EnrolmentAnswer: Hashable, Sendable {
 /// and a pre-shared key from the token. The request carries a request line, the response an `EnrolmentAnswer`.
 package struct EnrolmentHandshake {
   package static let messageLimit: Int = 2_048
+  /// Follows the request line of a machine whose node is in the mesh. The line's parser ignores it.
+  static let memberMark: String = "\n"
   private static let prologue: [UInt8] = Array("mesh-enrol/1".utf8)
 
   private let noise: NoiseHandshake

@@ -5,6 +5,8 @@ package import Wire
 /// The keeper of the invitations and of the operator key.
 package protocol EnrolmentAuthority {
   var invitations: [Invitation] { get }
+  /// The member with these keys, as the inviter's node sees it.
+  func member(with key: HostKey) -> (name: String, state: MemberState)?
   /// Returns a welcome line for an invitation that is not used up.
   func admit(_ request: AdmissionRequest, _ invitation: Invitation) throws(Fault) -> String
   /// Stores the used invitation. The welcome leaves only after that.
@@ -36,6 +38,9 @@ package struct EnrolmentResponder {
       return handshake.response(.welcome(earlier.welcome))
     }
     guard !invitation.isUsedUp else { return handshake.response(.used) }
+    if let reason = refusal(of: request.key, isMember: line.hasSuffix(EnrolmentHandshake.memberMark), inviter) {
+      return handshake.response(.refused(reason: reason))
+    }
     do throws(Fault) {
       let welcome = try inviter.admit(request, invitation)
       invitation.redemptions.append(Invitation.Redemption(host: request.key, welcome: welcome))
@@ -43,6 +48,17 @@ package struct EnrolmentResponder {
       return handshake.response(.welcome(welcome))
     } catch {
       return handshake.response(.refused(reason: error.evidence.first ?? error.sentence))
+    }
+  }
+
+  /// A new certificate goes to whichever node runs with its keys. A clone cannot always tell that it is one.
+  private func refusal(of key: HostKey, isMember: Bool, _ inviter: some EnrolmentAuthority) -> String? {
+    let remedy: String = "remove the folders `keys` and `data` here, and repeat the command"
+    switch inviter.member(with: key) {
+    case (let name, .alive)? where !isMember:
+      return "\(name) is running elsewhere with this machine's keys; if this is a clone of it, \(remedy)"
+    case (let name, .revoked)?: return "this machine has the revoked keys of \(name); \(remedy)"
+    default: return nil
     }
   }
 }

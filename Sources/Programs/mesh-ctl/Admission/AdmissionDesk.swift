@@ -35,11 +35,24 @@ struct AdmissionDesk {
     return admitted + reply.certificates.compactMap(\.parsed)
   }
 
+  /// None while no node runs.
+  var members: [MemberReport] { (try? console.connect().ask(.members) as MembersReply)?.members ?? [] }
+
+  /// A pasted line does not tell from which machine it comes, but a clone asks for a name of its own.
+  func refuseClone(_ request: AdmissionRequest) throws(Fault) {
+    let id: String = request.key.hostID.description
+    guard let name = members.first(where: { $0.id == id && $0.state == .alive })?.name, name != request.name else {
+      return
+    }
+    throw Fault(
+      .identityConflict, ["host": name], evidence: ["the request of \(request.name) has the keys of \(name)"],
+      notes: ["To rename \(name), stop its node first."])
+  }
+
   /// Another member with the requested name.
   func namesake(of request: AdmissionRequest) -> MemberReport? {
-    guard let client = try? console.connect(), let reply: MembersReply = try? client.ask(.members) else { return nil }
     let id = request.key.hostID.description
-    return reply.members.first { $0.name == request.name && $0.id != id && $0.state != .left && $0.state != .revoked }
+    return members.first { $0.name == request.name && $0.id != id && $0.state != .left && $0.state != .revoked }
   }
 
   func admit(

@@ -58,7 +58,8 @@ struct HomeRestore: SetupPlan {
     (self.backup, world) = (backup, checked)
     settings = RestoredSettings(manifest, besides: node.settings)
     let conflicts = try node.conflicts(root: root)
-    let (servers, claims) = try HomeRestore.preview(of: backup, conflicts, node, isNew: stage == nil, &obstacles)
+    let (servers, claims) = try HomeRestore.preview(
+      of: backup, at: command.address?.text ?? settings.address, conflicts, node, isNew: stage == nil, &obstacles)
     // An interrupted run may have chosen ports already.
     let earlier = node.settings.network.ports == Settings().network.ports ? settings.ports : nil
     self.node = obstacles.check { () throws(Fault) in try node.withFreePorts(conflicts, earlier: earlier) } ?? node
@@ -157,9 +158,10 @@ struct HomeRestore: SetupPlan {
     return document.world
   }
 
-  /// Checks the backup's rAthena against the other games, in a temporary folder.
+  /// Checks the backup's rAthena against this machine and its other games, in a temporary folder.
   private static func preview(
-    of backup: Backup, _ conflicts: GameConflicts, _ node: LocalNode, isNew: Bool, _ obstacles: inout Obstacles
+    of backup: Backup, at address: String?, _ conflicts: GameConflicts, _ node: LocalNode, isNew: Bool,
+    _ obstacles: inout Obstacles
   ) throws(Fault) -> (GameServers, GameClaims) {
     let scratch = try TemporaryFolder()
     defer { withExtendedLifetime(scratch) {} }
@@ -174,6 +176,8 @@ struct HomeRestore: SetupPlan {
       var fault = fault
       fault.notes = ["A backup keeps its settings. Change those of the other game, or use another machine."]
       obstacles.add(fault)
+    }
+    obstacles.check { () throws(Fault) in try HomeAddresses(given: address, root: scratch.path, settings: node.settings)
     }
     obstacles.check { () throws(Fault) in try servers.requireFreePorts(command: "restore") }
     if servers.sharesLogin { obstacles.check { () throws(Fault) in try conflicts.requireSharable(claims) } }
@@ -299,7 +303,7 @@ struct HomeRestore: SetupPlan {
     if !files.hasNetwork {
       let address = try HomeAddresses(given: command.address?.text, root: root, settings: configured).mesh
       let founding = Founding(network: manifest.network, host: manifest.host, address: address, days: nil)
-      _ = try founding.make(with: signer, node.keyring, console)
+      _ = try founding.make(with: (signer, nil), node.keyring, console)
     }
     try RestoredBook.adopt(in: files.folder.data, by: files.certificate().hostID)
     try PrivateFile.replace("\(files.folder.data)/\(NodeFolder.freshStartFile)", with: backup.content(of: .mapState))

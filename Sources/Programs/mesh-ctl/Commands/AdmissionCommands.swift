@@ -25,6 +25,7 @@ struct InitCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let keyring = try Keyring(console)
+      try keyring.refuseCopy()
       let data = try console.setup().folder.data
       if !keyring.files.hasIdentity, PrivateFile.exists(data) {
         console.say("note: \(data) belongs to the host whose keys were here before; move it away first")
@@ -92,6 +93,7 @@ struct AdmitCommand: ParsableCommand {
       let desk = AdmissionDesk(keyring: keyring, network: network, console: console)
       try desk.refuseTakenKeys(requests)
       for request in requests {
+        try desk.refuseClone(request)
         // Names are for people; two hosts of one name are legal and confusing.
         guard let taken = desk.namesake(of: request) else { continue }
         console.say("note: another host is called \(request.name) already: \(taken.id) (\(taken.state.rawValue))")

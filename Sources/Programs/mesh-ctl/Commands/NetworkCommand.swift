@@ -48,9 +48,8 @@ struct NetworkCreateCommand: ParsableCommand {
           .networkExists, ["directory": files.folder.keys, "what": files.hasNetwork ? "a network" : "an operator"])
       }
       let founding = Founding(network: self.network.text, host: name.text, address: address?.endpoint, days: admission.days)
-      let (network, certificate, _) = try Passphrase.with(
-        file: passphraseFile, isNew: true, command: "network create", console
-      ) { passphrase throws(Fault) in try founding.make(passphrase, keyring, console) }
+      let key = try Founding.key(passphraseFile: passphraseFile, command: "network create", keyring, console)
+      let (network, certificate) = try founding.make(with: key, keyring, console)
       let reply = NetworkReply(
         network: network.shown, host: certificate.shown, roles: certificate.roles.words,
         certificateNotAfter: Timestamp(seconds: certificate.notAfter), operatorKey: files.folder.operatorKey,

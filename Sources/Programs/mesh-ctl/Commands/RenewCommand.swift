@@ -29,17 +29,19 @@ struct RenewCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let old = try certificates(console)
+      // Only what this operator has said before is said again.
+      for certificate in old {
+        do throws(CertificateRefusal) {
+          _ = try Keyring.verify(certificate, of: network, at: Timestamp(seconds: certificate.notAfter))
+        } catch {
+          throw Fault(.fileDamaged, ["file": "the certificate of \(certificate.name)", "reason": error.cause])
+        }
+      }
       let lifetime = try console.certificateLifetime(admission.days)
       let renewed = try keyring.withOperator(operatorOptions, of: network, command: "renew", console) {
         signer throws(Fault) in
         var renewed: [[UInt8]] = []
         for certificate in old {
-          // Only what this operator has said before is said again.
-          do throws(CertificateRefusal) {
-            _ = try Keyring.verify(certificate, of: network, at: Timestamp(seconds: certificate.notAfter))
-          } catch {
-            throw Fault(.fileDamaged, ["file": "the certificate of \(certificate.name)", "reason": error.cause])
-          }
           let draft = CertificateDraft(renewing: certificate, lifetime: lifetime)
           renewed.append(
             try keyring.sign(draft, of: network, by: signer, limited: admission.days != nil, now: console.now).bytes)

@@ -89,6 +89,7 @@ struct Deploy {
       isKept = true
       return try finish(reply, "nothing to deploy; version \(world.version) is live")
     }
+    if !command.order.dryRun { try keyring.requireOperatorKey(command.operatorOptions, of: network) }
     if !console.options.json { console.say(changes.text) }
     try console.warnOfVolunteers(in: built)
     console.sayRestrictions(of: built.world)
@@ -166,13 +167,21 @@ struct Deploy {
     console.say("restoring the files ...")
     try LocalNode.uninterrupted { () throws(Fault) in
       reply.notes = try restore(target)
-      let publication = try Publication(of: root, after: world, in: network, memo: memo, console)
-      var measured = try measureBuild(publication)
-      // The sources are not restored.
-      if publication.hasNewProgram, let profile = earlier?.tree?.profile {
-        measured = measured.completed(by: profile).describing(profile)
+      let (publication, built): (Publication, BuiltWorld)
+      do throws(Fault) {
+        publication = try Publication(of: root, after: world, in: network, memo: memo, console)
+        var measured = try measureBuild(publication)
+        // The sources are not restored.
+        if publication.hasNewProgram, let profile = earlier?.tree?.profile {
+          measured = measured.completed(by: profile).describing(profile)
+        }
+        built = try build(publication, measured, catalogue: catalogue)
+      } catch {
+        var fault: Fault = error
+        let state: String = (try? restore(deployed)) == nil ? "`mesh-ctl deploy --discard` restores" : "\(root) has"
+        fault.notes += ["The game is unchanged, and \(state) its files."] + reply.notes
+        throw fault
       }
-      let built = try build(publication, measured, catalogue: catalogue)
       built.joins.forEach(console.say)
       console.sayRestrictions(of: built.world)
       try publish(built, publication, signer, mayReload: mayReload, previous: target.previous)

@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import KeyStore
+import NodeRuntime
 import SecureChannel
 import Wire
 
@@ -25,7 +26,7 @@ struct Keyring {
     self.entropy = entropy
     files = KeyFiles(try console.setup().folder, arena: arena)
     if !arena.isLocked {
-      console.say("note: keys of this command may reach the swap: the limit on locked memory is too small (ulimit -l)")
+      console.say("note: keys of this command may reach the swap: " + SecretArena.lockRefusal)
     }
   }
 
@@ -35,6 +36,11 @@ struct Keyring {
     guard let identity = Identity(arena: arena, entropy: entropy) else { throw Keyring.memoryFull }
     try files.save(identity)
     return identity
+  }
+
+  /// A clone has the keys of a host that may be running, so whatever is signed for them would change that host.
+  func refuseCopy() throws(Fault) {
+    if files.hasIdentity { try StorePlace.refuseCopy(files.folder.data, of: files.identity().hostID) }
   }
 
   static var memoryFull: Fault {

@@ -58,6 +58,7 @@ struct HomeSetup: SetupPlan {
     if hasNetwork, try !files.certificate().roles.contains(.bridge) {
       throw Fault(.setupBlocked, ["reason": "this host has joined another machine's network", "command": "setup"])
     }
+    try node.keyring.refuseCopy()
     let configured = settings.bridge.passwordFile
     let file = try LocalNode.absolute(configured.isEmpty ? files.folder.keys + "/char-link" : configured)
     let stored = try RathenaWriteCommand.knownPassword(file)
@@ -138,10 +139,8 @@ struct HomeSetup: SetupPlan {
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
-    try chores.grant()
-    try node.service.assign(to: account)
     let hasRunBefore = node.keyring.files.hasNetwork
-    var signer = try foundNetwork() ?? wishes.predecessor?.signer
+    var signer: OperatorSigner? = try prepare()
     let network = try node.keyring.files.network()
     if let extensionBuild {
       console.say("building the extension (log: \(extensionBuild.log)) ...")
@@ -162,7 +161,7 @@ struct HomeSetup: SetupPlan {
       oneShardCause: fields.oneShardCause, node: node, console: console)
     try world.publish(of: network) { () throws(Fault) in
       if let signer { return signer }
-      return try node.keyring.withOperator(wishes.operatorOptions, of: network, command: "setup", console) { $0 }
+      return try unlock()
     }
     signer = nil
     // The map-servers need the memory of the analysis.
@@ -184,13 +183,28 @@ struct HomeSetup: SetupPlan {
     return (result, notes + dashboardNotes + [dumpNote, shopNote].compactMap(\.self))
   }
 
-  private func foundNetwork() throws(Fault) -> OperatorSigner? {
-    let files = node.keyring.files
-    guard !files.hasNetwork else { return nil }
+  /// Gives the node its rights, folder and network. The passphrase comes first, so that a wrong one changes nothing.
+  /// Returns the operator key, unless a repeated command may not need it.
+  private func prepare() throws(Fault) -> OperatorSigner? {
+    let (keyring, options) = (node.keyring, wishes.operatorOptions)
+    let key: Founding.Key? =
+      keyring.files.hasNetwork
+      ? nil : try Founding.key(passphraseFile: options.passphraseFile, command: "setup", keyring, console)
+    var signer: OperatorSigner? = key?.signer ?? wishes.predecessor?.signer
+    let isAtHand: Bool = options.passphraseFile != nil && (options.operatorKey != nil || keyring.files.hasOperatorKey)
+    if signer == nil, isAtHand || wishes.shards != nil || extensionBuild != nil { signer = try unlock() }
+    try chores.grant()
+    try node.service.assign(to: account)
     let founding = Founding(network: wishes.network, host: wishes.name, address: addresses.mesh, days: nil)
-    return try Passphrase.with(
-      file: wishes.operatorOptions.passphraseFile, isNew: !files.hasOperatorKey, command: "setup", console
-    ) { passphrase throws(Fault) in try founding.make(passphrase, node.keyring, console).2 }
+    if let key { _ = try founding.make(with: key, keyring, console) }
+    return signer
+  }
+
+  private func unlock() throws(Fault) -> OperatorSigner {
+    let keyring: Keyring = node.keyring
+    return try keyring.withOperator(wishes.operatorOptions, of: keyring.files.network(), command: "setup", console) {
+      $0
+    }
   }
 
   /// If the first switch to the mesh fails, plain rAthena is restored. Returns a note about the shops.

@@ -40,6 +40,7 @@ struct HostJoin: SetupPlan {
     guard !files.hasIdentity || (try? files.identity().key.exchange) != token.inviterKey,
       !node.settings.bridge.isEnabled
     else { throw Fault(.setupBlocked, ["reason": "this is home; use the token on the new host", "command": "join"]) }
+    try node.keyring.refuseCopy()
     let receipt = try PrivateFile.read(HostJoin.receipt(node), limit: 64) { String(decoding: $0, as: UTF8.self) }
     isEnrolled = certificate != nil && receipt == token.identifier
     guard isEnrolled || console.now.seconds < token.expiry else {
@@ -68,8 +69,10 @@ struct HostJoin: SetupPlan {
   private static func receipt(_ node: LocalNode) -> String { node.keyring.files.folder.keys + "/invitation" }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
-    try node.service.assign(to: account)
+    // The new keys need a folder. One that exists keeps its owner and its node until the token is accepted.
+    if !PrivateFile.exists(node.directory) { try node.service.assign(to: account) }
     if !isEnrolled { try enrol() }
+    try node.service.assign(to: account)
     var configuration = node.configuration
     configuration.set("network.profile", token.profile.rawValue)
     if let address = command.address { configuration.set("network.advertise", text: address.text) }
@@ -101,7 +104,8 @@ struct HostJoin: SetupPlan {
       try AdmissionRequest.line(for: identity, name: name)
     }
     let welcome = try EnrolmentClient.redeem(
-      token, request: request, identity: identity, arena: keyring.arena, entropy: keyring.entropy)
+      token, request: request, isMember: node.service.status?.own.state == .member, identity: identity,
+      arena: keyring.arena, entropy: keyring.entropy)
     _ = try AcceptCommand.accept(welcome, expecting: token.network, keyring, console)
     try PrivateFile.replace(HostJoin.receipt(node), with: Array(token.identifier.utf8))
   }

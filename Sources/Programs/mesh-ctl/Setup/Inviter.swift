@@ -91,6 +91,10 @@ final class Inviter: EnrolmentAuthority {
 
   func save(_ invitation: Invitation) throws(Fault) { try store.save(invitation) }
 
+  func member(with key: HostKey) -> (name: String, state: MemberState)? {
+    desk.members.first { $0.id == key.hostID.description }.map { ($0.name ?? $0.id, $0.state) }
+  }
+
   func admit(_ request: AdmissionRequest, _ invitation: Invitation) throws(Fault) -> String {
     guard let signer else { throw Fault(.invitationFailed, ["reason": "the operator key is locked"]) }
     try desk.refuseTakenKeys([request])

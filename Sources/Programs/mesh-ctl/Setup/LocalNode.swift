@@ -3,6 +3,7 @@ import Control
 import Glibc
 import HostSetup
 import KeyStore
+import RathenaTree
 import SecureChannel
 
 /// This machine's node, as it was before `setup` or `join` changed anything.
@@ -60,8 +61,11 @@ struct LocalNode {
     let (network, isGiven) = (settings.network, console.options.settings.contains { $0.contains("port_range") })
     let wanted = isGiven ? network.ports : earlier ?? network.ports
     let isChosen = isGiven || wanted != Settings().network.ports || network.advertised?.port != nil
-    let ports = try conflicts.ports(
-      wanted, mayChoose: !isChosen && !keyring.files.folder.hasStore && service.status == nil)
+    let isNew: Bool = !keyring.files.folder.hasStore && service.status == nil
+    let ports = try conflicts.ports(wanted, mayChoose: !isChosen && isNew)
+    if isNew, ServerPort.isTaken(ports.first, at: IPv4Range.number(network.listenAddress) ?? 0) {
+      throw Fault(.portInUse, ["address": "TCP port \(ports.first)", "reason": "another program has it"])
+    }
     var node = self
     node.settings.network.ports = ports
     if ports != network.ports { node.configuration.set("network.port_range", "\(ports.first)-\(ports.last)") }
