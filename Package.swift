@@ -307,7 +307,8 @@ let package = Package(
       exclude: ["second_implementation.py"]),
     tests("SharedBookTests", ["SharedBook", "Wire"]),
     tests("GossipTests", ["Gossip", "Wire"]),
-    tests("ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Hashing", "Wire", "WorldData"]),
+    tests(
+      "ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Hashing", "Wire", "WorldData", "AllocationCounter"]),
     tests("WorldDataTests", ["ScriptPermits", "WorldData", "Hashing", "Wire"]),
     tests("MapShardTests", ["ShardSim", "MapShard", "Hashing", "Wire"]),
     // Rigs and frames that the suites of the roles share, through `@testable import`.

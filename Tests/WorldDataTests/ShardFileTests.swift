@@ -2,6 +2,15 @@ import Testing
 import WorldData
 
 @Suite struct ShardFileTests {
+  @Test func onlyTheShownProblemsGetASuggestion() {
+    var searches: Int = 0
+    let file = ShardFile(Array(("shard a:" + String(repeating: " nowhere", count: 500)).utf8), known: []) { _, _ in
+      searches += 1
+      return nil
+    }
+    #expect(file.problemCount == 500 && searches == ShardFile.problemLimit)
+  }
+
   private let known: Set<MapName> = [.of("prontera"), .of("prt_in"), .of("geffen"), .of("payon"), .of("alberta")]
 
   private func file(_ text: String) -> ShardFile {

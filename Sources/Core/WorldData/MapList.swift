@@ -55,13 +55,19 @@ package struct MapList: Sendable {
   /// What rAthena passes over and a person would want to know.
   package private(set) var notes: [Note] = []
   private var files = 0
+  /// While the files are read: the entries of each name that no `delmap` has taken, by their numbers.
+  private var listed: [MapName: ArraySlice<(number: Int, place: Place)>] = [:]
+  private var listedCount: Int = 0
+  private var nextNumber: Int = 0
 
   /// - Parameter read: gives a file by the path that stands in the list, relative to rAthena's root.
   package init(file: String, read: (String) -> Reading) throws(Failure) {
     try include(file, at: nil, depth: 0, read)
     var seen: Set<MapName> = []
     var kept: [Entry] = []
-    for entry in entries {
+    let all = listed.flatMap { name, own in own.map { (number: $0.number, entry: Entry(name: name, place: $0.place)) } }
+    listed = [:]
+    for (_, entry) in all.sorted(by: { $0.number < $1.number }) {
       if seen.insert(entry.name).inserted {
         kept.append(entry)
       } else {
@@ -112,20 +118,21 @@ package struct MapList: Sendable {
   ) throws(Failure) {
     let word = pair.value.lowercased()
     switch (pair.key, word) {
-    case ("map", "clear"), ("delmap", "all"): entries.removeAll()
+    case ("map", "clear"), ("delmap", "all"): (listed, listedCount) = ([:], 0)
     case ("map", _):
       guard let name = MapList.name(pair.value) else {
         notes.append(Note(place: place, text: "`\(pair.value)` is no name of a map"))
         return
       }
-      guard entries.count < MapList.entryLimit else { throw .tooManyMaps(place) }
-      entries.append(Entry(name: name, place: place))
+      guard listedCount < MapList.entryLimit else { throw .tooManyMaps(place) }
+      listed[name, default: []].append((nextNumber, place))
+      (listedCount, nextNumber) = (listedCount + 1, nextNumber + 1)
     case ("delmap", _):
-      guard let name = MapList.name(pair.value), let index = entries.firstIndex(where: { $0.name == name }) else {
+      guard let name = MapList.name(pair.value), listed[name]?.popFirst() != nil else {
         notes.append(Note(place: place, text: "`\(pair.value)` is not listed, so it cannot be removed"))
         return
       }
-      entries.remove(at: index)
+      listedCount -= 1
     case ("import", _): try include(pair.value, at: place, depth: depth + 1, read)
     default: break
     }

@@ -42,6 +42,7 @@ package struct ShardFile: Hashable, Sendable {
   package private(set) var problemCount = 0
 
   private var places: [MapName: ShardName] = [:]
+  private var groupIndices: [ShardName: Int] = [:]
 
   /// - Parameters:
   ///   - known: the maps of the world; others are errors.
@@ -61,6 +62,7 @@ package struct ShardFile: Hashable, Sendable {
 
   /// Text pasted from a web page or typed with an input method has other spaces, some of them invisible.
   private static func withPlainSpaces(_ line: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    guard line.contains(where: { $0 >= 0x80 || $0 == 0x1a }) else { return line }
     let scalars = String(decoding: line, as: UTF8.self).unicodeScalars
     return scalars.flatMap { scalar -> [UInt8] in
       if ["\u{feff}", "\u{200b}", "\u{1a}"].contains(scalar) { return [] }
@@ -118,9 +120,10 @@ package struct ShardFile: Hashable, Sendable {
       places[map] = shard
       maps.append(map)
     }
-    if let index = groups.firstIndex(where: { $0.name == shard }) {
+    if let index = groupIndices[shard] {
       groups[index].maps += maps
     } else {
+      groupIndices[shard] = groups.count
       groups.append(Group(name: shard, maps: maps))
     }
   }
@@ -129,9 +132,9 @@ package struct ShardFile: Hashable, Sendable {
     if let extra = words.next() { add(words.problem(extra, "nothing may follow on this line")) }
   }
 
-  private mutating func add(_ problem: Problem) {
+  private mutating func add(_ problem: @autoclosure () -> Problem) {
     problemCount += 1
-    if problems.count < ShardFile.problemLimit { problems.append(problem) }
+    if problems.count < ShardFile.problemLimit { problems.append(problem()) }
   }
 
   /// The words of one line, without its comment.

@@ -22,7 +22,8 @@ package enum ConfigurationDialect: CaseIterable, Sendable {
   /// rAthena reads the remainder of a longer line as a new line.
   package static let lineLimit: Int = 1_023
 
-  package func pairs(in content: [UInt8]) -> [Pair] {
+  /// - Parameter isWanted: ends the reading at the first pair for which it is false.
+  package func pairs(in content: [UInt8], while isWanted: (Pair) -> Bool = { _ in true }) -> [Pair] {
     var pairs: [Pair] = []
     var start = 0
     var number = 1
@@ -30,7 +31,10 @@ package enum ConfigurationDialect: CaseIterable, Sendable {
       let limit = min(start + ConfigurationDialect.lineLimit, content.count)
       var end = start + 1
       while end < limit, content[end - 1] != 0x0a { end += 1 }
-      if let pair = pair(content[start..<end], number: number) { pairs.append(pair) }
+      if let pair = pair(content[start..<end], number: number) {
+        guard isWanted(pair) else { break }
+        pairs.append(pair)
+      }
       if content[end - 1] == 0x0a { number += 1 }
       start = end
     }

@@ -3,6 +3,7 @@ package import Control
 import Glibc
 import KeyStore
 import Wire
+import WorldData
 
 /// Lines `key: value` of a rAthena configuration, read as its servers do: imports where they stand, later lines win, what is
 /// not understood is passed over. (Lists of maps have a reader of their own, `MapList`.)
@@ -11,6 +12,8 @@ package struct ServerConfiguration: Sendable {
   package static let depthLimit = 16
   package static let fileLimit = 256
   package static let sizeLimit = 4 << 20
+  /// Of different keys. A world could not list more.
+  package static let keyLimit: Int = TreeListing.fileLimit
 
   package struct Line: Hashable, Sendable {
     /// In lower case.
@@ -47,6 +50,7 @@ package struct ServerConfiguration: Sendable {
   private(set) var files: [String] = []
   /// The number of `lines` that had been read when each file ended, in that order.
   private var ends: [(file: String, count: Int)] = []
+  private var keys: Set<String> = []
   /// Encodings and line ends that hide settings from rAthena, one sentence each.
   private(set) var encodingProblems: [String] = []
 
@@ -106,7 +110,12 @@ package struct ServerConfiguration: Sendable {
     files.append(file)
     defer { ends.append((file, lines.count)) }
     guard let bytes = try TreePath.content(file, in: root, limit: ServerConfiguration.sizeLimit) else { return false }
-    let pairs = dialect.pairs(in: bytes)
+    let pairs = dialect.pairs(in: bytes) { !keys.insert($0.key).inserted || keys.count <= ServerConfiguration.keyLimit }
+    guard keys.count <= ServerConfiguration.keyLimit else {
+      let path = TreePath.resolved(file, in: root)
+      let reason: String = "the configuration has more than \(ServerConfiguration.keyLimit) different settings"
+      throw Fault(.cannotRead, ["file": path, "reason": reason], at: path)
+    }
     noteEncoding(of: file, bytes, pairs, dialect)
     let managed = ImportFile.managedLines(in: bytes)
     for pair in pairs {

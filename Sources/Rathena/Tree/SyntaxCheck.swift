@@ -29,8 +29,9 @@ enum SyntaxCheck {
   }
 
   private static func problems(in configuration: ServerConfiguration) -> [String] {
+    let last = Dictionary(configuration.lines.map { ($0.key, $0) }) { $1 }
     let suspects = configuration.lines.filter { line in
-      guard hasTrailer(line), configuration[line.key] == line, Quoting.isPlain(line.key, or: "_-.") else {
+      guard hasTrailer(line), last[line.key] == line, Quoting.isPlain(line.key, or: "_-.") else {
         return false
       }
       // Numbers end at the first other character, so a comment after a number is harmless.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Configuration
 import Control
 
 /// `mesh-ctl statsu`: names the command that was probably meant.
@@ -38,23 +39,8 @@ enum Misspelling {
     return nil
   }
 
-  /// Insertions, deletions, replacements and swaps of neighbours between two words.
-  static func distance(_ left: String, _ right: String) -> Int {
-    let left = Array(left.utf8.prefix(64))
-    let right = Array(right.utf8.prefix(64))
-    var beforeLast: [Int] = []
-    var last = Array(0...right.count)
-    for (i, a) in left.enumerated() {
-      var row = [i + 1]
-      for (j, b) in right.enumerated() {
-        var best = min(last[j + 1] + 1, row[j] + 1, last[j] + (a == b ? 0 : 1))
-        if i > 0, j > 0, a == right[j - 1], left[i - 1] == b { best = min(best, beforeLast[j - 1] + 1) }
-        row.append(best)
-      }
-      beforeLast = last
-      last = row
-    }
-    return last[right.count]
+  private static func distance(_ left: String, _ right: String) -> Int {
+    Suggestions.distance(Array(left.utf8.prefix(64)), Array(right.utf8.prefix(64)))
   }
 }
 

@@ -205,10 +205,7 @@ struct WorldRecipe {
     case .file(let path):
       let bytes = try WorldFile.content(path, limit: ShardFile.sizeLimit)
       let text = bytes.count > ShardFile.sizeLimit ? bytes : try SavedText.decoded(bytes, of: path)
-      let file = ShardFile(text, known: builder.names) { word, names in
-        let near = names.min { Misspelling.distance($0, word) < Misspelling.distance($1, word) }
-        return near.flatMap { Misspelling.distance($0, word) <= max(1, word.count / 3) ? $0 : nil }
-      }
+      let file = ShardFile(text, known: builder.names, nearest: Suggestions.nearest)
       if let first = file.problems.first {
         throw Fault(
           .worldShards, ["file": path, "errors": Plural.of(file.problemCount, "error")],

@@ -6,12 +6,27 @@ struct CallPermits {
   let scripts: LoadedScripts
   let command: String
   let arguments: [[String]]
+  /// The caller, if the command may act on it.
   let npc: Int?
   /// The shards that run the statement.
   let scope: PermitScope
 
-  private var rows: [CommandTable.Row] {
+  private var rows: [CommandTable.Row] { Self.rows(of: command) }
+
+  private static func rows(of command: String) -> [CommandTable.Row] {
     (PermitCommands.rows[command] ?? []).filter { $0.method == .call || $0.method == .guarded }
+  }
+
+  /// The index of the argument that names the NPC on which a forwarded command acts.
+  static func npcOperand(of command: String) -> Int? {
+    rows(of: command).first.flatMap { $0.operand == .npc ? $0.argument : nil }
+  }
+
+  /// Without a name, or with a flag in its place, a command acts on the calling NPC.
+  static func mayMeanCaller(_ values: [String]) -> Bool { values.isEmpty || values.contains(where: isUnnamed) }
+
+  private static func isUnnamed(_ value: String) -> Bool {
+    value.isEmpty || value == NamePattern.number || Int(value) != nil
   }
 
   /// Leaves out targets that the caller's own map-server has, so a script's local acts permit nothing elsewhere.
@@ -24,11 +39,10 @@ struct CallPermits {
       let maps = values.flatMap { atlas.maps(like: $0) ?? [$0] }
       return permit(with: maps.filter { ![scope, .all].contains(atlas.home(ofMap: $0)) }, at: row.argument)
     case .npc, .event:
-      // Without a name, or with a flag in its place, a command acts on the calling NPC.
-      let unnamed = values.filter { $0.isEmpty || $0 == NamePattern.number || Int($0) != nil }
-      let named = values.filter { !unnamed.contains($0) }.flatMap { foreign($0, &atlas) }
+      let unnamed = values.filter(Self.isUnnamed)
+      let named = values.filter { !Self.isUnnamed($0) }.flatMap { foreign($0, &atlas) }
       var permits = permit(with: named, at: row.argument)
-      if row.operand == .npc, let npc, isForwarded(to: npc, atlas) {
+      if let npc, isForwarded(to: npc, atlas) {
         let caller = scripts.npcs[npc].uniqueName
         permits += values.isEmpty ? [permit(arguments, caller)] : permit(with: unnamed, at: row.argument, caller)
       }

@@ -13,10 +13,11 @@ package struct DatabaseScripts {
     among files: [String], beside scripts: LoadedScripts, cache: AnalysisCache = AnalysisCache(), read: TreeReader
   ) throws(ScriptFailure) {
     var (source, seen) = (ScriptSource(), Set<[UInt8]>())
+    let functions = Set(scripts.functions.keys)
     for file in files where file.hasSuffix(".yml") {
-      let found = try source.analysis("database", of: file, context: scripts.functionList, cache: cache, read: read) {
+      let found = try source.analysis("database", of: file, context: scripts.functionsKey, cache: cache, read: read) {
         (bytes: [UInt8]) -> [Script] in
-        DatabaseScripts.parse(bytes, file: file, functions: Set(scripts.functions.keys))
+        DatabaseScripts.parse(bytes, file: file, functions: functions)
       }
       for script in found?.value ?? [] where seen.insert(script.text).inserted { bodies.append(script.body) }
     }
@@ -29,6 +30,7 @@ package struct DatabaseScripts {
     let texts =
       Self.values(of: "Script:", in: bytes)
       + Self.values(of: "Variable:", in: bytes).map { (start: $0.start, text: $0.text + " = 0;".utf8) }
+    var lineEnds: [Int]?
     for (start, text) in texts where seen.insert(text).inserted {
       let block = [UInt8(ascii: "{")] + text.map { $0 == 0x09 ? 0x20 : $0 } + "\n}".utf8
       let definition = Array("-\tscript\t-\t".utf8) + block
@@ -37,7 +39,9 @@ package struct DatabaseScripts {
       var body = BodyParser(tokens, in: definition, file: file, functions: functions).body
       let hasNeed: Bool = body.uses.contains { $0.need.lastsInPlay }
       if hasNeed {
-        let line: Int = bytes[..<start].count { $0 == 0x0a } + 1
+        let ends: [Int] = lineEnds ?? bytes.indices.filter { bytes[$0] == 0x0a }
+        lineEnds = ends
+        let line: Int = ends.partitionPoint { $0 >= start } + 1
         for index in body.uses.indices { body.uses[index].line = line }
       }
       if hasNeed || !body.flow.steps.isEmpty { found.append(Script(text: text, body: body)) }

@@ -1,6 +1,6 @@
 import ScriptPermits
 
-/// The permits that the NPCs of one file cause, and the code that was read to find the permits.
+/// The permits that the NPCs of some files cause, and the code that was read to find the permits.
 struct FilePermits {
   let table: PermitTable
   let files: [String]

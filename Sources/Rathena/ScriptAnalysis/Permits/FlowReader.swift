@@ -1,29 +1,41 @@
 /// Collects the `ScriptFlow` of one body.
 struct FlowReader {
-  private static let exitWords: Set<String> = ["end", "close", "close3", "return", "goto", "break", "continue"]
+  private static let exitWords: Set<String> = ["end", "close", "close3", "return", "goto"]
   private static let depthLimit: Int = 8
 
   private(set) var flow: ScriptFlow = ScriptFlow()
   private let tokens: [Token]
   private var parser: ExpressionParser
-  /// The positions of the `exitWords`.
-  private var exits: [Int] = []
+  /// The positions of `break` and `continue`.
+  private var breaks: [Int] = []
+  /// The other `exitWords` that have no condition in their block, each with the index of the next one in an outer block.
+  private var exits: [(position: Int, outer: Int)] = []
+  /// For a token, the first loop among the heads of its statement; `Int.max` if there is none.
+  private var loops: [Int: Int] = [:]
   private var labels: Set<Int> = []
   private var outputs: Set<Int> = []
 
   init(_ tokens: [Token], functions: Set<String>) {
     self.tokens = tokens
     parser = ExpressionParser(tokens: tokens)
-    var words: [Int] = []
+    var (words, open): ([Int], [Int]) = ([], [])
     for index in 1..<tokens.count {
       guard case .word = tokens[index].kind, tokens[index].text != "mes", tokens[index].text != "next" else { continue }
-      if Self.exitWords.contains(tokens[index].text) { exits.append(index) }
+      if tokens[index].text == "break" || tokens[index].text == "continue" { breaks.append(index) }
+      if Self.exitWords.contains(tokens[index].text), followsStatement(index) {
+        while let last = open.last, tokens[exits[last].position].parent > tokens[index].parent {
+          exits[open.removeLast()].outer = exits.count
+        }
+        open.append(exits.count)
+        exits.append((index, .max))
+      }
       words.append(index)
       if isLabel(index) { labels.insert(index) }
     }
     flow.spans[""] = span(from: 1)
+    var start: Int = 0
     for index in labels.sorted() {
-      var start = index + 2
+      start = max(start, index + 2)
       while labels.contains(start) { start += 2 }
       flow.spans[tokens[index].text] = span(from: min(start, tokens.count - 1))
     }
@@ -41,25 +53,38 @@ struct FlowReader {
   }
 
   /// From the outermost loop around `start` to the first exit that cannot be avoided.
-  private func span(from start: Int) -> Range<Int> {
+  private mutating func span(from start: Int) -> Range<Int> {
     var (first, inner) = (start, start)
     while inner > 0 {
-      var head = inner
-      while head > 1, !followsStatement(head) || tokens[head].isSymbol("else") {
-        head = tokens[head - 1].kind == .close ? tokens[head - 1].partner : head - 1
-        if ["for", "while", "do"].contains(where: tokens[head].isSymbol) { first = min(first, head) }
-      }
+      first = min(first, loop(around: inner))
       inner = tokens[inner].parent
     }
-    var leavesBlock = false
-    for exit in exits[exits.firstIndex(atLeast: start, by: \.self)...] {
-      if tokens[exit].text == "break" || tokens[exit].text == "continue" {
-        leavesBlock = true
-      } else if followsStatement(exit), tokens[exit].parent < (leavesBlock ? 1 : first) {
+    let nextBreak: Int = breaks[breaks.partitionPoint { $0 >= start }...].first ?? .max
+    var index: Int = exits.partitionPoint { $0.position >= start }
+    while index < exits.count {
+      let exit: Int = exits[index].position
+      if tokens[exit].parent < (nextBreak < exit ? 1 : first) {
         return first..<(tokens[exit...].firstIndex { $0.kind == .semicolon } ?? tokens.count)
       }
+      index = exits[index].outer
     }
     return first..<tokens.count
+  }
+
+  /// The branches of a long `else if` chain share the way back to its start.
+  private mutating func loop(around index: Int) -> Int {
+    var (head, way) = (index, [Int]())
+    while loops[head] == nil, head > 1, !followsStatement(head) || tokens[head].isSymbol("else") {
+      way.append(head)
+      head = tokens[head - 1].kind == .close ? tokens[head - 1].partner : head - 1
+    }
+    var first: Int = loops[head] ?? .max
+    for token in way.reversed() {
+      if ["for", "while", "do"].contains(where: tokens[head].isSymbol) { first = min(first, head) }
+      loops[token] = first
+      head = token
+    }
+    return first
   }
 
   private mutating func word(at index: Int, _ functions: Set<String>) {

@@ -3,6 +3,9 @@ package import ScriptPermits
 package import WorldData
 
 extension PermitTable {
+  /// The files are traced and cached in so many groups. Each group repeats the code that it shares with others.
+  private static let groupCount: Int = 32
+
   /// What the scripts of each shard can do. Every map-server loads the `instanceMaps`.
   package init(
     _ scripts: LoadedScripts, _ databases: DatabaseScripts, shards: [ShardName: [MapName]], instanceMaps: [MapName],
@@ -10,12 +13,13 @@ extension PermitTable {
   ) {
     let atlas = ShardAtlas(scripts, shards: shards, instanceMaps: Set(instanceMaps))
     var collector = PermitCollector(scripts, databases, atlas)
-    let context: [UInt8] = collector.context.withBytes { [UInt8]($0) }
+    let context: [UInt8] = collector.context().withBytes { [UInt8]($0) }
     var permits: [Permit: PermitScope] = collector.permitsWithoutNPC(databases)
     let files: [String: [Int]] = Dictionary(grouping: scripts.npcs.indices) { scripts.npcs[$0].place.file }
-    for (file, npcs) in files {
-      let key: Digest = AnalysisCache.key("permits", [context, [UInt8](file.utf8)])
-      let part: PermitTable = collector.table(ofNPCs: npcs, at: key, in: cache)
+    let groups = Dictionary(grouping: files.keys.sorted().enumerated()) { $0.offset * Self.groupCount / files.count }
+    for (number, group) in groups {
+      let key: Digest = AnalysisCache.key("permits", [context, [UInt8(number)]])
+      let part: PermitTable = collector.table(ofNPCs: group.flatMap { files[$0.element] ?? [] }, at: key, in: cache)
       for (permit, scope) in part.all { permits[permit] = permits[permit]?.union(scope) ?? scope }
     }
     self.init(permits)
@@ -26,40 +30,68 @@ extension PermitTable {
 ///
 /// Results are cached, so whatever the collector reads must be part of `context` or of `stamp`.
 private struct PermitCollector {
-  private typealias Acts = Set<ScriptTracer.Act>
-
-  /// A label that runs on some shards.
-  private struct Visit: Hashable {
-    let npc: Int
-    let label: String
+  /// Something that happens on some shards.
+  private struct Placed<Subject: Hashable>: Hashable {
+    let subject: Subject
     let scope: PermitScope
+    var isStartUp: Bool = false
+    var isRepeatable: Bool = false
+
+    func with<Other>(_ other: Other) -> Placed<Other> {
+      Placed<Other>(subject: other, scope: scope, isStartUp: isStartUp, isRepeatable: isRepeatable)
+    }
   }
 
-  private static let startUpLabels: [String] = ["oninit", "oninterifinit", "oninterifinitonce"]
+  private struct Visit: Hashable {
+    let npc: Int
+    let start: ScriptTracer.Start
+  }
+
+  /// An event of an NPC that every shard has, as an operand in the code of a node.
+  private struct CommonEvent {
+    let node: Int
+    let value: String
+    let row: CommandTable.Row
+    let arguments: [[String]]
+  }
+
+  /// What has been followed for the permits that are being collected.
+  private struct Progress {
+    var pending: [Placed<Visit>] = []
+    var visits: Set<Placed<Visit>> = []
+    var nodes: Set<Placed<Int>> = []
+    var acts: Set<Placed<ScriptActs.Act>> = []
+    var copies: Set<Placed<Int>> = []
+    /// By NPC.
+    var runs: [Placed<Int>: Set<Int>] = [:]
+    var commonEvents: [Placed<Int>: [CommonEvent]] = [:]
+  }
 
   private var permits: [Permit: PermitScope] = [:]
   private let scripts: LoadedScripts
-  private let tracer: ScriptTracer
+  private var tracer: ScriptTracer
   private let functionNames: [Int: String]
+  /// For each NPC the one that owns its code and variables, and for each body that NPC.
+  private var sources: [Int] = []
+  private var owners: [Int: Int] = [:]
   private var atlas: ShardAtlas
-  private var pending: [Visit] = []
-  private var visited: Set<Visit> = []
-  private var npcsByLabel: [String: [Int]] = [:]
+  private var progress: Progress = Progress()
+  private var runs: [Visit: Int] = [:]
+  private var labelIndexes: [Int: LabelIndex] = [:]
   private var readBodies: Set<Int> = []
   private var soughtLabels: Set<String> = []
 
   init(_ scripts: LoadedScripts, _ databases: DatabaseScripts, _ atlas: ShardAtlas) {
-    (self.scripts, self.atlas) = (scripts, atlas)
-    tracer = ScriptTracer(scripts.bodies + databases.bodies, functions: scripts.functions)
+    (self.scripts, self.atlas, tracer) = (scripts, atlas, ScriptTracer(scripts, databases))
     functionNames = Dictionary(uniqueKeysWithValues: scripts.functions.map { ($1, $0) })
     for (index, npc) in scripts.npcs.enumerated() {
-      guard let body = npc.body else { continue }
-      for label in scripts.bodies[body].flow.spans.keys { npcsByLabel[label, default: []].append(index) }
+      sources.append(npc.original.map { sources[$0] } ?? index)
+      if let body = npc.body { owners[body] = sources[index] }
     }
   }
 
   /// The hash of what the permits of any file can depend on: maps, NPCs, functions and the texts in shared variables.
-  var context: Digest {
+  mutating func context() -> Digest {
     var writer = CacheWriter()
     atlas.describe(to: &writer)
     writer.addNumber(scripts.npcs.count)
@@ -74,20 +106,20 @@ private struct PermitCollector {
     let functions: [Int] = functionNames.keys.filter { scripts.bodies[$0].flow.hasEffects }.sorted()
     let names: [String] = functions.compactMap { functionNames[$0] }
     writer.add(names)
-    writer.addBytes(stamp(files: functions.map { scripts.bodies[$0].file }, labels: []))
-    for variable in tracer.shared.keys.sorted() {
+    writer.addBytes(stamp(files: Set(functions.map { scripts.bodies[$0].file }).sorted(), labels: []))
+    for variable in tracer.view.shared.keys.sorted() {
       writer.add(variable)
-      writer.addOptional(tracer.shared[variable])
+      writer.addOptional(tracer.view.shared[variable])
     }
     return AnalysisCache.key("context", [writer.bytes])
   }
 
-  private func stamp(files: [String], labels: [String]) -> [UInt8] {
+  private mutating func stamp(files: [String], labels: [String]) -> [UInt8] {
     var writer = CacheWriter()
     for file in files {
       if let key = scripts.fileKeys[file] { writer.addDigest(key) }
     }
-    for label in labels { writer.addOptional(npcsByLabel[label]) }
+    for label in labels { writer.add(atlas.npcs(withLabel: label)) }
     return writer.bytes
   }
 
@@ -114,24 +146,25 @@ private struct PermitCollector {
   /// The permits that item scripts and spawn lines cause.
   mutating func permitsWithoutNPC(_ databases: DatabaseScripts) -> [Permit: PermitScope] {
     for index in databases.bodies.indices {
-      add(tracer.acts(from: [""], in: scripts.bodies.count + index, of: nil), of: nil, on: .all)
+      add(tracer.run(.label(""), in: scripts.bodies.count + index, by: nil), of: nil, on: .all)
     }
     for (map, event, _) in scripts.spawnEvents {
       let place = atlas.home(ofMap: map.text) ?? .all
       grant(.event, event, place)
       guard let row = PermitCommands.rows["summon"]?.first, NamePattern.isExact(event) else { continue }
-      addGuest(event, row, [], of: nil, on: place)
+      addGuest(event, row, [], on: place)
     }
     return finish()
   }
 
   /// Follows the pending labels, and takes the permits that were granted since the last call.
   private mutating func finish() -> [Permit: PermitScope] {
-    while let visit = pending.popLast() {
-      add(acts(from: [visit.label], of: visit.npc), of: visit.npc, on: visit.scope)
+    while let visit = progress.pending.popLast() {
+      if let run = run(visit.subject.start, of: visit.subject.npc) { add(run, of: visit.subject.npc, on: visit.scope) }
     }
+    addOwnEvents()
     let granted: [Permit: PermitScope] = permits
-    (permits, visited) = ([:], [])
+    (permits, progress) = ([:], Progress())
     return granted
   }
 
@@ -153,30 +186,29 @@ private struct PermitCollector {
     return body
   }
 
-  private mutating func spans(of npc: Int) -> [String: Range<Int>] {
-    guard let body = readBody(of: npc) else { return [:] }
-    return scripts.bodies[body].flow.spans
+  private mutating func labels(of npc: Int, like pattern: String) -> [String] {
+    guard let body = readBody(of: npc) else { return [] }
+    let flow: ScriptFlow = scripts.bodies[body].flow
+    return labelIndexes[body, default: LabelIndex(flow)].labels(like: pattern)
   }
 
-  private mutating func acts(from labels: [String], of npc: Int) -> Acts {
-    guard let body = readBody(of: npc) else { return [] }
-    return tracer.acts(from: labels, in: body, of: scripts.npcs[npc])
+  private mutating func run(_ start: ScriptTracer.Start, of npc: Int) -> Int? {
+    guard let body = readBody(of: npc) else { return nil }
+    let visit = Visit(npc: npc, start: start)
+    let run: Int = runs[visit] ?? tracer.run(start, in: body, by: npc)
+    runs[visit] = run
+    return run
+  }
+
+  private mutating func isHarmless(_ start: ScriptTracer.Start, of npc: Int) -> Bool {
+    run(start, of: npc).map { !tracer.needsClassZero($0) } ?? true
   }
 
   private mutating func candidates(named name: String, label: String) -> [Int] {
     if let found = atlas.npcs(like: name) { return found }
     guard NamePattern.isExact(label) else { return [] }
     soughtLabels.insert(label)
-    return npcsByLabel[label] ?? []
-  }
-
-  private static func needsClassZero(_ acts: Acts) -> Bool {
-    acts.contains {
-      switch $0 {
-      case .command(let name, let arguments): PermitCommands.needsClassZero(name, argumentCount: arguments.count)
-      case .write(let names, _, _): names.contains(NamePattern.anything)
-      }
-    }
+    return atlas.npcs(withLabel: label)
   }
 
   // MARK: Where code runs
@@ -184,23 +216,20 @@ private struct PermitCollector {
   private mutating func add(npc: Int, body: Int) {
     guard !scripts.bodies[body].flow.steps.isEmpty else { return }
     let (home, isFloating) = (atlas.home(of: npc), scripts.npcs[npc].map == nil)
-    let labels = spans(of: npc).keys.filter {
-      $0.isEmpty || $0.hasPrefix("ontouch") ? !isFloating : $0.hasPrefix("on") && !Self.startUpLabels.contains($0)
-    }
-    add(acts(from: labels, of: npc), of: npc, on: home)
-    add(acts(from: Self.startUpLabels, of: npc), of: npc, on: home, isStartUp: true)
-    for label in labels where label.hasPrefix("onpc") || label.hasPrefix("onnpckill") {
-      visit(npc, label, on: .all)
+    add(tracer.run(.play(isFloating: isFloating), in: body, by: npc), of: npc, on: home)
+    add(tracer.run(.startUp, in: body, by: npc), of: npc, on: home, isStartUp: true)
+    for label in ["onpc", "onnpckill"].flatMap({ labels(of: npc, like: $0 + NamePattern.anything) }) {
+      visit(npc, .label(label), on: .all)
       // rAthena turns an event that has waited for another script into a timer of the player.
-      if !Self.needsClassZero(acts(from: [label], of: npc)) { grant(.timer, name(npc) + "::" + label, .all) }
+      if self.isHarmless(.label(label), of: npc) { grant(.timer, name(npc) + "::" + label, .all) }
     }
     var isHarmless: [Pause: Bool] = [:]
-    for pause in Pause.allCases {
-      guard let acts = tracer.acts(after: pause, in: body, of: scripts.npcs[npc]) else { continue }
+    for pause in Pause.allCases where tracer.view.can(pause, in: body) {
+      let run: Int = tracer.run(.after(pause), in: body, by: npc)
       let followsPlayer = pause == .sleepWithPlayer || pause == .attachment
-      add(acts, of: npc, on: followsPlayer ? .all : home)
+      add(run, of: npc, on: followsPlayer ? .all : home)
       if followsPlayer { copy(npc, to: .all) }
-      isHarmless[pause] = !Self.needsClassZero(acts)
+      isHarmless[pause] = !tracer.needsClassZero(run)
     }
     // A record of either kind may stand at `progressbar_npc`.
     for (kind, pause) in [(Permit.Kind.resume, Pause.sleep), (.resumeWithPlayer, .sleepWithPlayer)]
@@ -210,67 +239,105 @@ private struct PermitCollector {
   }
 
   private mutating func copy(_ npc: Int, to scope: PermitScope) {
-    for source in atlas.lineage(of: npc) where ![scope, .all].contains(atlas.home(of: source)) {
-      grant(.copy, name(source), scope)
+    var next: Int? = npc
+    while let source = next, progress.copies.insert(Placed(subject: source, scope: scope)).inserted {
+      if ![scope, .all].contains(atlas.home(of: source)) { grant(.copy, name(source), scope) }
+      next = scripts.npcs[source].original
     }
   }
 
-  private mutating func visit(_ npc: Int, _ label: String, on scope: PermitScope) {
-    let visit = Visit(npc: npc, label: label, scope: scope)
-    guard visited.insert(visit).inserted else { return }
+  private mutating func visit(_ npc: Int, _ start: ScriptTracer.Start, on scope: PermitScope) {
+    let visit = Placed(subject: Visit(npc: npc, start: start), scope: scope)
+    guard progress.visits.insert(visit).inserted else { return }
     copy(npc, to: scope)
-    pending.append(visit)
+    progress.pending.append(visit)
   }
 
   /// An event whose NPC and label are both computed has no known code.
   private mutating func handlers(of event: String) -> [(npc: Int, label: String)] {
     guard let (name, label) = event.cut(at: "::") else { return [] }
-    let (pattern, isExact) = (Array(label.lowercased().utf8), NamePattern.isExact(label))
-    let npcs: [Int] = candidates(named: name, label: label.lowercased())
-    return npcs.flatMap { npc in
-      spans(of: npc).keys.filter {
-        isExact ? $0.utf8.elementsEqual(pattern) : NamePattern.matches(pattern, Array($0.utf8))
-      }
-      .map { (npc, $0) }
-    }
+    let pattern: String = label.lowercased()
+    return candidates(named: name, label: pattern).flatMap { npc in labels(of: npc, like: pattern).map { (npc, $0) } }
   }
 
   // MARK: What it does
 
-  private mutating func add(_ acts: Acts, of npc: Int?, on scope: PermitScope, isStartUp: Bool = false) {
+  private mutating func add(_ run: Int, of npc: Int?, on scope: PermitScope, isStartUp: Bool = false) {
     // Random values differ between map-servers, so one of them has to share its own.
-    let isRepeatable = isStartUp && !acts.contains { if case .command("rand", _) = $0 { true } else { false } }
-    for act in acts {
-      switch act {
-      case .write(let names, let npcs, let body):
-        for name in names { write(name.before("["), of: npcs, in: body, by: npc, on: scope, isRepeatable) }
-      case .command(let command, let arguments):
-        for row in PermitCommands.rows[command] ?? [] where row.method == .guest && row.argument < arguments.count {
-          for value in arguments[row.argument] where !value.isEmpty {
-            addGuest(value, row, arguments, of: npc, on: scope)
-          }
-        }
-        if PermitCommands.teams.contains(command) {
-          for event in arguments.dropFirst(3).prefix(2).joined() where !event.isEmpty { grant(.event, event, scope) }
-        }
-        // Each map-server runs such start-up code for its own maps.
-        if isStartUp, scope == .all, command != "duplicate", !command.hasPrefix("agit") { continue }
-        addState(command, arguments, of: npc, on: scope)
-        let calls = CallPermits(scripts: scripts, command: command, arguments: arguments, npc: npc, scope: scope)
-        for permit in calls.permits(&atlas) { grant(permit, scope) }
+    let place = Placed(
+      subject: run, scope: scope, isStartUp: isStartUp, isRepeatable: isStartUp && !tracer.isRandom(run))
+    if let npc { progress.runs[Placed(subject: npc, scope: scope), default: []].insert(run) }
+    var pending: [Int] = [run]
+    while let node = pending.popLast() {
+      guard progress.nodes.insert(place.with(node)).inserted else { continue }
+      pending += tracer.graph.edges.successors[node]
+      for (act, _) in tracer.graph.acts[node] {
+        noteCommonEvents(of: act, in: node, on: scope)
+        if progress.acts.insert(place.with(act)).inserted { add(place.with(act)) }
+      }
+    }
+  }
+
+  private mutating func add(_ act: Placed<ScriptActs.Act>) {
+    let scope: PermitScope = act.scope
+    // Each map-server runs such start-up code for its own maps.
+    let isRepeated: Bool = act.isStartUp && scope == .all
+    switch act.subject {
+    case .write(let names, let npcs, let body):
+      for name in names { write(name.before("["), of: npcs, in: body, on: scope, act.isRepeatable) }
+    case .timer(let npc, let isAttached): if !isRepeated { addTimer(of: npc, isAttached: isAttached, on: scope) }
+    case .command(let command, let arguments, let npc):
+      for (value, row) in Self.guests(of: command, arguments) { addGuest(value, row, arguments, on: scope) }
+      if PermitCommands.teams.contains(command) {
+        for event in arguments.dropFirst(3).prefix(2).joined() where !event.isEmpty { grant(.event, event, scope) }
+      }
+      if isRepeated, command != "duplicate", !command.hasPrefix("agit") { return }
+      addState(command, arguments, on: scope)
+      let calls = CallPermits(scripts: scripts, command: command, arguments: arguments, npc: npc, scope: scope)
+      for permit in calls.permits(&atlas) { grant(permit, scope) }
+    }
+  }
+
+  private static func guests(of command: String, _ arguments: [[String]]) -> [(String, CommandTable.Row)] {
+    (PermitCommands.rows[command] ?? []).filter { $0.method == .guest && $0.argument < arguments.count }.flatMap {
+      row in
+      arguments[row.argument].filter { !$0.isEmpty }.map { ($0, row) }
+    }
+  }
+
+  private mutating func noteCommonEvents(of act: ScriptActs.Act, in node: Int, on scope: PermitScope) {
+    guard case .command(let command, let arguments, _) = act else { return }
+    for (value, row) in Self.guests(of: command, arguments) where row.operand == .event {
+      guard let targets = atlas.npcs(like: value.before("::")), targets.count == 1, atlas.home(of: targets[0]) == .all
+      else { continue }
+      progress.commonEvents[Placed(subject: targets[0], scope: scope), default: []].append(
+        CommonEvent(node: node, value: value, row: row, arguments: arguments))
+    }
+  }
+
+  /// An NPC that every shard has may name its own event while it has a generated name.
+  private mutating func addOwnEvents() {
+    var callers: [Int: Set<Int>] = [:]
+    for (npc, events) in progress.commonEvents {
+      guard let runs = progress.runs[npc] else { continue }
+      for event in events {
+        let nodes: Set<Int> = callers[event.node] ?? tracer.graph.edges.reaching([event.node])
+        callers[event.node] = nodes
+        guard !nodes.isDisjoint(with: runs) else { continue }
+        addGuest(event.value, event.row, event.arguments, on: npc.scope, isOwn: true)
       }
     }
   }
 
   private mutating func write(
-    _ variable: String, of npcs: [String]?, in body: Int, by npc: Int?, on scope: PermitScope, _ isRepeatable: Bool
+    _ variable: String, of npcs: [String]?, in body: Int, on scope: PermitScope, _ isRepeatable: Bool
   ) {
     let isOpen = variable.hasPrefix(NamePattern.anything)
     let kind: Permit.Kind = isRepeatable && scope == .all ? .initialise : .write
     if npcs == nil, isOpen || variable.hasPrefix("$") { grant(kind, (isOpen ? "$" : "") + variable, scope) }
     guard isOpen || variable.hasPrefix(".") && !variable.hasPrefix(".@") else { return }
     if npcs == nil, let function = functionNames[body] { return grant(kind, ".f\(function)\t\(variable)", scope) }
-    var owners = npcs == nil ? npc.map { [$0] } ?? [] : []
+    var owners = npcs == nil ? self.owners[body].map { [$0] } ?? [] : []
     for pattern in npcs ?? [] {
       if let found = atlas.npcs(like: pattern), pattern != NamePattern.local {
         owners += found
@@ -278,7 +345,7 @@ private struct PermitCollector {
         grant(kind, ".n\(NamePattern.anything)\t\(variable)", scope)
       }
     }
-    for owner in owners.compactMap({ atlas.lineage(of: $0).last }) {
+    for owner in owners.map({ sources[$0] }) {
       let home = atlas.home(of: owner)
       if home != .all { grant(.own, name(owner), home) }
       grant(isRepeatable && npcs == nil ? .initialise : kind, ".n\(name(owner))\t\(variable)", scope)
@@ -286,7 +353,7 @@ private struct PermitCollector {
   }
 
   /// Commands whose effect becomes a shared value or a record, or that start more code.
-  private mutating func addState(_ command: String, _ arguments: [[String]], of npc: Int?, on scope: PermitScope) {
+  private mutating func addState(_ command: String, _ arguments: [[String]], on scope: PermitScope) {
     let first = arguments.first ?? []
     switch command {
     case "agitstart", "agitend": grant(.write, "war\t1", scope)
@@ -308,42 +375,37 @@ private struct PermitCollector {
     case "donpcevent":
       for event in first where event.lowercased().hasSuffix("::oninit") {
         for (target, label) in handlers(of: event) {
-          visit(target, label, on: atlas.home(of: target) == .all ? scope : atlas.home(of: target))
+          visit(target, .label(label), on: atlas.home(of: target) == .all ? scope : atlas.home(of: target))
         }
       }
-    case "initnpctimer", "startnpctimer", "attachnpctimer":
-      var targets = npc.map { [$0] } ?? []
-      for pattern in first where command != "attachnpctimer" {
-        if let found = atlas.npcs(like: pattern) { targets += found } else { grant(.write, "timer\t" + pattern, scope) }
+    case "initnpctimer", "startnpctimer":
+      for pattern in first {
+        let targets: [Int]? = atlas.npcs(like: pattern)
+        if targets == nil { grant(.write, "timer\t" + pattern, scope) }
+        for target in targets ?? [] { addTimer(of: target, isAttached: arguments.last == ["1"], on: scope) }
       }
-      for target in targets where scripts.npcs[target].map == nil { grant(.write, "timer\t" + name(target), scope) }
-      guard command == "attachnpctimer" || arguments.last == ["1"] else { return }
-      for target in targets { addAttachedTimer(of: target, on: scope) }
     default: break
     }
   }
 
   /// A timer with a player follows that player to every shard, under the name `NPC::OnTimer`.
-  private mutating func addAttachedTimer(of npc: Int, on scope: PermitScope) {
-    let labels = spans(of: npc).keys.filter { $0.hasPrefix("ontimer") }.sorted()
-    guard !labels.isEmpty else { return }
-    for label in labels { visit(npc, label, on: .all) }
+  private mutating func addTimer(of npc: Int, isAttached: Bool, on scope: PermitScope) {
+    if scripts.npcs[npc].map == nil { grant(.write, "timer\t" + name(npc), scope) }
+    guard isAttached, !labels(of: npc, like: "ontimer" + NamePattern.anything).isEmpty else { return }
+    visit(npc, .timers, on: .all)
     let owners =
       [name(npc)] + (atlas.home(of: npc) == .all && scripts.npcs[npc].map != nil ? [Permit.generatedNPC] : [])
-    let isHarmless = !Self.needsClassZero(acts(from: labels, of: npc))
+    let isHarmless = isHarmless(.timers, of: npc)
     for owner in owners { grant(.timer, owner + "::ontimer", isHarmless ? .all : scope) }
   }
 
   private mutating func visitAll(of npc: Int, on scope: PermitScope) {
-    for label in spans(of: npc).keys where label.isEmpty || label.hasPrefix("on") && !Self.startUpLabels.contains(label)
-    {
-      visit(npc, label, on: scope)
-    }
+    if readBody(of: npc) != nil { visit(npc, .play(isFloating: false), on: scope) }
   }
 
   /// An operand for which the extension copies an NPC of another shard.
   private mutating func addGuest(
-    _ value: String, _ row: CommandTable.Row, _ arguments: [[String]], of npc: Int?, on scope: PermitScope
+    _ value: String, _ row: CommandTable.Row, _ arguments: [[String]], on scope: PermitScope, isOwn: Bool = false
   ) {
     var place = row.name == "addtimer" || row.name == "bindatcmd" ? .all : scope
     if let map = PermitCommands.rows[row.name]?.first(where: { $0.operand == .map }) {
@@ -361,17 +423,17 @@ private struct PermitCollector {
     let handlers = handlers(of: value)
     for (target, label) in handlers
     where ![place, .all].contains(atlas.home(of: target)) || label == "oninit" || label.hasPrefix("ontouch") {
-      visit(target, label, on: place)
+      visit(target, .label(label), on: place)
     }
     var events = value.hasPrefix(NamePattern.local) ? [] : [value]
-    if events.isEmpty || npc.map({ atlas.home(of: $0) == .all && targets == [$0] }) == true {
+    if events.isEmpty || isOwn {
       events.append(Permit.generatedNPC + "::" + (value.cut(at: "::")?.after ?? NamePattern.anything))
     }
     switch row.name {
     case "bindatcmd": break
     case "addtimer", "doevent":
       let isHarmless =
-        !handlers.isEmpty && !handlers.contains { Self.needsClassZero(acts(from: [$0.label], of: $0.npc)) }
+        !handlers.isEmpty && handlers.allSatisfy { self.isHarmless(.label($0.label), of: $0.npc) }
       // The event of `doevent` waits for its script, and becomes a timer if that script warps.
       let isQueued = row.name == "doevent"
       for event in events where isHarmless || !isQueued { grant(.timer, event, isHarmless && !isQueued ? .all : scope) }
@@ -379,8 +441,7 @@ private struct PermitCollector {
       for event in events { grant(.event, event, place) }
       // Without a player, the copy passes the event to the original, under any label of that place.
       for (target, label) in handlers where ![place, .all].contains(atlas.home(of: target)) {
-        let spans = spans(of: target)
-        let aliases = spans.keys.filter { !$0.isEmpty && spans[$0] == spans[label] }.sorted()
+        let aliases: [String] = readBody(of: target).flatMap { labelIndexes[$0]?.aliases(of: label) } ?? []
         grant(.call, "donpcevent", place, [[""], aliases.map { name(target) + "::" + $0 }])
       }
     }

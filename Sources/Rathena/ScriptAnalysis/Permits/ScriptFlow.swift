@@ -1,7 +1,7 @@
 /// The statements of a body that need a permit, and the ways that lead to them. Positions are indices of tokens.
 struct ScriptFlow {
   /// A variable that scripts can share.
-  struct Target {
+  struct Target: Hashable {
     let name: Expression
     /// The operand of `getvariableofnpc`.
     var npc: Expression?
@@ -35,29 +35,40 @@ struct ScriptFlow {
   /// Whether a call of this body can affect a permit.
   var hasEffects: Bool { !steps.isEmpty || writesArguments }
 
-  func steps(from starts: [Range<Int>]) -> [Step] {
-    var (pending, labels, found) = (starts, Set<String>(), Set<Int>())
-    while let span = pending.popLast() {
-      var index = steps.firstIndex(atLeast: span.lowerBound, by: \.position)
-      while index < steps.count, steps[index].position < span.upperBound {
-        found.insert(index)
-        if case .jump(let label, _) = steps[index].action, labels.insert(label).inserted, let next = spans[label] {
-          pending.append(next)
-        }
-        index += 1
-      }
+  /// What can run after any of the steps at these indices, apart from jumps: also after a jump that leads to one.
+  func rests(after pauses: [Int]) -> [Range<Int>] {
+    // A node stands for the steps from one index to the end of a span, so labels that fall through share theirs.
+    var (edges, nodes, pending) = (Digraph(), [Range<Int>: Int](), [(node: Int, steps: Range<Int>)]())
+    func node(_ indices: Range<Int>) -> Int {
+      let node: Int = nodes[indices] ?? edges.addNode()
+      if nodes.updateValue(node, forKey: indices) == nil { pending.append((node, indices)) }
+      return node
     }
-    return found.sorted().map { steps[$0] }
+    func index(_ position: Int) -> Int { steps.partitionPoint { $0.position >= position } }
+    var jumps: [Int: Int] = [:]
+    for (own, step) in steps.enumerated() {
+      guard case .jump(let label, _) = step.action, let span = spans[label] else { continue }
+      jumps[own] = node(index(span.lowerBound)..<index(span.upperBound))
+    }
+    var (goals, pausing): ([Int], Set<Int>) = ([], Set(pauses))
+    while let (own, indices) = pending.popLast() {
+      guard let first = indices.first else { continue }
+      if pausing.contains(first) { goals.append(own) }
+      for next in [node(indices.dropFirst()), jumps[first]].compactMap(\.self) { edges.link(own, to: next) }
+    }
+    let leading: Set<Int> = edges.reaching(goals)
+    pausing.formUnion(jumps.filter { leading.contains($0.value) }.keys)
+    return pausing.sorted().map { steps[$0].rest }
   }
 }
 
 extension Array {
-  /// In an array that is sorted by `key`; `count` if there is none.
-  func firstIndex(atLeast bound: Int, by key: (Element) -> Int) -> Int {
+  /// The index of the first element that belongs to the second part; `count` if there is none.
+  func partitionPoint(_ isInSecondPart: (Element) -> Bool) -> Int {
     var (low, high) = (0, count)
     while low < high {
       let middle = (low + high) / 2
-      if key(self[middle]) < bound { low = middle + 1 } else { high = middle }
+      if isInSecondPart(self[middle]) { high = middle } else { low = middle + 1 }
     }
     return low
   }

@@ -7,7 +7,7 @@ struct ShardAtlas {
   private let scripts: LoadedScripts
   private var scopes: [String: PermitScope] = [:]
   private var mapIndex: NameIndex
-  private var npcIndex: NameIndex
+  private var npcIndex: NPCIndex
 
   init(_ scripts: LoadedScripts, shards: [ShardName: [MapName]], instanceMaps: Set<MapName>) {
     self.scripts = scripts
@@ -15,7 +15,7 @@ struct ShardAtlas {
       let own = PermitScope.shards([ShardID(named: name)])
       for map in maps { scopes[map.text] = map.isTemplate || instanceMaps.contains(map) ? .all : own }
     }
-    (mapIndex, npcIndex) = (NameIndex(scopes.keys), NameIndex(scripts.npcByName.keys))
+    (mapIndex, npcIndex) = (NameIndex(scopes.keys), NPCIndex(scripts) { Array($0.flow.spans.keys) })
   }
 
   /// Writes the shard of each map, for the key of an `AnalysisCache`.
@@ -34,9 +34,6 @@ struct ShardAtlas {
 
   func home(of npc: Int) -> PermitScope { scripts.npcs[npc].map.flatMap { scopes[$0.text] } ?? .all }
 
-  /// The NPC, its source and so on. The last one owns the code and the variables.
-  func lineage(of npc: Int) -> [Int] { Array(sequence(first: npc) { scripts.npcs[$0].original }) }
-
   /// Nil if the pattern could be nearly any name.
   mutating func maps(like pattern: String) -> [String]? {
     if pattern == NamePattern.local || pattern == "this" || pattern.isEmpty { return [] }
@@ -46,10 +43,10 @@ struct ShardAtlas {
   /// Nil if the pattern could be nearly any name.
   mutating func npcs(like pattern: String) -> [Int]? {
     if pattern == NamePattern.local || pattern == NamePattern.number { return [] }
-    return (NamePattern.isExact(pattern) ? [pattern] : npcIndex.names(like: pattern))?.compactMap {
-      scripts.npcByName[$0]
-    }
+    return npcIndex.npcs(like: pattern)
   }
+
+  mutating func npcs(withLabel label: String) -> [Int] { npcIndex.npcs(withLabel: label) }
 }
 
 extension TextPattern {

@@ -17,6 +17,8 @@ struct Assignments {
   private var lastEntries: [Int] = []
   /// Variables that are only ever given one expression.
   private var uniform: Set<String> = []
+  /// The first write of such a variable that every run of the body passes.
+  private var initial: [String: Write] = [:]
 
   init(_ parser: ExpressionParser) {
     tokens = parser.tokens
@@ -35,7 +37,9 @@ struct Assignments {
     }
     for (name, all) in writes {
       let values = Set(all.map { $0.appends ? nil : $0.value.map { parser.tokens[$0].map(\.text) } })
-      if values.count == 1, !values.contains(nil) { uniform.insert(name) }
+      guard values.count == 1, !values.contains(nil) else { continue }
+      uniform.insert(name)
+      initial[name] = all.first { isUnconditional($0) && tokens[$0.start].parent == 0 }
     }
   }
 
@@ -43,10 +47,9 @@ struct Assignments {
   func write(seenAt index: Int) -> Write? {
     let name = tokens[index].text
     guard name.hasPrefix("."), let all = writes[name] else { return nil }
-    guard name.hasPrefix(".@") else {
-      return uniform.contains(name) ? all.first { isUnconditional($0) && tokens[$0.start].parent == 0 } : nil
-    }
-    guard let last = all.last(where: { $0.value?.upperBound ?? $0.index < index }), isUnconditional(last),
+    guard name.hasPrefix(".@") else { return initial[name] }
+    let earlier = all[..<all.partitionPoint { $0.start >= index }]
+    guard let last = earlier.last(where: { $0.value?.upperBound ?? $0.index < index }), isUnconditional(last),
       tokens[tokens[last.start].parent].partner > index, uniform.contains(name) || lastEntries[index] < last.index
     else { return nil }
     return last

@@ -1,5 +1,5 @@
 /// An argument of a command, as far as its text can be known without running the script.
-indirect enum Expression {
+indirect enum Expression: Hashable {
   case text(String)
   case number
   case unknown

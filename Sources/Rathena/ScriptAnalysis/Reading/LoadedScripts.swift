@@ -32,8 +32,8 @@ package struct LoadedScripts {
   private(set) var bodies: [ScriptBody] = []
   /// The body of each global function, by its name in lower case.
   private(set) var functions: [String: Int] = [:]
-  /// The keys of `functions`, one per line, for the keys of an `AnalysisCache`.
-  private(set) var functionList: [UInt8] = []
+  /// A hash of the keys of `functions`, for the keys of an `AnalysisCache`.
+  private(set) var functionsKey: [UInt8] = []
   /// For each loaded file, the hash of everything that its definitions depend on.
   private(set) var fileKeys: [String: Digest] = [:]
   private(set) var monsters: [MapName: Int] = [:]
@@ -52,11 +52,11 @@ package struct LoadedScripts {
     let list = try ScriptList(lists: lists ?? ["npc/\(isRenewal ? "re" : "pre-re")/scripts_main.conf"], read: read)
     paths = list.files.map(\.path)
     notes = list.notes
-    var source = ScriptSource()
+    var (source, names) = (ScriptSource(), Set<String>())
     for (path, listed) in list.files {
-      let found = try source.analysis("script", of: path, context: functionList, cache: cache, read: read) {
+      let found = try source.analysis("script", of: path, context: functionsKey, cache: cache, read: read) {
         (bytes: [UInt8]) -> ScriptFile in
-        ScriptFile.parse(bytes, path: path, functions: Set(functions.keys))
+        ScriptFile.parse(bytes, path: path, functions: &names)
       }
       guard let found else {
         note("\(path) is missing", at: listed)
@@ -67,7 +67,7 @@ package struct LoadedScripts {
       } else {
         fileCount += 1
         fileKeys[path] = found.key
-        load(found.value, path)
+        load(found.value, path, functions: &names)
       }
     }
   }
@@ -83,7 +83,7 @@ package struct LoadedScripts {
 
   private mutating func note(_ text: String, at place: Place) { notes.append(ScriptNote(place: place, text: text)) }
 
-  private mutating func load(_ file: ScriptFile, _ path: String) {
+  private mutating func load(_ file: ScriptFile, _ path: String, functions names: inout Set<String>) {
     for definition in file.definitions {
       var body: Int?
       if let parsed = definition.body {
@@ -94,7 +94,9 @@ package struct LoadedScripts {
         define(definition.fields, body: body, at: Place(file: path, line: definition.line))
       } else if let body {
         let name = definition.fields[2].lowercased()
-        if functions.updateValue(body, forKey: name) == nil { functionList.append(contentsOf: "\(name)\n".utf8) }
+        names.insert(name)
+        guard functions.updateValue(body, forKey: name) == nil else { continue }
+        functionsKey = AnalysisCache.key("functions", [functionsKey, [UInt8](name.utf8)]).withBytes { [UInt8]($0) }
       }
     }
     if let stop = file.stop {

@@ -61,20 +61,17 @@ struct ScriptBody {
     }
   }
 
-  /// Whether a run from the label can reach a position before it has slept.
-  func reachBeforeSleep(from label: String) -> (Int) -> Bool {
-    func reaches(_ span: Range<Int>, _ position: Int) -> Bool {
-      span.contains(position) && !afterSleeps.contains { $0.contains(position) && $0.lowerBound >= span.lowerBound }
+  /// What a run from the label can reach before it has slept, apart from jumps.
+  func spansBeforeSleep(from label: String) -> [Range<Int>] {
+    guard let span = flow.spans[label] else { return [] }
+    var (start, spans) = (span.lowerBound, [Range<Int>]())
+    var next: Int = afterSleeps.partitionPoint { $0.lowerBound >= start }
+    while next < afterSleeps.count, afterSleeps[next].lowerBound < span.upperBound {
+      spans.append(start..<afterSleeps[next].lowerBound)
+      start = afterSleeps[next].upperBound
+      next = max(next + 1, afterSleeps.partitionPoint { $0.lowerBound >= start })
     }
-    var (pending, seen, spans) = ([label], Set([label]), [Range<Int>]())
-    while let label = pending.popLast() {
-      guard let span = flow.spans[label] else { continue }
-      spans.append(span)
-      for step in flow.steps where reaches(span, step.position) {
-        if case .jump(let next, _) = step.action, seen.insert(next).inserted { pending.append(next) }
-      }
-    }
-    return { position in spans.contains { reaches($0, position) } }
+    return start < span.upperBound ? spans + [start..<span.upperBound] : spans
   }
 }
 
@@ -92,6 +89,8 @@ struct BodyParser {
   private var trigger: ScriptBody.Trigger = .other
   private var localFunctions: Set<String> = []
   private var outputs: Set<Int> = []
+  /// The end of the `afterSleeps` so far.
+  private var sleepEnd: Int = 0
   private var queries: [(index: Int, trigger: ScriptBody.Trigger)] = []
 
   /// - Parameter functions: the global functions defined so far, which can be called without `callfunc`.
@@ -121,7 +120,9 @@ struct BodyParser {
     if let positions = ScriptCommands.outputs[name] { assignment(name, positions, at: index) }
     if ShardNeed.commands.contains(name) { need(of: name, at: index) }
     if name == "sleep", [";", "{", "}", ":"].contains(where: tokens[index - 1].isSymbol) {
-      body.afterSleeps.append(index..<max(index, parser.after(max(0, tokens[index].parent))))
+      let end: Int = max(index, parser.after(max(0, tokens[index].parent)))
+      body.afterSleeps.append(index..<end)
+      sleepEnd = max(sleepEnd, end)
     }
     if let operands = ScriptCommands.operands[name] {
       command(name, operands, at: index)
@@ -203,7 +204,7 @@ struct BodyParser {
       if operand.role == .query { queries.append((index, trigger)) }
       let need = ShardNeed(of: name, operand: operand) { text(ofArgument: $0, among: arguments) }
       // Only one shard goes on with a floating NPC's start-up after a `sleep`.
-      let hasSlept: Bool = need.lastsInPlay && trigger == .startup && body.afterSleeps.contains { $0.contains(index) }
+      let hasSlept: Bool = need.lastsInPlay && trigger == .startup && index < sleepEnd
       body.uses.append(
         ScriptBody.Use(
           command: name == "getd" && outputs.contains(index) ? "setd" : name, role: operand.role,

@@ -21,10 +21,10 @@ struct ScriptFile {
   var stop: Stop?
   var hasByteOrderMark: Bool = false
 
-  /// - Parameter earlier: the global functions of the files that are loaded before this file.
-  static func parse(_ bytes: [UInt8], path: String, functions earlier: Set<String>) -> ScriptFile {
+  /// - Parameter functions: the global functions of the files that are loaded before this file. It gains those of this file.
+  static func parse(_ bytes: [UInt8], path: String, functions: inout Set<String>) -> ScriptFile {
     guard !bytes.hasByteOrderMark else { return ScriptFile(hasByteOrderMark: true) }
-    var (file, scanner, functions) = (ScriptFile(), ScriptScanner(bytes), earlier)
+    var (file, scanner) = (ScriptFile(), ScriptScanner(bytes))
     while let fields = scanner.header() {
       let line = scanner.line
       guard fields.count >= 3 else {

@@ -4,13 +4,15 @@ import WorldData
 struct ScriptList {
   private(set) var files: [(path: String, listed: Place)] = []
   private(set) var notes: [ScriptNote] = []
-  private var paths: Set<String> = []
+  /// The index in `files` of each script that no `delnpc` has removed.
+  private var indices: [String: Int] = [:]
   private var source: ScriptSource = ScriptSource()
 
   init(lists: [String], read: TreeReader) throws(ScriptFailure) {
     for path in ["conf/map_athena.conf"] + lists {
       try include(path, from: nil, depth: 0, read)
     }
+    files = indices.values.sorted().map { files[$0] }
   }
 
   private mutating func include(_ path: String, from: Place?, depth: Int, _ read: TreeReader) throws(ScriptFailure) {
@@ -24,9 +26,11 @@ struct ScriptList {
       let place = Place(file: path, line: index + 1)
       switch (key.lowercased(), value.lowercased()) {
       case (_, ""): break
-      case ("npc", "clear"), ("delnpc", "all"): (files, paths) = ([], [])
-      case ("npc", _): if paths.insert(value).inserted { files.append((value, place)) }
-      case ("delnpc", _): if paths.remove(value) != nil { files.removeAll { $0.path == value } }
+      case ("npc", "clear"), ("delnpc", "all"): indices = [:]
+      case ("npc", _) where indices[value] == nil:
+        indices[value] = files.count
+        files.append((value, place))
+      case ("delnpc", _): indices[value] = nil
       case ("import", _): try include(value, from: place, depth: depth + 1, read)
       default: break
       }

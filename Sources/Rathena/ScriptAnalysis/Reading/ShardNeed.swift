@@ -35,6 +35,8 @@ enum ShardNeed: Int {
 
   var lastsInPlay: Bool { [.operand, .everyMap, .everyMapInOlderTrees, .original].contains(self) }
 
+  var concernsStartUp: Bool { self == .original || rawValue >= Self.answer.rawValue }
+
   /// The need of one operand. `argument` gives the texts of an argument's tokens, without spaces.
   init(of command: String, operand: ScriptCommands.Operand, argument: (Int) -> String?) {
     let row = Self.rows[command]?.first { $0.argument == operand.index && [.map, .npc, .event].contains($0.operand) }

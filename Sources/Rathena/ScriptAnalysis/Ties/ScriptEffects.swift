@@ -1,79 +1,84 @@
 import WorldData
 
-/// What one NPC does, in its own body and in the functions that it calls, with operands evaluated.
-struct ScriptEffects {
+/// The commands of scripts that name a map, an NPC or a shared variable, with evaluated operands.
+struct ScriptEffects: ScriptView {
+  enum Mode: Hashable {
+    /// The whole body, with the trigger of the call; `nil` for an NPC's own body.
+    case play(ScriptBody.Trigger?)
+    /// What a run from a label can reach before it has slept.
+    case beforeSleep
+  }
+
+  enum Command: Hashable {
+    case use(String, ScriptCommands.Role, Expression, ScriptBody.Trigger, ShardNeed)
+    /// Has an effect only if the function's name is computed.
+    case call(Expression)
+  }
+
+  /// A plain access to a variable appears as `getd` or `setd`.
   struct Effect {
     let command: String
     let role: ScriptCommands.Role
     let values: [String]
-    let place: Place
     let trigger: ScriptBody.Trigger
     /// The body that contains the command. NPC variables belong to it.
     let body: Int
-    var need: ShardNeed = .never
+    let need: ShardNeed
 
     func subject(_ value: String) -> String {
       role == .server || value.isEmpty ? command : "\(command) \(NamePattern.shown(value))"
     }
   }
 
-  private struct Invocation: Hashable {
-    let body: Int
-    var arguments: [[String]]?
-    /// The trigger of the call; `nil` for the NPC's own body.
-    var trigger: ScriptBody.Trigger?
-  }
+  let scripts: LoadedScripts
+  let shared: [String: [Expression]]
 
-  private static let invocationLimit: Int = 2_048
-
-  /// A plain access to a variable appears as `getd` or `setd`.
-  private(set) var effects: [Effect] = []
-  private(set) var unknownCalls: [Place] = []
-  private(set) var bodies: Set<Int> = []
-
-  /// - Parameter label: only the commands count that a run from there can reach before it has slept.
-  init(body: Int, npc: NPC?, in scripts: LoadedScripts, shared: [String: [Expression]], from label: String? = nil) {
-    var pending = [Invocation(body: body)]
-    var seen: Set<Invocation> = []
-    while let invocation = pending.popLast() {
-      let body = scripts.bodies[invocation.body]
-      bodies.insert(invocation.body)
-      var evaluator = Evaluator(body, npc: npc, arguments: invocation.arguments, shared: shared)
-      let isReached = label.map { body.reachBeforeSleep(from: invocation.trigger == nil ? $0 : "") } ?? { _ in true }
-      collect(body.uses.filter { isReached($0.position) }, of: body, invocation, &evaluator)
-      for call in body.calls where isReached(call.position) {
-        for name in evaluator.values(of: call.function) {
-          guard NamePattern.isExact(name), seen.count < Self.invocationLimit else {
-            unknownCalls.append(Place(file: body.file, line: call.line))
-            continue
-          }
-          guard let index = scripts.functions[name.lowercased()] else { continue }
-          let needsArguments = !scripts.bodies[index].uses.isEmpty || !scripts.bodies[index].calls.isEmpty
-          let next = Invocation(
-            body: index, arguments: needsArguments ? call.arguments.map { evaluator.values(of: $0) } : [],
-            trigger: invocation.trigger ?? call.trigger)
-          if seen.insert(next).inserted { pending.append(next) }
-        }
+  func statements(of index: Int, _ mode: Mode) -> [Statement<Command, Mode>] {
+    let body: ScriptBody = scripts.bodies[index]
+    let inherited: ScriptBody.Trigger? = if case .play(let trigger) = mode { trigger } else { nil }
+    var all: [Statement<Command, Mode>] = body.uses.map { use in
+      let command: Command = .use(use.command, use.role, use.operand, inherited ?? use.trigger, use.need)
+      return Statement(form: .command(command), position: use.position, line: use.line)
+    }
+    for call in body.calls {
+      let next: Mode = mode == .beforeSleep ? mode : .play(inherited ?? call.trigger)
+      all.append(Statement(form: .command(.call(call.function)), position: call.position, line: call.line))
+      all.append(Statement(form: .call(call.function, call.arguments, next), position: call.position))
+    }
+    if mode == .beforeSleep {
+      for step in body.flow.steps {
+        if case .jump(let label, _) = step.action { all.append(Statement(form: .jump(label), position: step.position)) }
+      }
+    } else {
+      for (access, line) in body.accesses {
+        let command: Command = .use(
+          access.isWrite ? "setd" : "getd", .variable, .text(access.variable), inherited ?? access.trigger, .never)
+        all.append(Statement(form: .command(command), line: line))
       }
     }
+    return all.sorted { $0.position < $1.position }
   }
 
-  private mutating func collect(
-    _ uses: [ScriptBody.Use], of body: ScriptBody, _ invocation: Invocation, _ evaluator: inout Evaluator
-  ) {
-    for use in uses {
-      effects.append(
-        Effect(
-          command: use.command, role: use.role,
-          values: evaluator.values(of: use.operand), place: Place(file: body.file, line: use.line),
-          trigger: invocation.trigger ?? use.trigger, body: invocation.body, need: use.need))
-    }
-    for (access, line) in body.accesses {
-      effects.append(
-        Effect(
-          command: access.isWrite ? "setd" : "getd", role: .variable, values: [access.variable],
-          place: Place(file: body.file, line: line), trigger: invocation.trigger ?? access.trigger,
-          body: invocation.body))
+  func spans(from label: String, in body: Int, _ mode: Mode) -> [Range<Int>] {
+    mode == .beforeSleep ? scripts.bodies[body].spansBeforeSleep(from: label) : [0..<Int.max]
+  }
+
+  func functions(named name: String, _: Mode) -> [Int] {
+    NamePattern.isExact(name) ? scripts.functions[name.lowercased()].map { [$0] } ?? [] : []
+  }
+
+  func evaluator(of body: Int) -> Evaluator { Evaluator(scripts.bodies[body], shared: shared) }
+
+  func acts(of command: Command, in body: Int, _ evaluator: inout Evaluator) -> [Effect] {
+    switch command {
+    case .use(let name, let role, let operand, let trigger, let need):
+      let values: [String] = evaluator.values(of: operand)
+      return [Effect(command: name, role: role, values: values, trigger: trigger, body: body, need: need)]
+    case .call(let function):
+      if evaluator.values(of: function).allSatisfy(NamePattern.isExact) { return [] }
+      // Like an `@` command, it can do anything.
+      let values: [String] = [NamePattern.anything]
+      return [Effect(command: "callfunc", role: .atCommand, values: values, trigger: .other, body: body, need: .never)]
     }
   }
 }

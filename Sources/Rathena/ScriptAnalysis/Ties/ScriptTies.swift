@@ -32,38 +32,50 @@ package struct ScriptTies {
   ) {
     let sorted = maps.sorted()
     let references = References(scripts, maps: sorted, tree: tree)
-    let sites = ScriptSites(scripts, references, instances: instances)
+    let destinations = references.destinations
+    let sites = ScriptSites(scripts, references, instances: instances, destinations: destinations)
     var collector = TieCollector(sites: sites, maps: maps)
     instanceMaps = sites.templates.intersection(maps).sorted()
     collector.addDefinitions(scripts)
-    for reference in references.all where sites.runs(reference.npc) {
-      if reference.isRequired {
-        collector.require(reference, alsoRunBy: reference.npc.flatMap { references.guestHosts[$0] } ?? [])
-      } else {
-        collector.add(reference)
-      }
+    for reference in references.samples(by: sites.traits(of:), where: \.concernsShard) {
+      if reference.isRequired { collector.require(reference) } else { collector.add(reference) }
     }
     for question in references.startUpQuestions { collector.add(question) }
-    let all = collector.finish().sorted(by: Tie.precedes)
+    let all = collector.finish(references.runners).sorted(by: Tie.precedes)
     preferences = collector.preferences
     ties = all.filter { !$0.kind.isQuery }
     queries = all.filter { $0.kind.isQuery }
-    graph = MapGraph(sorted, scripts, destinations: references.destinations, entrances: sites.entrancesOfTemplate)
+    graph = MapGraph(sorted, scripts, destinations: destinations, entrances: sites.entrancesOfTemplate)
   }
 }
 
 private struct TieCollector {
+  /// The same tie on several lines.
+  private struct Repeated: Hashable {
+    let kind: Tie.Kind
+    let subject: String
+    let lines: Lines
+    var maps: Set<MapName> = []
+    var isRequired: Bool = false
+  }
+
   private(set) var preferences: Set<Set<MapName>> = []
   private let sites: ScriptSites
   private let templates: Set<MapName>
   private let everyMap: Set<MapName>
-  private var ties: Set<Tie> = []
+  private var repeated: Set<Repeated> = []
   private var variables: VariableTies = VariableTies()
 
   init(sites: ScriptSites, maps: Set<MapName>) { (self.sites, templates, everyMap) = (sites, sites.templates, maps) }
 
-  mutating func finish() -> Set<Tie> {
-    for maps in variables.groups(sites) { prefer(maps) }
+  mutating func finish(_ runners: Runners) -> Set<Tie> {
+    for maps in variables.groups(sites, runners) { prefer(maps) }
+    var ties: Set<Tie> = []
+    for tie in repeated {
+      for place in tie.lines.places {
+        ties.insert(Tie(kind: tie.kind, subject: tie.subject, place: place, maps: tie.maps, isRequired: tie.isRequired))
+      }
+    }
     return ties.filter { tie in
       var required = tie
       required.isRequired = true
@@ -72,48 +84,49 @@ private struct TieCollector {
   }
 
   mutating func addDefinitions(_ scripts: LoadedScripts) {
+    // For each NPC, the nearest of its originals that is on a map.
+    var originals: [Int?] = []
+    var eventful: Set<Int> = []
     for npc in scripts.npcs {
-      var original = npc.original
-      while let index = original, scripts.npcs[index].map == nil { original = scripts.npcs[index].original }
+      let original: Int? = npc.original.flatMap { scripts.npcs[$0].map == nil ? originals[$0] : $0 }
+      originals.append(original)
       if let source = original.map({ scripts.npcs[$0] }), let map = source.map, !templates.contains(map) {
         let subject = "duplicate(\(source.uniqueName))"
         if !source.isMarket {
           prefer([npc.map ?? map, map])
         } else if let own = npc.map {
-          tie(.duplicate, subject, npc.place, [own, map], isRequired: true)
+          tie(.duplicate, subject, Lines([npc.place]), [own, map], isRequired: true)
         } else {
-          flag(.computed, subject, npc.place)
+          flag(.computed, subject, Lines([npc.place]))
         }
       }
-      guard let map = npc.map, !templates.contains(map), let body = npc.body.map({ scripts.bodies[$0] }) else {
-        continue
-      }
-      for (label, line) in body.playerEvents { flag(.serverWide, label, Place(file: body.file, line: line)) }
+      if let map = npc.map, !templates.contains(map), let body = npc.body { eventful.insert(body) }
+    }
+    for body in eventful.map({ scripts.bodies[$0] }) {
+      for (label, line) in body.playerEvents { flag(.serverWide, label, Lines([Place(file: body.file, line: line)])) }
     }
     for (map, event, place) in scripts.spawnEvents {
       guard let npc = scripts.npcByName[event.before("::")], !sites.isFloating(npc) || sites.tying.contains(npc)
       else { continue }
       let maps = sites.maps(of: npc).union([map])
-      if !sites.isFloating(npc) { prefer(maps) } else { tie(.call, "monster \(event)", place, maps) }
+      if !sites.isFloating(npc) { prefer(maps) } else { tie(.call, "monster \(event)", Lines([place]), maps) }
     }
   }
 
   mutating func add(_ reference: References.Reference) {
-    let (kind, subject, place) = (reference.kind, reference.subject, reference.place)
+    let (kind, subject, lines) = (reference.kind, reference.subject, reference.lines)
     let own = sites.maps(of: reference.npc)
     let isAnywhere = sites.runsAnywhere(reference)
     // Every map-server runs this code, so the one that has the target does, too.
     let isRepeated = sites.isFloating(reference.npc) && reference.trigger == .startup
     func need(_ maps: Set<MapName>) {
       if isRepeated { return }
-      if isAnywhere { flag(.serverWide, subject, place) } else if own.isEmpty { flag(.computed, subject, place) }
-      tie(kind, subject, place, own.union(maps), isRequired: kind == .instance)
+      if isAnywhere { flag(.serverWide, subject, lines) } else if own.isEmpty { flag(.computed, subject, lines) }
+      tie(kind, subject, lines, own.union(maps), isRequired: kind == .instance)
     }
     switch reference.target {
-    case .maps(let maps) where reference.crossesShards && reference.keepsMonsters: prefer(own.union(maps))
-    case .maps where reference.crossesShards, .server where reference.crossesShards,
-      .unknown where reference.crossesShards:
-      break
+    case .maps(let maps) where reference.crossesShards: prefer(own.union(maps))
+    case .destinations, .guest: break
     case .maps(let maps): need(maps)
     case .floatingNPC(let npc): if sites.tying.contains(npc), npc != reference.npc { need(sites.maps(of: npc)) }
     case .instance(let name):
@@ -121,18 +134,18 @@ private struct TieCollector {
       if let maps = sites.walkable[name], !maps.isEmpty, subject.hasPrefix("instance_create") { need(maps) }
     case .variable(let name, let body, let isWrite): variables.add(reference, name: name, body: body, isWrite: isWrite)
     case .server:
-      if !isRepeated, isAnywhere || !own.isEmpty || reference.npc == nil { flag(.serverWide, subject, place) }
-    case .unknown, .maker: flag(.computed, subject, place)
-    case .database where isAnywhere: flag(.query, subject, place)
+      if !isRepeated, isAnywhere || !own.isEmpty || reference.npc == nil { flag(.serverWide, subject, lines) }
+    case .unknown, .maker: flag(.computed, subject, lines)
+    case .database where isAnywhere: flag(.query, subject, lines)
     case .database where own.isEmpty:
-      flag(.floatingQuery, subject, place)
-      flag(.computed, subject, place)
-    case .database: ties.insert(Tie(kind: .query, subject: subject, place: place, maps: sites.hosting(own)))
+      flag(.floatingQuery, subject, lines)
+      flag(.computed, subject, lines)
+    case .database: repeated.insert(Repeated(kind: .query, subject: subject, lines: lines, maps: sites.hosting(own)))
     }
   }
 
-  mutating func require(_ reference: References.Reference, alsoRunBy hosts: Set<Int>) {
-    let own = hosts.reduce(into: sites.maps(of: reference.npc)) { $0.formUnion(sites.maps(of: $1)) }
+  mutating func require(_ reference: References.Reference) {
+    let own = sites.maps(of: reference.npc).union(reference.npc.flatMap { sites.guestMaps[$0] } ?? [])
     var target: Set<MapName>
     switch reference.target {
     case .maps(let maps): target = maps
@@ -143,7 +156,7 @@ private struct TieCollector {
     let isRepeated = sites.isFloating(reference.npc) && reference.trigger == .startup
     guard !isRepeated, !target.isEmpty, reference.npc != nil || reference.trigger == .anyPlayer else { return }
     if sites.mayRunOnAnyShard(reference), !target.isSubset(of: templates) { target = everyMap }
-    tie(reference.kind, reference.subject, reference.place, own.union(target), isRequired: true)
+    tie(reference.kind, reference.subject, reference.lines, own.union(target), isRequired: true)
   }
 
   /// Every map-server runs the start-up of floating NPCs and templates, and has the templates' maps.
@@ -151,16 +164,16 @@ private struct TieCollector {
     let (own, asked) = (sites.maps(of: question.npc), question.maps.subtracting(templates))
     guard !asked.isEmpty else { return }
     let isEverywhere = sites.isFloating(question.npc) || own.isSubset(of: templates)
-    tie(.call, question.subject, question.effect.place, isEverywhere ? everyMap : own.union(asked), isRequired: true)
+    tie(.call, question.subject, question.lines, isEverywhere ? everyMap : own.union(asked), isRequired: true)
   }
 
   private mutating func tie(
-    _ kind: Tie.Kind, _ subject: String, _ place: Place, _ maps: Set<MapName>, isRequired: Bool = false
+    _ kind: Tie.Kind, _ subject: String, _ lines: Lines, _ maps: Set<MapName>, isRequired: Bool = false
   ) {
     guard maps.count > 1 else { return }
     let hosts = sites.hosting(maps)
     if hosts.count > 1 {
-      ties.insert(Tie(kind: kind, subject: subject, place: place, maps: hosts, isRequired: isRequired))
+      repeated.insert(Repeated(kind: kind, subject: subject, lines: lines, maps: hosts, isRequired: isRequired))
     }
   }
 
@@ -169,7 +182,7 @@ private struct TieCollector {
     if hosts.count > 1 { preferences.insert(hosts) }
   }
 
-  private mutating func flag(_ kind: Tie.Kind, _ subject: String, _ place: Place) {
-    ties.insert(Tie(kind: kind, subject: subject, place: place, maps: []))
+  private mutating func flag(_ kind: Tie.Kind, _ subject: String, _ lines: Lines) {
+    repeated.insert(Repeated(kind: kind, subject: subject, lines: lines))
   }
 }

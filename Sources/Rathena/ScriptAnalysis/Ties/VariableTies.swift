@@ -8,26 +8,48 @@ struct VariableTies {
     let body: Int?
   }
 
-  private var users: [Name: [(reference: References.Reference, isWrite: Bool)]] = [:]
+  /// The nodes that access a variable after the start-up, and samples of their NPCs.
+  private struct Users {
+    var nodes: Set<Int> = []
+    var npcs: Set<Int?> = []
+  }
+
+  private var readers: [Name: Users] = [:]
+  private var writers: [Name: Users] = [:]
 
   mutating func add(_ reference: References.Reference, name: String, body: Int?, isWrite: Bool) {
-    users[Name(text: name, body: body), default: []].append((reference, isWrite))
+    guard reference.trigger != .startup else { return }
+    func note(_ users: inout Users) {
+      users.nodes.insert(reference.node)
+      users.npcs.insert(reference.npc)
+    }
+    let name = Name(text: name, body: body)
+    if isWrite { note(&writers[name, default: Users()]) } else { note(&readers[name, default: Users()]) }
   }
 
   /// The maps of each such variable.
-  func groups(_ sites: ScriptSites) -> [Set<MapName>] {
-    var index = NameIndex(users.keys.filter { $0.body == nil }.map(\.text))
+  func groups(_ sites: ScriptSites, _ runners: Runners) -> [Set<MapName>] {
+    var index = NameIndex(Set(readers.keys).union(writers.keys).filter { $0.body == nil }.map(\.text))
     var groups: [Set<MapName>] = []
-    for (name, own) in users where own.contains(where: { $0.isWrite && $0.reference.trigger != .startup }) {
+    var known: [[Set<Int>]: Bool] = [:]
+    for name in writers.keys {
       let aliases = NamePattern.isExact(name.text) || name.body != nil ? [] : index.names(like: name.text) ?? []
-      let all = (own + aliases.flatMap { users[Name(text: $0, body: nil)] ?? [] }).filter {
-        $0.reference.trigger != .startup
+      func users(_ table: [Name: Users]) -> Users {
+        ([name] + aliases.map { Name(text: $0, body: nil) }).compactMap { table[$0] }.reduce(into: Users()) {
+          $0.nodes.formUnion($1.nodes)
+          $0.npcs.formUnion($1.npcs)
+        }
       }
-      let (writers, readers) = (all.filter(\.isWrite), all.filter { !$0.isWrite })
-      let npcs = Set(writers.map(\.reference.npc))
-      guard readers.contains(where: { npcs.contains($0.reference.npc) }) else { continue }
-      let maps = sites.hosting(npcs.reduce(into: []) { $0.formUnion(sites.maps(of: $1)) })
-      if maps.count > 1 { groups.append(maps) }
+      func npcs(_ users: Users) -> Set<Int?> { Set(runners.npcs(running: Array(users.nodes)).filter(sites.runs)) }
+      let (writing, reading) = (users(writers), users(readers))
+      let maps = sites.hosting(writing.npcs.reduce(into: []) { $0.formUnion(sites.maps(of: $1)) })
+      guard maps.count > 1, !reading.nodes.isEmpty else { continue }
+      // The samples mostly show an NPC that does both.
+      let key: [Set<Int>] = [writing.nodes, reading.nodes]
+      let isUpdated: Bool =
+        known[key] ?? (!writing.npcs.isDisjoint(with: reading.npcs) || !npcs(writing).isDisjoint(with: npcs(reading)))
+      known[key] = isUpdated
+      if isUpdated { groups.append(maps) }
     }
     return groups
   }

@@ -17,6 +17,7 @@ package struct FileManifest: Equatable, Sendable {
   private(set) var lists: [String] = []
   private(set) var files: [String] = []
   private(set) var privateFiles: Set<String> = []
+  private var named: Set<String> = []
   private(set) var loadsStockScripts: Bool = true
   /// Empty for a tree without the file.
   package private(set) var content: [UInt8]
@@ -27,16 +28,25 @@ package struct FileManifest: Equatable, Sendable {
 
   package init(_ content: [UInt8]) {
     self.content = content
-    for pair in ConfigurationDialect.map.pairs(in: content) {
+    read(content)
+  }
+
+  private mutating func read(_ lines: [UInt8]) {
+    var isRepeated: Bool = false
+    for pair in ConfigurationDialect.map.pairs(in: lines) {
+      let path: String = TreePath.normalized(pair.text)
       switch pair.key {
-      case "scripts": lists.append(TreePath.normalized(pair.text))
-      case "file": files.append(TreePath.normalized(pair.text))
-      case "private": privateFiles.insert(TreePath.normalized(pair.text))
-      case FileManifest.stockKey: loadsStockScripts = ServerConfiguration.yesWords.contains(pair.text.lowercased())
-      default: break
+      case "scripts": lists.append(path)
+      case "file": files.append(path)
+      case "private": privateFiles.insert(path)
+      case FileManifest.stockKey:
+        loadsStockScripts = ServerConfiguration.yesWords.contains(pair.text.lowercased())
+        continue
+      default: continue
       }
+      if !named.insert(path).inserted { isRepeated = true }
     }
-    files.removeAll(where: privateFiles.contains)
+    if isRepeated { files.removeAll(where: privateFiles.contains) }
   }
 
   /// The script lists that a map-server of this mode loads, after those of its configuration.
@@ -48,7 +58,7 @@ package struct FileManifest: Equatable, Sendable {
   /// The lists of both modes, with the stock ones.
   var allScriptLists: [String] { RenewalMode.scriptLists + lists.filter { !RenewalMode.scriptLists.contains($0) } }
 
-  func names(_ path: String) -> Bool { lists.contains(path) || files.contains(path) || privateFiles.contains(path) }
+  func names(_ path: String) -> Bool { named.contains(path) }
 
   func agrees(with other: FileManifest) -> Bool {
     lists == other.lists && files == other.files && privateFiles == other.privateFiles
@@ -72,8 +82,11 @@ package struct FileManifest: Equatable, Sendable {
 
   /// Appends a line, and keeps the operator's.
   mutating func add(_ key: String, _ value: String) {
-    let before = content.isEmpty ? Array(FileManifest.header.utf8) : content + (content.last == 0x0a ? [] : [0x0a])
-    self = FileManifest(before + "\(key): \(value)\n".utf8)
+    if content.isEmpty { content = Array(FileManifest.header.utf8) }
+    if content.last != 0x0a { content.append(0x0a) }
+    let line: [UInt8] = Array("\(key): \(value)\n".utf8)
+    content += line
+    read(line)
   }
 
   mutating func setLoadsStockScripts(_ loads: Bool) {

@@ -13,8 +13,9 @@ package enum LocalFiles {
     try FolderWalk.read(["conf"], of: root, wants: { !$0.contains("/.") }, skipped: { _, _ in }, write)
     let rules = try RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true)
     let packetFiles = (try? ServerConfiguration("conf/packet_athena.conf", of: root, dialect: .plain))?.files ?? []
+    let listed: Set<String> = Set(rules.manifest.files)
     var paths = rules.referencedPaths.union(rules.files.keys).filter {
-      !TreePath.isInside($0) || rules.isHostFile($0) || DataFiles.isSettings($0) && rules.manifest.files.contains($0)
+      !TreePath.isInside($0) || rules.isHostFile($0) || DataFiles.isSettings($0) && listed.contains($0)
     }
     paths.formUnion(packetFiles + (rules.map.configuration?.managedScripts ?? []))
     paths.formUnion(rules.manifest.privateFiles)

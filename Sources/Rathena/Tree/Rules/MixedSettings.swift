@@ -39,16 +39,16 @@ struct MixedSettings {
 
   /// The scripts that `npc` and `delnpc` lines leave, in loading order.
   var scripts: [String] {
-    var scripts: [String] = []
-    for line in gameLines {
+    var positions: [String: Int] = [:]
+    for (position, line) in gameLines.enumerated() where line.key.hasSuffix("npc") {
       switch (line.key, line.value.lowercased()) {
-      case ("npc", "clear"), ("delnpc", "all"): scripts = []
-      case ("npc", _) where !scripts.contains(line.value): scripts.append(line.value)
-      case ("delnpc", _): scripts.removeAll { $0 == line.value }
+      case ("npc", "clear"), ("delnpc", "all"): positions = [:]
+      case ("npc", _) where positions[line.value] == nil: positions[line.value] = position
+      case ("delnpc", _): positions[line.value] = nil
       default: break
       }
     }
-    return scripts.map(TreePath.normalized)
+    return positions.sorted { $0.value < $1.value }.map { TreePath.normalized($0.key) }
   }
 
   /// The effective value of each game setting.

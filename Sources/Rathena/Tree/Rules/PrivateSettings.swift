@@ -41,19 +41,25 @@ package enum PrivateSettings {
   package static func restored(in shared: [UInt8], from own: [UInt8]) -> [UInt8] {
     guard !RuleText.isBinary(shared), !RuleText.isBinary(own) else { return shared }
     func name(_ line: ArraySlice<UInt8>) -> ArraySlice<UInt8> { line.prefix { $0 != 0x3a && $0 != 0x0d } }
-    var lines = RuleText.lines(shared)
-    var position = 0
+    let lines = RuleText.lines(shared)
+    var places: [ArraySlice<UInt8>: ArraySlice<Int>] = [:]
+    for (index, line) in lines.enumerated() { places[name(line), default: []].append(index) }
+    var (result, position): ([ArraySlice<UInt8>], Int) = ([], 0)
     var anchor: ArraySlice<UInt8>?
     for line in RuleText.lines(own) {
       guard key(of: line) != nil else {
         if !name(line).isEmpty { anchor = name(line) }
         continue
       }
-      if let anchor, let index = lines[position...].firstIndex(where: { name($0) == anchor }) { position = index + 1 }
-      lines.insert(line, at: position)
-      position += 1
+      while let anchor, let index = places[anchor]?.popFirst() {
+        guard index >= position else { continue }
+        result += lines[position...index]
+        position = index + 1
+        break
+      }
+      result.append(line)
       anchor = nil
     }
-    return RuleText.joined(lines)
+    return RuleText.joined(result + lines[position...])
   }
 }

@@ -99,7 +99,8 @@ package struct RuleCopy {
     for (path, file) in destination.files.sorted(by: { $0.key < $1.key })
     where source.files[path] == nil && file.check != nil && TreePath.isInside(path) {
       // Any other file stops counting when nothing refers to it.
-      if TreeListing.counts(path) || referenced.contains(where: { path == $0 || path.hasPrefix($0 + "/") }) {
+      let folders: [String] = path.indices.filter { path[$0] == "/" }.map { String(path[..<$0]) }
+      if TreeListing.counts(path) || !referenced.isDisjoint(with: folders + [path]) {
         changes.append(Change(path: path, summary: "remove", content: nil))
       }
     }

@@ -2,6 +2,14 @@ import WorldData
 
 /// Computes the values that expressions of one body can have for one NPC, as `NamePattern`s. Ignores control flow.
 struct Evaluator {
+  /// What a value can depend on, besides the text of the scripts.
+  struct Inputs: OptionSet {
+    static let npc: Inputs = Inputs(rawValue: 1)
+    static let arguments: Inputs = Inputs(rawValue: 2)
+
+    let rawValue: UInt8
+  }
+
   /// Beyond each of these limits a value is unknown.
   private static let valueLimit: Int = 256
   private static let lengthLimit: Int = 1_024
@@ -9,31 +17,54 @@ struct Evaluator {
   private static let unknown: [String] = [NamePattern.anything]
 
   private let body: ScriptBody
-  private let npc: NPC?
-  private let arguments: [[String]]?
+  private var npc: (index: Int, definition: NPC)?
+  private var arguments: [[String]]?
   /// Assignments to variables that outlive a script: global, player and instance variables.
   private let shared: [String: [Expression]]
   /// Also gives unlikely values. A missing value would make the bridge refuse an honest call.
   private let isComplete: Bool
-  private var cache: [String: [String]] = [:]
+  private var cache: [String: (values: [String], inputs: Inputs)] = [:]
+  /// The cache of the evaluator without NPC and arguments.
+  private var general: [String: (values: [String], inputs: Inputs)] = [:]
+  private(set) var inputs: Inputs = []
   private var depth: Int = 0
 
-  init(_ body: ScriptBody, npc: NPC?, arguments: [[String]]?, shared: [String: [Expression]], isComplete: Bool = false)
-  {
-    self.isComplete = isComplete
-    (self.body, self.npc, self.arguments, self.shared) = (body, npc, arguments, shared)
+  init(_ body: ScriptBody, shared: [String: [Expression]], isComplete: Bool = false) {
+    (self.body, self.shared, self.isComplete) = (body, shared, isComplete)
+  }
+
+  var file: String { body.file }
+
+  /// Keeps the values that depend on neither.
+  func given(npc: (index: Int, definition: NPC)?, arguments: [[String]]?) -> Evaluator {
+    var copy: Evaluator = self
+    (copy.npc, copy.arguments, copy.general, copy.cache) = (npc, arguments, cache, [:])
+    return copy
+  }
+
+  /// What the results since the last call have depended on.
+  mutating func takeInputs() -> Inputs {
+    defer { inputs = [] }
+    return inputs
+  }
+
+  /// The index of the NPC that runs the body.
+  mutating func runner() -> Int? {
+    inputs.insert(.npc)
+    return npc?.index
   }
 
   /// The values that any script gives to variables that other scripts can read.
   static func sharedAssignments(_ bodies: [ScriptBody], isComplete: Bool = false) -> [String: [Expression]] {
     var texts: [String: Set<String>] = [:]
     for body in bodies {
-      for name in body.assignments.keys where !name.hasPrefix(".") {
-        var evaluator = Evaluator(body, npc: nil, arguments: nil, shared: [:], isComplete: isComplete)
+      var evaluator = Evaluator(body, shared: [:], isComplete: isComplete)
+      for name in body.assignments.keys.filter({ !$0.hasPrefix(".") }).sorted() {
         texts[name, default: []].formUnion(evaluator.values(of: .variable(name)))
       }
     }
-    return texts.mapValues { $0.sorted().map(Expression.text) }
+    // One more than the limit is enough to make the variable unknown.
+    return texts.mapValues { $0.sorted().prefix(valueLimit + 1).map(Expression.text) }
   }
 
   /// Sorted and distinct.
@@ -46,29 +77,30 @@ struct Evaluator {
     case .number: return [NamePattern.number]
     case .unknown: return Self.unknown
     case .local: return [NamePattern.local]
-    case .result: return results(of: expression).map { remembered(" result", $0) } ?? Self.unknown
+    case .result: return isOwnResult(expression) ? remembered(" result") { $0.results } : Self.unknown
     case .mapOfOther: return isComplete ? Self.unknown : [NamePattern.local]
     case .npcInfo(let part): return [npcInfo(part)]
     case .oneOf(let choices): return Self.bounded(choices.flatMap { values(of: $0) })
     case .variable(let name) where isComplete:
-      let assigned = (body.assignments[name] ?? []) + (shared[name] ?? [])
-      // A subroutine may return a variable with the same name.
-      let choices = assigned.flatMap { results(of: $0) ?? [$0] }.filter {
-        if case .variable(name) = $0 { false } else { true }
-      }
-      let values = remembered(name, assigned.isEmpty ? [.unknown] : choices + [.text("")])
+      let values = remembered(name) { $0.everyAssignment(to: name) }
       // Another shard may have stored one of its own maps.
       return name.hasPrefix("$") && values.contains(NamePattern.local) ? Self.unknown : values
-    case .variable(let name): return remembered(name, body.assignments[name] ?? shared[name] ?? [.unknown])
+    case .variable(let name): return remembered(name) { $0.body.assignments[name] ?? $0.shared[name] ?? [.unknown] }
     case .argument(let index, let label):
       if let calls = body.subroutineArguments[label] {
-        return remembered("\(label) \(index)", calls.compactMap { $0.indices.contains(index) ? $0[index] : nil })
+        return remembered("\(label) \(index)") { _ in calls.compactMap { $0.indices.contains(index) ? $0[index] : nil }
+        }
       }
+      inputs.insert(.arguments)
       let given = arguments.map { $0.indices.contains(index) ? $0[index] : [] } ?? Self.unknown
       guard isComplete, !label.isEmpty else { return given }
       // The label may be inside a subroutine.
-      let calls = body.subroutineArguments.sorted { $0.key < $1.key }.flatMap(\.value)
-      return Self.bounded(given + remembered(" \(index)", calls.compactMap { $0.dropFirst(index).first }))
+      let passed = remembered(" \(index)") { evaluator in
+        evaluator.body.subroutineArguments.sorted { $0.key < $1.key }.flatMap(\.value).compactMap {
+          $0.dropFirst(index).first
+        }
+      }
+      return Self.bounded(given + passed)
     case .joined(let parts): return combined(parts, isComplete ? Self.joinAfterSum : Self.join)
     // rAthena makes up the name of a copy. This one stands for it.
     case .function("duplicate", let parts) where !isComplete: return values(of: .joined([.text("a copy of ")] + parts))
@@ -77,19 +109,33 @@ struct Evaluator {
   }
 
   /// What a call of one of the body's own subroutines can return.
-  private func results(of expression: Expression) -> [Expression]? {
-    guard isComplete, case .result(let name) = expression, name == "callsub" || body.flow.spans[name] != nil else {
-      return nil
-    }
-    return body.flow.results + [.number]
+  private var results: [Expression] { body.flow.results + [.number] }
+
+  private func isOwnResult(_ expression: Expression) -> Bool {
+    guard isComplete, case .result(let name) = expression else { return false }
+    return name == "callsub" || body.flow.spans[name] != nil
   }
 
-  private mutating func remembered(_ key: String, _ choices: [Expression]) -> [String] {
-    if let known = cache[key] { return known }
+  private func everyAssignment(to name: String) -> [Expression] {
+    let assigned = (body.assignments[name] ?? []) + (shared[name] ?? [])
+    guard !assigned.isEmpty else { return [.unknown] }
+    let choices = assigned.filter { !isOwnResult($0) } + (assigned.contains(where: isOwnResult) ? results : [])
+    // A subroutine may return a variable with the same name.
+    return choices.filter { $0 != .variable(name) } + [.text("")]
+  }
+
+  private mutating func remembered(_ key: String, _ choices: (Evaluator) -> [Expression]) -> [String] {
+    if let known = general[key], known.inputs.isEmpty { return known.values }
+    if let known = cache[key] {
+      inputs.formUnion(known.inputs)
+      return known.values
+    }
     // A value that depends on itself is unknown in that part.
-    cache[key] = Self.unknown
-    let result = values(of: .oneOf(choices))
-    cache[key] = result
+    cache[key] = (Self.unknown, [])
+    let outer: Inputs = takeInputs()
+    let result = values(of: .oneOf(choices(self)))
+    cache[key] = (result, inputs)
+    inputs.formUnion(outer)
     return result
   }
 
@@ -138,8 +184,9 @@ struct Evaluator {
     }
   }
 
-  private func npcInfo(_ part: Int) -> String {
-    guard let npc else { return NamePattern.local }
+  private mutating func npcInfo(_ part: Int) -> String {
+    inputs.insert(.npc)
+    guard let npc = npc?.definition else { return NamePattern.local }
     switch part {
     case 0: return npc.name
     case 1: return npc.name.before("#")
