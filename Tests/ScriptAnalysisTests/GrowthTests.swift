@@ -7,7 +7,7 @@ import WorldData
 @Suite struct GrowthTests {
   enum Shape: CaseIterable {
     case callers, floatingCallers, startUpCallers, ownArguments, chain, stairs, duplicates, labels, anyFunction, anyNPC
-    case switchCases, elseIfChain, assignments, sharedText, copies, queries
+    case switchCases, elseIfChain, assignments, sharedText, copies, queries, callersOnManyMaps
 
     func script(_ count: Int) -> String {
       func each(_ text: (Int) -> String) -> String { (0..<count).map(text).joined() }
@@ -32,11 +32,13 @@ import WorldData
       case .switchCases:
         let cases: String = each { "case \($0): F; if (x) end; break;" }
         return function("F", work(0)) + npc("aa", "A", "switch (x) { \(cases) }")
-      case .elseIfChain: return function("F", work(0)) + npc("aa", "A", each { "if (x == \($0)) { F; } else " } + "end;")
+      case .elseIfChain:
+        return function("F", work(0)) + npc("aa", "A", each { "if (x == \($0)) { F; } else " } + "end;")
       case .assignments: return npc("aa", "A", each { #".@m$ = "m\#($0 % 9)"; pvpon .@m$;"# })
       case .sharedText: return callers(#"$a++; $m$ = "bb"; pvpon $m$;"#)
-      case .copies: return callers(#"duplicate "A0","bb",1,1,"Copy%"; enablenpc "Copy%"; enablenpc .@a$ + "#end%";"#)
+      case .copies: return callers(#"duplicate "A0","bb",1,1,"Copy%"; enablenpc "Copy%"; enablenpc .@a$ + "_end%";"#)
       case .queries: return npc("aa", "A", each { #".@q$ = "SELECT \#($0) FROM t"; query_sql .@q$;"# })
+      case .callersOnManyMaps: return function("F", each(work)) + each { npc("m\($0)", "A\($0)", "F;") }
       case .anyFunction: return chain + callers(#"callfunc "F" + .@i;"#)
       case .anyNPC: return callers(#"donpcevent "AA" + .@i + "::OnA";"#) + each { npc("-", "AA\($0)", "OnA: $a++;") }
       }
@@ -44,19 +46,20 @@ import WorldData
   }
 
   /// How often and how much the whole analysis allocates. Unlike time, that is the same on a busy machine.
-  private static func cost(_ script: String) throws -> (count: UInt64, bytes: UInt64) {
-    let tree = ToyTree(script)
-    let shards = Dictionary(uniqueKeysWithValues: tree.maps.map { (ShardName($0.text)!, [$0]) })
+  private static func cost(_ shape: Shape, _ count: Int) throws -> (count: UInt64, bytes: UInt64) {
+    var tree = ToyTree(shape.script(count))
+    tree.maps += (0..<count).map { MapName("m\($0)")! }
+    let shards = Dictionary(grouping: tree.maps) { ShardName("s" + $0.text.prefix(1))! }
     allocation_counter_start()
-    _ = try tree.reviewPerMap()
+    _ = try LayoutReview(tree.ties(), shards: shards)
     _ = try PermitTable(tree.scripts(), DatabaseScripts(), shards: shards, instanceMaps: [])
     return (allocation_counter_stop(), allocation_counter_bytes())
   }
 
   @Test(arguments: Shape.allCases) func fourTimesTheScriptCostsAtMostSixTimesAsMuch(shape: Shape) throws {
     // The command tables are made at their first use.
-    _ = try Self.cost(shape.script(1))
-    let (small, large) = try (Self.cost(shape.script(50)), Self.cost(shape.script(200)))
+    _ = try Self.cost(shape, 1)
+    let (small, large) = try (Self.cost(shape, 50), Self.cost(shape, 200))
     #expect(small.count > 50)
     #expect(large.count <= 6 * small.count && large.bytes <= 6 * small.bytes, "\(small) and \(large)")
   }

@@ -12,7 +12,7 @@ package struct ServerConfiguration: Sendable {
   package static let depthLimit = 16
   package static let fileLimit = 256
   package static let sizeLimit = 4 << 20
-  /// Of different keys. A world could not list more.
+  /// Of different keys, maps and scripts. A world could not list more.
   package static let keyLimit: Int = TreeListing.fileLimit
 
   package struct Line: Hashable, Sendable {
@@ -110,10 +110,13 @@ package struct ServerConfiguration: Sendable {
     files.append(file)
     defer { ends.append((file, lines.count)) }
     guard let bytes = try TreePath.content(file, in: root, limit: ServerConfiguration.sizeLimit) else { return false }
-    let pairs = dialect.pairs(in: bytes) { !keys.insert($0.key).inserted || keys.count <= ServerConfiguration.keyLimit }
+    let pairs = dialect.pairs(in: bytes) { pair in
+      keys.insert(pair.key == "map" || pair.key == "npc" ? "\(pair.key):\(pair.text)" : pair.key)
+      return keys.count <= ServerConfiguration.keyLimit
+    }
     guard keys.count <= ServerConfiguration.keyLimit else {
       let path = TreePath.resolved(file, in: root)
-      let reason: String = "the configuration has more than \(ServerConfiguration.keyLimit) different settings"
+      let reason: String = "the configuration has more than \(ServerConfiguration.keyLimit) settings, maps and scripts"
       throw Fault(.cannotRead, ["file": path, "reason": reason], at: path)
     }
     noteEncoding(of: file, bytes, pairs, dialect)

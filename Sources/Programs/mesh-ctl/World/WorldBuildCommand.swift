@@ -108,6 +108,7 @@ struct WorldBuildCommand: ParsableCommand {
       let before = try previous.map { path throws(Fault) in try previousWorld(path, network) }
       console.showIfSlow("reading the game's files")
       if let rathena, PrivateFile.exists(rathena + "/conf/map_athena.conf") {
+        try recipe.checkShardFile(in: rathena, console)
         _ = try TreeRecords(of: rathena, console)
       }
       let built = try recipe.build(after: before, network, keyring, console)

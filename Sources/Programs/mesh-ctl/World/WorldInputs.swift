@@ -96,7 +96,7 @@ struct WorldInputs {
   }
 
   /// - Parameter root: of the tree whose own list this is, which is then read as rAthena reads it.
-  private static func list(
+  static func list(
     _ file: String, root: String?, imports: String?, ignored: inout [String]
   ) throws(Fault) -> MapList {
     do throws(MapList.Failure) {

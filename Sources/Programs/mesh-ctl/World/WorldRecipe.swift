@@ -68,7 +68,7 @@ struct WorldRecipe {
     let builder = try told(inputs) { () throws(WorldBuilder.Failure) in
       try WorldBuilder(inputs.list, in: inputs.search)
     }
-    let grouping = try grouping(builder, console)
+    let grouping = try grouping(of: builder.names, console)
     let tree = inputs.tree.map(published)
     let files = (tree?.rules ?? tree?.listing)?.files.map(\.path) ?? []
     if rathena != nil { console.say("analysing the scripts ...") }
@@ -197,7 +197,22 @@ struct WorldRecipe {
     return suggested
   }
 
-  private func grouping(_ builder: WorldBuilder, _ console: Console) throws(Fault) -> WorldBuilder.Grouping {
+  /// Refuses a shard file by the tree's list of maps alone. Reading the whole tree and measuring its build take long.
+  func checkShardFile(in root: String, _ console: Console) throws(Fault) {
+    let configured = try console.setup().settings.maps.shards
+    guard case .file = shards ?? configured, maps == nil, mapCache.isEmpty else { return }
+    let index = try MapIndex(of: root)
+    var ignored: [String] = []
+    let list = try WorldInputs.list("conf/map_athena.conf", root: root, imports: root, ignored: &ignored)
+    do throws(Fault) {
+      _ = try grouping(of: Set(list.entries.map(\.name).filter { index.has($0.text) }), console)
+    } catch {
+      console.say(ignored, as: "warning", limit: 20)
+      throw error
+    }
+  }
+
+  private func grouping(of names: Set<MapName>, _ console: Console) throws(Fault) -> WorldBuilder.Grouping {
     let configured = try console.setup().settings.maps.shards
     switch shards ?? configured {
     case .automatic(let shards): return .automatic(shards: shards)
@@ -205,7 +220,7 @@ struct WorldRecipe {
     case .file(let path):
       let bytes = try WorldFile.content(path, limit: ShardFile.sizeLimit)
       let text = bytes.count > ShardFile.sizeLimit ? bytes : try SavedText.decoded(bytes, of: path)
-      let file = ShardFile(text, known: builder.names, nearest: Suggestions.nearest)
+      let file = ShardFile(text, known: names, nearest: Suggestions.nearest)
       if let first = file.problems.first {
         throw Fault(
           .worldShards, ["file": path, "errors": Plural.of(file.problemCount, "error")],

@@ -9,6 +9,13 @@ package struct LayoutReview {
     package let subjects: [String]
     /// Empty when the maps are unknown, or all maps are concerned.
     package let shards: [ShardName]
+
+    fileprivate var order: (String, Int, String, String) { (place.file, place.line, subjects[0], kind.rawValue) }
+  }
+
+  private struct Line: Hashable {
+    let place: Place
+    let kind: Tie.Kind
   }
 
   /// Places that reach into another shard.
@@ -29,14 +36,19 @@ package struct LayoutReview {
     let shardOfMap = Dictionary(uniqueKeysWithValues: shards.flatMap { shard, maps in maps.map { ($0, shard) } })
     func shardsOf(_ tie: Tie) -> Set<ShardName> { Set(tie.maps.compactMap { shardOfMap[$0] }) }
     func findings(_ ties: [Tie]) -> [Finding] {
-      let groups = Dictionary(grouping: ties, by: \.place).values.flatMap {
-        Dictionary(grouping: $0, by: \.kind).values
+      var found: [Line: (subjects: Set<String>, shards: Set<ShardName>)] = [:]
+      for (lines, all) in Dictionary(grouping: ties, by: \.lines) {
+        for (kind, group) in Dictionary(grouping: all, by: \.kind) {
+          let (subjects, shards) = (Set(group.map(\.subject)), Set(group.flatMap(shardsOf)))
+          for line in lines.places.map({ Line(place: $0, kind: kind) }) {
+            found[line, default: ([], [])].subjects.formUnion(subjects)
+            found[line, default: ([], [])].shards.formUnion(shards)
+          }
+        }
       }
-      return groups.sorted { Tie.precedes($0[0], $1[0]) }.map { group in
-        Finding(
-          kind: group[0].kind, place: group[0].place, subjects: Set(group.map(\.subject)).sorted(),
-          shards: Set(group.flatMap(shardsOf)).sorted())
-      }
+      return found.map { line, own in
+        Finding(kind: line.kind, place: line.place, subjects: own.subjects.sorted(), shards: own.shards.sorted())
+      }.sorted { $0.order < $1.order }
     }
     let broken = shards.count > 1 ? ties.ties.filter { shardsOf($0).count != 1 } : []
     cut = findings(broken.filter { $0.isRequired || $0.kind != .computed && $0.kind != .serverWide })

@@ -62,6 +62,8 @@ private struct PermitCollector {
     var nodes: Set<Placed<Int>> = []
     var acts: Set<Placed<ScriptActs.Act>> = []
     var copies: Set<Placed<Int>> = []
+    var traces: [Visit: Int] = [:]
+    var labelIndexes: [Int: LabelIndex] = [:]
     /// By NPC.
     var runs: [Placed<Int>: Set<Int>] = [:]
     var commonEvents: [Placed<Int>: [CommonEvent]] = [:]
@@ -69,6 +71,7 @@ private struct PermitCollector {
 
   private var permits: [Permit: PermitScope] = [:]
   private let scripts: LoadedScripts
+  private let view: ScriptActs
   private var tracer: ScriptTracer
   private let functionNames: [Int: String]
   /// For each NPC the one that owns its code and variables, and for each body that NPC.
@@ -76,13 +79,12 @@ private struct PermitCollector {
   private var owners: [Int: Int] = [:]
   private var atlas: ShardAtlas
   private var progress: Progress = Progress()
-  private var runs: [Visit: Int] = [:]
-  private var labelIndexes: [Int: LabelIndex] = [:]
   private var readBodies: Set<Int> = []
   private var soughtLabels: Set<String> = []
 
   init(_ scripts: LoadedScripts, _ databases: DatabaseScripts, _ atlas: ShardAtlas) {
-    (self.scripts, self.atlas, tracer) = (scripts, atlas, ScriptTracer(scripts, databases))
+    view = ScriptActs(scripts.bodies + databases.bodies, functions: scripts.functions)
+    (self.scripts, self.atlas, tracer) = (scripts, atlas, ScriptTracer(view, npcs: scripts.npcs))
     functionNames = Dictionary(uniqueKeysWithValues: scripts.functions.map { ($1, $0) })
     for (index, npc) in scripts.npcs.enumerated() {
       sources.append(npc.original.map { sources[$0] } ?? index)
@@ -107,9 +109,9 @@ private struct PermitCollector {
     let names: [String] = functions.compactMap { functionNames[$0] }
     writer.add(names)
     writer.addBytes(stamp(files: Set(functions.map { scripts.bodies[$0].file }).sorted(), labels: []))
-    for variable in tracer.view.shared.keys.sorted() {
+    for variable in view.shared.keys.sorted() {
       writer.add(variable)
-      writer.addOptional(tracer.view.shared[variable])
+      writer.addOptional(view.shared[variable])
     }
     return AnalysisCache.key("context", [writer.bytes])
   }
@@ -164,7 +166,7 @@ private struct PermitCollector {
     }
     addOwnEvents()
     let granted: [Permit: PermitScope] = permits
-    (permits, progress) = ([:], Progress())
+    (permits, progress, tracer) = ([:], Progress(), ScriptTracer(view, npcs: scripts.npcs))
     return granted
   }
 
@@ -189,14 +191,14 @@ private struct PermitCollector {
   private mutating func labels(of npc: Int, like pattern: String) -> [String] {
     guard let body = readBody(of: npc) else { return [] }
     let flow: ScriptFlow = scripts.bodies[body].flow
-    return labelIndexes[body, default: LabelIndex(flow)].labels(like: pattern)
+    return progress.labelIndexes[body, default: LabelIndex(flow)].labels(like: pattern)
   }
 
   private mutating func run(_ start: ScriptTracer.Start, of npc: Int) -> Int? {
     guard let body = readBody(of: npc) else { return nil }
     let visit = Visit(npc: npc, start: start)
-    let run: Int = runs[visit] ?? tracer.run(start, in: body, by: npc)
-    runs[visit] = run
+    let run: Int = progress.traces[visit] ?? tracer.run(start, in: body, by: npc)
+    progress.traces[visit] = run
     return run
   }
 
@@ -224,7 +226,7 @@ private struct PermitCollector {
       if self.isHarmless(.label(label), of: npc) { grant(.timer, name(npc) + "::" + label, .all) }
     }
     var isHarmless: [Pause: Bool] = [:]
-    for pause in Pause.allCases where tracer.view.can(pause, in: body) {
+    for pause in Pause.allCases where view.can(pause, in: body) {
       let run: Int = tracer.run(.after(pause), in: body, by: npc)
       let followsPlayer = pause == .sleepWithPlayer || pause == .attachment
       add(run, of: npc, on: followsPlayer ? .all : home)
@@ -441,7 +443,7 @@ private struct PermitCollector {
       for event in events { grant(.event, event, place) }
       // Without a player, the copy passes the event to the original, under any label of that place.
       for (target, label) in handlers where ![place, .all].contains(atlas.home(of: target)) {
-        let aliases: [String] = readBody(of: target).flatMap { labelIndexes[$0]?.aliases(of: label) } ?? []
+        let aliases: [String] = readBody(of: target).flatMap { progress.labelIndexes[$0]?.aliases(of: label) } ?? []
         grant(.call, "donpcevent", place, [[""], aliases.map { name(target) + "::" + $0 }])
       }
     }

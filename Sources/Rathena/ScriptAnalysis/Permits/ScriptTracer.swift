@@ -11,16 +11,13 @@ struct ScriptTracer {
 
   private static let startUpLabels: [String] = ["oninit", "oninterifinit", "oninterifinitonce"]
 
-  let view: ScriptActs
   let graph: RunGraph<ScriptActs>
+  private let view: ScriptActs
   private var entries: [Int: [Start: RunGraph<ScriptActs>.Entry]] = [:]
   private var privileged: Set<Int> = []
   private var random: Set<Int> = []
 
-  init(_ scripts: LoadedScripts, _ databases: DatabaseScripts) {
-    view = ScriptActs(scripts.bodies + databases.bodies, functions: scripts.functions)
-    graph = RunGraph(view, npcs: scripts.npcs)
-  }
+  init(_ view: ScriptActs, npcs: [NPC]) { (self.view, graph) = (view, RunGraph(view, npcs: npcs)) }
 
   /// Returns a new node for the run.
   mutating func run(_ start: Start, in body: Int, by npc: Int?) -> Int {

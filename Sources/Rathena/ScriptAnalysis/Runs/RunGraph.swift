@@ -1,5 +1,3 @@
-import WorldData
-
 /// What runs of scripts can do. A run does the acts of all nodes to which its own node leads.
 ///
 /// All runs share the nodes of the statements that give the same result for each of them. Only the other statements are
@@ -117,24 +115,31 @@ final class RunGraph<View: ScriptView> {
       }
       return blocks.filter { !$0.isEmpty }.map { .block($0, unit) }
     case .block(let block, let unit):
-      let end: Int = min(block.upperBound, (block.lowerBound / Self.blockSize + 1) * Self.blockSize)
+      let isWhole: Bool = block == listing.statements.indices
+      let end: Int =
+        isWhole ? block.upperBound : min(block.upperBound, (block.lowerBound / Self.blockSize + 1) * Self.blockSize)
       var next: [Part] = end < block.upperBound ? [.block(end..<block.upperBound, unit)] : []
-      for index in block.lowerBound..<end {
-        let item: Item = listing.items[listing.statements[index].item]
+      for (index, statements) in items(among: block.lowerBound..<end, of: listing) {
+        let item: Item = listing.items[index]
         if case .jump(let label) = item.form {
           next.append(.label(label, unit))
-        } else if item.inputs.isEmpty {
-          add(item, at: lines([index], of: listing), to: node, arguments: item.arguments, npc: nil)
-        } else {
-          varying[node].append(index)
+        } else if !item.inputs.isEmpty {
+          varying[node] += statements
+        } else if !item.acts.isEmpty || !item.callees.isEmpty {
+          add(item, at: lines(statements, of: listing), to: node, arguments: item.arguments, npc: nil)
         }
       }
       return next
     }
   }
 
+  /// The distinct ones, each with its statements.
+  private func items(among statements: some Sequence<Int>, of listing: Listing) -> [(key: Int, value: [Int])] {
+    Dictionary(grouping: statements) { listing.statements[$0].item }.sorted { $0.key < $1.key }
+  }
+
   private func lines(_ statements: [Int], of listing: Listing) -> Lines {
-    Lines(statements.map { Place(file: listing.evaluator.file, line: listing.statements[$0].line) })
+    Lines(file: listing.evaluator.file, numbers: statements.map { listing.statements[$0].line }.sorted())
   }
 
   private func addVariables(reachedFrom node: Int, in listing: Listing) -> [Int] {
@@ -145,10 +150,10 @@ final class RunGraph<View: ScriptView> {
       statements.formUnion(varying[node])
       return true
     }
-    let items: [Int: [Int]] = Dictionary(grouping: statements) { listing.statements[$0].item }
+    let items = items(among: statements, of: listing)
     let first: Int = variables.count
     for inputs: Evaluator.Inputs in [.arguments, .npc, [.arguments, .npc]] {
-      let own = items.filter { listing.items[$0.key].inputs == inputs }.sorted { $0.key < $1.key }
+      let own = items.filter { listing.items[$0.key].inputs == inputs }
       guard !own.isEmpty else { continue }
       variables.append(Variable(inputs: inputs, listing: listing, items: own.map { ($0, lines($1, of: listing)) }))
     }

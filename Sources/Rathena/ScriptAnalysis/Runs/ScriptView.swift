@@ -29,14 +29,3 @@ struct Statement<Command: Hashable, Mode: Hashable> {
   var position: Int = 0
   var line: Int = 0
 }
-
-/// The lines of a body that have the same statement. An object, so that comparing and copying do not depend on their number.
-final class Lines: Hashable {
-  let places: [Place]
-
-  init(_ places: [Place]) { self.places = places }
-
-  static func == (left: Lines, right: Lines) -> Bool { left === right }
-
-  func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
-}

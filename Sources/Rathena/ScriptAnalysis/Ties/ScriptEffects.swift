@@ -42,8 +42,9 @@ struct ScriptEffects: ScriptView {
     }
     for call in body.calls {
       let next: Mode = mode == .beforeSleep ? mode : .play(inherited ?? call.trigger)
-      all.append(Statement(form: .command(.call(call.function)), position: call.position, line: call.line))
       all.append(Statement(form: .call(call.function, call.arguments, next), position: call.position))
+      if case .text = call.function { continue }
+      all.append(Statement(form: .command(.call(call.function)), position: call.position, line: call.line))
     }
     if mode == .beforeSleep {
       for step in body.flow.steps {

@@ -37,11 +37,12 @@ package struct ScriptTies {
     var collector = TieCollector(sites: sites, maps: maps)
     instanceMaps = sites.templates.intersection(maps).sorted()
     collector.addDefinitions(scripts)
-    for reference in references.samples(by: sites.traits(of:), where: \.concernsShard) {
+    for reference in references.samples(by: sites.traits(of:), where: { $0.concernsShard && $0.kind != .variable }) {
       if reference.isRequired { collector.require(reference) } else { collector.add(reference) }
     }
+    for maps in VariableTies(references).groups(sites) { collector.prefer(maps) }
     for question in references.startUpQuestions { collector.add(question) }
-    let all = collector.finish(references.runners).sorted(by: Tie.precedes)
+    let all = collector.finish().sorted(by: Tie.precedes)
     preferences = collector.preferences
     ties = all.filter { !$0.kind.isQuery }
     queries = all.filter { $0.kind.isQuery }
@@ -50,33 +51,16 @@ package struct ScriptTies {
 }
 
 private struct TieCollector {
-  /// The same tie on several lines.
-  private struct Repeated: Hashable {
-    let kind: Tie.Kind
-    let subject: String
-    let lines: Lines
-    var maps: Set<MapName> = []
-    var isRequired: Bool = false
-  }
-
   private(set) var preferences: Set<Set<MapName>> = []
   private let sites: ScriptSites
   private let templates: Set<MapName>
   private let everyMap: Set<MapName>
-  private var repeated: Set<Repeated> = []
-  private var variables: VariableTies = VariableTies()
+  private var ties: Set<Tie> = []
 
   init(sites: ScriptSites, maps: Set<MapName>) { (self.sites, templates, everyMap) = (sites, sites.templates, maps) }
 
-  mutating func finish(_ runners: Runners) -> Set<Tie> {
-    for maps in variables.groups(sites, runners) { prefer(maps) }
-    var ties: Set<Tie> = []
-    for tie in repeated {
-      for place in tie.lines.places {
-        ties.insert(Tie(kind: tie.kind, subject: tie.subject, place: place, maps: tie.maps, isRequired: tie.isRequired))
-      }
-    }
-    return ties.filter { tie in
+  func finish() -> Set<Tie> {
+    ties.filter { tie in
       var required = tie
       required.isRequired = true
       return tie.isRequired || !ties.contains(required)
@@ -95,21 +79,21 @@ private struct TieCollector {
         if !source.isMarket {
           prefer([npc.map ?? map, map])
         } else if let own = npc.map {
-          tie(.duplicate, subject, Lines([npc.place]), [own, map], isRequired: true)
+          tie(.duplicate, subject, Lines(npc.place), [own, map], isRequired: true)
         } else {
-          flag(.computed, subject, Lines([npc.place]))
+          flag(.computed, subject, Lines(npc.place))
         }
       }
       if let map = npc.map, !templates.contains(map), let body = npc.body { eventful.insert(body) }
     }
     for body in eventful.map({ scripts.bodies[$0] }) {
-      for (label, line) in body.playerEvents { flag(.serverWide, label, Lines([Place(file: body.file, line: line)])) }
+      for (label, line) in body.playerEvents { flag(.serverWide, label, Lines(Place(file: body.file, line: line))) }
     }
     for (map, event, place) in scripts.spawnEvents {
       guard let npc = scripts.npcByName[event.before("::")], !sites.isFloating(npc) || sites.tying.contains(npc)
       else { continue }
       let maps = sites.maps(of: npc).union([map])
-      if !sites.isFloating(npc) { prefer(maps) } else { tie(.call, "monster \(event)", Lines([place]), maps) }
+      if !sites.isFloating(npc) { prefer(maps) } else { tie(.call, "monster \(event)", Lines(place), maps) }
     }
   }
 
@@ -126,13 +110,12 @@ private struct TieCollector {
     }
     switch reference.target {
     case .maps(let maps) where reference.crossesShards: prefer(own.union(maps))
-    case .destinations, .guest: break
+    case .destinations, .guest, .variable: break
     case .maps(let maps): need(maps)
     case .floatingNPC(let npc): if sites.tying.contains(npc), npc != reference.npc { need(sites.maps(of: npc)) }
     case .instance(let name):
       prefer(sites.entrances[name] ?? [])
       if let maps = sites.walkable[name], !maps.isEmpty, subject.hasPrefix("instance_create") { need(maps) }
-    case .variable(let name, let body, let isWrite): variables.add(reference, name: name, body: body, isWrite: isWrite)
     case .server:
       if !isRepeated, isAnywhere || !own.isEmpty || reference.npc == nil { flag(.serverWide, subject, lines) }
     case .unknown, .maker: flag(.computed, subject, lines)
@@ -140,7 +123,7 @@ private struct TieCollector {
     case .database where own.isEmpty:
       flag(.floatingQuery, subject, lines)
       flag(.computed, subject, lines)
-    case .database: repeated.insert(Repeated(kind: .query, subject: subject, lines: lines, maps: sites.hosting(own)))
+    case .database: ties.insert(Tie(kind: .query, subject: subject, lines: lines, maps: sites.hosting(own)))
     }
   }
 
@@ -173,16 +156,16 @@ private struct TieCollector {
     guard maps.count > 1 else { return }
     let hosts = sites.hosting(maps)
     if hosts.count > 1 {
-      repeated.insert(Repeated(kind: kind, subject: subject, lines: lines, maps: hosts, isRequired: isRequired))
+      ties.insert(Tie(kind: kind, subject: subject, lines: lines, maps: hosts, isRequired: isRequired))
     }
   }
 
-  private mutating func prefer(_ maps: Set<MapName>) {
+  mutating func prefer(_ maps: Set<MapName>) {
     let hosts = sites.hosting(maps)
     if hosts.count > 1 { preferences.insert(hosts) }
   }
 
   private mutating func flag(_ kind: Tie.Kind, _ subject: String, _ lines: Lines) {
-    repeated.insert(Repeated(kind: kind, subject: subject, lines: lines))
+    ties.insert(Tie(kind: kind, subject: subject, lines: lines, maps: []))
   }
 }

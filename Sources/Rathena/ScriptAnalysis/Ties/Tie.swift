@@ -28,11 +28,14 @@ package struct Tie: Hashable, Sendable {
   package let kind: Kind
   /// The command with its operand, or the variable.
   package let subject: String
-  package let place: Place
+  let lines: Lines
   /// Empty when the maps are unknown, or all maps are concerned.
   package let maps: Set<MapName>
   /// The script fails on any hosts if the maps are apart. Other ties matter only to volunteers' hosts.
   package var isRequired: Bool = false
+
+  /// The first line with this command.
+  package var place: Place { lines.first }
 
   static func precedes(_ left: Tie, _ right: Tie) -> Bool {
     if left.place != right.place { return (left.place.file, left.place.line) < (right.place.file, right.place.line) }

@@ -8,49 +8,57 @@ struct VariableTies {
     let body: Int?
   }
 
-  /// The nodes that access a variable after the start-up, and samples of their NPCs.
-  private struct Users {
-    var nodes: Set<Int> = []
-    var npcs: Set<Int?> = []
+  /// The nodes that access a variable after the start-up.
+  private struct Users: Hashable {
+    var readers: Set<Int> = []
+    var writers: Set<Int> = []
   }
 
-  private var readers: [Name: Users] = [:]
-  private var writers: [Name: Users] = [:]
+  private let runners: Runners
+  private var users: [Name: Users] = [:]
 
-  mutating func add(_ reference: References.Reference, name: String, body: Int?, isWrite: Bool) {
-    guard reference.trigger != .startup else { return }
-    func note(_ users: inout Users) {
-      users.nodes.insert(reference.node)
-      users.npcs.insert(reference.npc)
+  init(_ references: References) {
+    runners = references.runners
+    for reference in references.all where reference.trigger != .startup {
+      guard case .variable(let text, let body, let isWrite) = reference.target else { continue }
+      let name = Name(text: text, body: body)
+      if isWrite {
+        users[name, default: Users()].writers.insert(reference.node)
+      } else {
+        users[name, default: Users()].readers.insert(reference.node)
+      }
     }
-    let name = Name(text: name, body: body)
-    if isWrite { note(&writers[name, default: Users()]) } else { note(&readers[name, default: Users()]) }
   }
 
   /// The maps of each such variable.
-  func groups(_ sites: ScriptSites, _ runners: Runners) -> [Set<MapName>] {
-    var index = NameIndex(Set(readers.keys).union(writers.keys).filter { $0.body == nil }.map(\.text))
-    var groups: [Set<MapName>] = []
-    var known: [[Set<Int>]: Bool] = [:]
-    for name in writers.keys {
-      let aliases = NamePattern.isExact(name.text) || name.body != nil ? [] : index.names(like: name.text) ?? []
-      func users(_ table: [Name: Users]) -> Users {
-        ([name] + aliases.map { Name(text: $0, body: nil) }).compactMap { table[$0] }.reduce(into: Users()) {
-          $0.nodes.formUnion($1.nodes)
-          $0.npcs.formUnion($1.npcs)
-        }
-      }
-      func npcs(_ users: Users) -> Set<Int?> { Set(runners.npcs(running: Array(users.nodes)).filter(sites.runs)) }
-      let (writing, reading) = (users(writers), users(readers))
-      let maps = sites.hosting(writing.npcs.reduce(into: []) { $0.formUnion(sites.maps(of: $1)) })
-      guard maps.count > 1, !reading.nodes.isEmpty else { continue }
+  func groups(_ sites: ScriptSites) -> [Set<MapName>] {
+    let candidates: Set<Users> = candidates
+    let nodes: [Int] = candidates.flatMap { $0.readers.union($0.writers) }
+    let samples = Dictionary(grouping: runners.samples(of: nodes) { npc, _ in sites.traits(of: npc) }) { $0.node }
+    func sampled(_ nodes: Set<Int>) -> Set<Int?> { Set(nodes.flatMap { samples[$0] ?? [] }.map { $0.npc }) }
+    func all(_ nodes: Set<Int>) -> Set<Int?> { Set(runners.npcs(running: Array(nodes)).filter(sites.runs)) }
+    return candidates.compactMap { own in
+      let writers: Set<Int?> = sampled(own.writers)
+      let maps = sites.hosting(writers.reduce(into: []) { $0.formUnion(sites.maps(of: $1)) })
+      guard maps.count > 1 else { return nil }
       // The samples mostly show an NPC that does both.
-      let key: [Set<Int>] = [writing.nodes, reading.nodes]
-      let isUpdated: Bool =
-        known[key] ?? (!writing.npcs.isDisjoint(with: reading.npcs) || !npcs(writing).isDisjoint(with: npcs(reading)))
-      known[key] = isUpdated
-      if isUpdated { groups.append(maps) }
+      return writers.isDisjoint(with: sampled(own.readers)) && all(own.writers).isDisjoint(with: all(own.readers))
+        ? nil : maps
     }
-    return groups
+  }
+
+  /// The users of each variable that is both read and written. A computed name includes the names that it can be.
+  private var candidates: Set<Users> {
+    var index = NameIndex(users.keys.filter { $0.body == nil }.map(\.text))
+    var found: Set<Users> = []
+    for (name, var own) in users where !own.writers.isEmpty {
+      let aliases = NamePattern.isExact(name.text) || name.body != nil ? [] : index.names(like: name.text) ?? []
+      for other in aliases.compactMap({ users[Name(text: $0, body: nil)] }) {
+        own.readers.formUnion(other.readers)
+        own.writers.formUnion(other.writers)
+      }
+      if !own.readers.isEmpty { found.insert(own) }
+    }
+    return found
   }
 }

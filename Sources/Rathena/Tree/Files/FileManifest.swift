@@ -1,4 +1,5 @@
 package import Control
+import WorldData
 
 /// `conf/mesh_files.txt`: the files that a fork's map-server opens although no stock configuration leads to them.
 ///
@@ -23,7 +24,17 @@ package struct FileManifest: Equatable, Sendable {
   package private(set) var content: [UInt8]
 
   package init(of root: String) throws(Fault) {
-    self.init(try TreePath.content(FileManifest.path, in: root, limit: ServerConfiguration.sizeLimit) ?? [])
+    let content = try TreePath.content(FileManifest.path, in: root, limit: ServerConfiguration.sizeLimit) ?? []
+    var (count, line): (Int, Int) = (0, 0)
+    _ = ConfigurationDialect.map.pairs(in: content) { pair in
+      (count, line) = (count + 1, pair.line)
+      return count <= TreeListing.fileLimit
+    }
+    guard count <= TreeListing.fileLimit else {
+      throw FileManifest.fault(
+        line, "more than \(TreeListing.fileLimit) files are named", "A game cannot have so many.")
+    }
+    self.init(content)
   }
 
   package init(_ content: [UInt8]) {

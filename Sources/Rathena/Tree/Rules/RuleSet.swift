@@ -284,9 +284,15 @@ struct RuleSet {
     case .data:
       for included in FileSummary.findIncludes(of: path, content) { refer(to: included, as: role) }
     case .scriptList:
-      for pair in ConfigurationDialect.map.pairs(in: content) where pair.key == "import" || pair.key == "npc" {
+      // `readPending` refuses so many files, so the rest need not be read.
+      var paths: Set<String> = []
+      let pairs = ConfigurationDialect.map.pairs(in: content) { pair in
+        defer { if pair.key == "npc" { paths.insert(TreePath.normalized(pair.text)) } }
+        return paths.count <= TreeListing.fileLimit
+      }
+      scripts.formUnion(paths)
+      for pair in pairs where pair.key == "import" || pair.key == "npc" {
         try requireText(pair.value)
-        if pair.key == "npc" { scripts.insert(TreePath.normalized(pair.text)) }
         refer(to: pair.text, as: pair.key == "npc" ? .data : role)
       }
     case .settings(let dialect):
