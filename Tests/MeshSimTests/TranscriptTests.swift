@@ -30,7 +30,7 @@ import Testing
   }
 
   @Test(arguments: [
-    "player 2 logs out", "player -1 logs out", "wait 60001 ms", "wait 1 s", "kill host 3 for 1 ms", "expect nothing",
+    "player 2 logs out", "player -1 logs out", "wait 300001 ms", "wait 1 s", "kill host 3 for 1 ms", "expect nothing",
     "delay answer 1ffff by 1 ms", "move shard 2 to host 1", "player",
   ])
   func aMistakeNamesItsLine(line: String) {

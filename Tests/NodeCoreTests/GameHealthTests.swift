@@ -69,6 +69,20 @@ import Wire
     }
   }
 
+  @Test func aPlayerWhoseCrossingWaitsForTheBridgeCountsAsWaiting() {
+    var meter = PulseMeter()
+    let guests = [1, 2].map { (account: UInt32) in
+      DoorGuest(
+        player: PlayerKey(account: account, character: 9), reign: reign, place: nil, isServed: true,
+        awaitsBridge: account == 2)
+    }
+    for waiting: UInt16 in [0, 0, 1] {
+      _ = meter.tick(guests: guests, links: []) { _ in false }
+      let pulse = meter.pulse(guests: guests, links: []) { _ in true }
+      #expect(pulse.play.shards[town] == .init(served: 2 - waiting, waiting: waiting) && pulse.overdue == waiting)
+    }
+  }
+
   @Test func aReportKeepsItsTroublesAndItsFullestDoors() throws {
     var health = evidence.health
     health.troubles = [

@@ -112,4 +112,52 @@ struct ArrivalTests {
     for _ in 1...2 { rig.handle(.ping) }
     #expect(rig.toMapServer.count { $0 == Made.saveAnswer(player) } == 1)
   }
+
+  @Test("a final save is answered without a bridge too, before the map-server repeats it")
+  func finalSaveWithoutBridge() {
+    var rig = entered(steps: 5)
+    rig.handle(.bridgeClosed)
+    rig.up(Made.save(player, final: true))
+    rig.handle(.ping)
+    #expect(rig.toMapServer.contains(Made.saveAnswer(player)))
+  }
+
+  @Test("a repeated final save does not erase the lists that the map-server has freed")
+  func repeatedFinalSave() {
+    let lists = [Command.saveBonusScripts, Command.saveQuests, Command.saveAchievements].map {
+      Made.numbers($0, player.character, 0)
+    }
+    let logout = [lists[0], Made.save(player, final: true), lists[1], lists[2]]
+    var rig = entered(steps: 5)
+    for frame in logout + logout { rig.up(frame) }
+    #expect(rig.saves.map(\.bytes) == logout + [logout[1]])
+    rig.down(Made.authAccepted(player))
+    rig.forget()
+    for frame in logout { rig.up(frame) }
+    #expect(rig.saves.map(\.bytes.command) == logout.map(\.command))
+  }
+
+  @Test("a crossing that the map-server gives up still reaches the bridge", arguments: [true, false], [true, false])
+  func abandonedCrossing(wasSent: Bool, isRefused: Bool) {
+    let request = Made.changeServer(player, map: "map2", address: Made.door(2))
+    var rig = entered(steps: 5)
+    if !wasSent { rig.handle(.bridgeClosed) }
+    rig.up(request + Made.offline(player))
+    #expect(rig.abandoned == [player.account])
+    rig.forget()
+    rig.handle(.bridgeOpened)
+    #expect(rig.toBridge.map(\.bytes).suffix(2) == [Made.users([player]), request])
+    rig.forget()
+    rig.down(Made.changeAnswer(request, refused: isRefused))
+    #expect(rig.toBridge.map(\.bytes) == (isRefused ? [Made.offline(player)] : []) && rig.link.userCount == 0)
+  }
+
+  @Test("an entry that times out ends its stream, and a refusal keeps it for the notice", arguments: [nil, 0, 1, 3, 5])
+  func abandonedEntry(steps: Int?) {
+    var rig = steps.map(entered) ?? HostLinkRig.serving()
+    if steps == nil { rig.up(Made.authRequest(player)) }
+    rig.up(Made.offline(player))
+    #expect(rig.abandoned == (steps == 0 || steps == 5 ? [] : [player.account]))
+    #expect(rig.toBridge.last?.bytes == Made.offline(player))
+  }
 }

@@ -145,6 +145,18 @@ private struct StreamRig {
 }
 
 @Suite struct PlayerStreamTests {
+  @Test(arguments: [true, false]) func aPlayerWhomTheMapServerHasForgottenReEnters(hasPlayLink: Bool) {
+    var rig = StreamRig(doors: [1, 2], hasPlayLink: hasPlayLink)
+    for (player, greeting) in ["8302 81841e00", "8302 82841e00"].enumerated() {
+      rig.write([UInt8](hex: greeting), to: player)
+    }
+    Made.batch(Made.authRequest(Made.player(2)) + Made.offline(Made.player(2))).withUnsafeBytes {
+      rig.socket(.received($0), on: StreamRig.charLink)
+    }
+    rig.wait(milliseconds: 100)
+    #expect(rig.ended == [1] && rig.forcedOut.isEmpty)
+  }
+
   @Test(arguments: [1, 2, 3] as [UInt64], [true, false])
   func everyPlayerGetsExactlyTheOutput(seed: UInt64, hasPlayLink: Bool) {
     var (rig, chance) = (StreamRig(doors: (0..<30).map { 1 + $0 % 3 }, hasPlayLink: hasPlayLink), Chance(seed: seed))

@@ -72,7 +72,7 @@ package struct Door {
       guard let key = session.door.player?.key else { return nil }
       return DoorGuest(
         player: key, reign: session.door.reign, place: session.door.place,
-        isServed: session.door.isServed && !session.door.awaitsWorld)
+        isServed: session.door.isServed && !session.door.awaitsWorld, awaitsBridge: session.door.awaitsBridge)
     }
   }
 

@@ -55,11 +55,14 @@ package struct DoorGuest: Hashable, Sendable {
   package var reign: Reign?
   package var place: DoorPlace?
   package var isServed: Bool
+  /// No bridge serves, and the map-server has not answered the client.
+  package var awaitsBridge: Bool
 
-  package init(player: PlayerKey, reign: Reign?, place: DoorPlace?, isServed: Bool) {
+  package init(player: PlayerKey, reign: Reign?, place: DoorPlace?, isServed: Bool, awaitsBridge: Bool = false) {
     self.player = player
     self.reign = reign
     self.place = place
     self.isServed = isServed
+    self.awaitsBridge = awaitsBridge
   }
 }

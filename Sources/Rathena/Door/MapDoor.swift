@@ -116,6 +116,9 @@ package struct MapDoor {
   /// The client has loaded its map after a re-entry, and the map-server still lacks a part of the character.
   var awaitsWorld: Bool { isRepeatingLogin && !isLoading && !isServerRaw }
 
+  /// The map-server says nothing more to a player whose crossing or entry waits for a bridge.
+  var awaitsBridge: Bool { entry.isBridgeAway && unansweredSince != nil }
+
   /// The player is known, but the client's packets cannot be told apart.
   var isUnreadable: Bool { isClientRaw && player != nil && phase != .ended }
 

@@ -38,7 +38,7 @@ struct ServerEntry {
   private(set) var staysHere: Bool = false
   /// While the client is expected to close, what its re-entry here would continue with.
   private var redirection: (at: UInt64, limbo: Limbo, place: DoorPlace, isProbed: Bool)?
-  private var isBridgeAway: Bool = false
+  private(set) var isBridgeAway: Bool = false
   /// Timers of earlier lives are late.
   private var life: UInt32 = 0
 

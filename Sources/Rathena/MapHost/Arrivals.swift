@@ -45,6 +45,8 @@ struct Arrivals {
   /// Until his status changes are loaded, which come last.
   func contains(_ account: UInt32) -> Bool { entries[account] != nil }
 
+  func awaitsVariables(_ account: UInt32) -> Bool { entries[account]?.step == .awaitsVariables }
+
   func vitals(of account: UInt32) -> EntryVitals? { entries[account]?.vitals }
 
   mutating func begin(_ player: PlayerKey, vitals: EntryVitals?, nextPing: UInt64) {

@@ -1,4 +1,5 @@
 import RathenaProtocol
+import Wire
 
 /// Frames of a map-server that wait while the bridge is away.
 struct HeldFrames {
@@ -17,14 +18,20 @@ struct HeldFrames {
 
   /// False when no 2b26 of this account is held.
   mutating func removeAuthRequest(of account: UInt32) -> Bool {
-    let place = frames.firstIndex { bytes in
-      bytes.withUnsafeBytes {
-        let frame = try? Frame($0, table: .toCharServer)
-        return frame?.command == Command.authRequest && (try? frame?.u32(at: 2)) == account
-      }
-    }
+    let place = place(of: Command.authRequest, account)
     if let place { bytes -= frames.remove(at: place).count }
     return place != nil
+  }
+
+  func hasCrossing(of account: UInt32) -> Bool { place(of: Command.changeServer, account) != nil }
+
+  private func place(of command: UInt16, _ account: UInt32) -> Int? {
+    frames.firstIndex { bytes in
+      bytes.withUnsafeBytes {
+        var reader = Reader($0)
+        return (try? reader.u16()) == command && (try? reader.u32()) == account
+      }
+    }
   }
 
   func hasDeparted(_ character: UInt32) -> Bool { departed.contains(character) }

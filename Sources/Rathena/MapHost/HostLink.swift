@@ -61,8 +61,7 @@ package struct HostLink {
   var held: HeldFrames = HeldFrames()
   var mailDates: MailDates = MailDates()
   var transfers: OpenTransfers = OpenTransfers()
-  /// Whose final save has no 2b21 yet, by account. Until it comes, or for a minute, a map-server does not let him in again.
-  var loggingOut: [UInt32: PlayerKey] = [:]
+  var logouts: Logouts = Logouts()
   var arrivals = Arrivals()
   var questions = EntryQuestions<Void>()
   /// Asked for and not answered. It outlives the player's stay: a list is saved behind his final save.
@@ -86,6 +85,7 @@ package struct HostLink {
   package mutating func succeed(_ previous: HostLink) {
     inherit(previous.guildStorages)
     (placement, mailDates, users) = (previous.placement, previous.mailDates, previous.users)
+    logouts = previous.logouts
     // Their entries have ended with the link.
     for player in previous.arrivals.unlisted { users.remove(account: player.account) }
   }
@@ -130,7 +130,7 @@ package struct HostLink {
     bridge = .away
     held = HeldFrames()
     transfers = OpenTransfers()
-    loggingOut = [:]
+    _ = logouts.takeUnanswered()
     questions = EntryQuestions()
     awaitsClans = false
     castles = []

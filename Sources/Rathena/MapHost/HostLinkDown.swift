@@ -18,14 +18,12 @@ extension HostLink {
     for frame in entering + questions.takeAll().map(\.bytes) + leaving { passAgain(frame, into: &effects) }
   }
 
-  /// The outbox has them. Their answers may have been lost with a link, or wait for a char-server that is away.
+  /// The outbox has them. Their answers may have been lost with a link, or wait for a char-server or a bridge that is away.
   mutating func answerFinalSaves(into effects: inout HostLinkEffects) {
-    guard bridge == .there else { return }
-    for (_, player) in loggingOut.sorted(by: { $0.key < $1.key }) {
+    for player in logouts.takeUnanswered() {
       counters.answeredHere &+= 1
       written(10) { $0.saveAnswerFrame(player) }.withUnsafeBytes { sendToMapServer($0, into: &effects) }
     }
-    loggingOut = [:]
   }
 
   mutating func passAgain(_ bytes: [UInt8], into effects: inout HostLinkEffects) {
@@ -88,7 +86,7 @@ extension HostLink {
         }
         return swallow()
       }
-      noteAnswer(frame)
+      noteAnswer(frame, into: &effects)
       deliver(frame, into: &effects)
       if frame.command == Command.authRefused, let account = try? frame.u32(at: 2),
         let player = arrivals.refuse(account)
@@ -183,17 +181,18 @@ extension HostLink {
     }
   }
 
-  private mutating func noteAnswer(_ frame: Frame) {
+  private mutating func noteAnswer(_ frame: Frame, into effects: inout HostLinkEffects) {
     switch frame.command {
     case Command.worldCount:
       pings += 1
       worldCount = (try? frame.u32(at: 2)) ?? worldCount
     case Command.mirrored(Command.askCastles): castles = []
-    case Command.saveAnswer: if let account = try? frame.u32(at: 2) { loggingOut[account] = nil }
+    case Command.saveAnswer: if let account = try? frame.u32(at: 2) { logouts.noteAnswer(for: account) }
     case Command.clans: awaitsClans = false
     case Command.authAccepted:
       guard let accepted = try? AuthAcceptedFrame(frame, dialect.character.entry) else { return }
       held.noteReturn(of: accepted.player.character)
+      logouts.noteEntry(of: accepted.player.character)
       // A second 2afd for somebody who is in changes nothing there.
       let isNew = !users.contains(accepted.player.account)
       guard users.insert(accepted.player) else {
@@ -204,14 +203,19 @@ extension HostLink {
       arrivals.begin(accepted.player, vitals: EntryVitals(frame, layout: dialect.character), nextPing: pings + 1)
     case Command.changeServerAnswer:
       guard let answer = try? ChangeServerFrame(frame) else { return }
-      transfers.endChange(of: answer.player.account)
-      guard answer.loginID1 != 0 else { return }
+      let isAbandoned: Bool = transfers.endChange(of: answer.player.account)
+      guard answer.loginID1 != 0 else {
+        if isAbandoned { setOffline(answer.player, into: &effects) }
+        return
+      }
       users.remove(account: answer.player.account)
       questions.forget(answer.player)
       arrivals.end(answer.player.account)
     default:
       guard let entry = CustomEntry(frame, dialect), !users.contains(entry.player.account) else { return }
-      entry.stockFrame.withUnsafeBytes { if let stock = try? Frame($0, table: .toMapServer) { noteAnswer(stock) } }
+      entry.stockFrame.withUnsafeBytes {
+        if let stock = try? Frame($0, table: .toMapServer) { noteAnswer(stock, into: &effects) }
+      }
     }
   }
 }

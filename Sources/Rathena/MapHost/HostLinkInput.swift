@@ -50,6 +50,8 @@ package struct HostLinkEffects {
   /// Behind `toBridge`: the outbox sends what it keeps of this reign (`resend`), then `resent` is awaited.
   package var asksForSaves = false
   package var toMapServer: [MessageRange] = []
+  /// Accounts that the map-server has forgotten without closing their connections. Their doors must bring them back.
+  package var abandoned: [UInt32] = []
   package var closesMapServer = false
   package var events: [HostLinkEvent] = []
 
@@ -62,6 +64,7 @@ package struct HostLinkEffects {
     paid.clear()
     asksForSaves = false
     toMapServer.clear()
+    abandoned.clear()
     closesMapServer = false
     events.clear()
   }

@@ -79,6 +79,7 @@ extension HostLink {
         }
       }
       pass(frame, into: &effects)
+    case Command.characterOffline: receive(offline: frame, into: &effects)
     case Command.saveCharacter:
       let vitals = (try? frame.u32(at: 4)).flatMap { arrivals.vitals(of: $0) }
       guard let save = vitals?.corrected(frame, layout: dialect.character) else {
@@ -91,6 +92,15 @@ extension HostLink {
     }
   }
 
+  /// rAthena gives up an entry or a crossing that has had no answer for 60 to 90 s, and leaves the connection open.
+  private mutating func receive(offline frame: Frame, into effects: inout HostLinkEffects) {
+    guard let account = try? frame.u32(at: 6) else { return pass(frame, into: &effects) }
+    let isCrossing: Bool = transfers.abandonChange(of: account, isHeld: held.hasCrossing(of: account))
+    if isCrossing || !users.contains(account) || arrivals.awaitsVariables(account) { effects.abandoned.append(account) }
+    // A script may have taken a fee for the warp, so the player stays listed here until the bridge has the destination.
+    if !isCrossing { pass(frame, into: &effects) }
+  }
+
   private mutating func passWithRealSavePoint(_ save: Frame, into effects: inout HostLinkEffects) {
     guard let corrected = placement.corrected(save, layout: dialect.character) else {
       return pass(save, into: &effects)
@@ -101,7 +111,7 @@ extension HostLink {
 
   mutating func pass(_ frame: Frame, into effects: inout HostLinkEffects) {
     noteLeaving(frame)
-    guard !savesUnreadList(frame) else {
+    guard !savesUnreadList(frame), !logouts.hasFreed(listIn: frame) else {
       counters.droppedAway &+= 1
       return
     }
@@ -192,7 +202,7 @@ extension HostLink {
       guard let save = try? SaveFrame(frame), save.isFinal else { return }
       users.remove(account: save.player.account)
       forgetQuestions(of: save.player)
-      if loggingOut.count < LinkLimits.players { loggingOut[save.player.account] = save.player }
+      logouts.note(save.player)
     case Command.characterOffline:
       guard let account = try? frame.u32(at: 6) else { return }
       users.remove(account: account)

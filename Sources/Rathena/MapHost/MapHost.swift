@@ -288,6 +288,7 @@ package struct MapHost {
   }
 
   private mutating func advancePlayers(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    while let (account, shard) = links.abandoned.popLast() { players.abandon(account, on: shard, &effects) }
     for event in players.advance(links, mesh, &effects) { events.append(event) }
   }
 

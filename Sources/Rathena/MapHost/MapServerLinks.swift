@@ -40,6 +40,8 @@ package struct MapServerLinks {
   }
 
   var events: [MapHostEvent] = []
+  /// See `HostLinkEffects.abandoned`. The owner of this type empties the list.
+  var abandoned: [(account: UInt32, shard: ShardID)] = []
   var hasPrivateDatabase: Bool = false
   var limits: HostQueueLimits = HostQueueLimits() { didSet { outbox.slice = limits.resentAtOnce } }
   /// During a fresh start, the shards whose earlier state is gone.
@@ -634,6 +636,7 @@ package struct MapServerLinks {
       carried.note(answer: effects.bytes(of: message), dialect)
       write(.link(effects.bytes(of: message)), to: id, &effects)
     }
+    for account in said.abandoned { abandoned.append((account, shard)) }
     for event in said.events { events.append(.mapServer(shard, event)) }
     // A takeover may be waiting for this standby.
     if said.events.contains(.loggedIn) { effects.commands.append(.ready(loaded)) }

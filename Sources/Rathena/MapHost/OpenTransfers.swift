@@ -7,6 +7,8 @@ struct OpenTransfers {
   private var leaving: [UInt32: [UInt8]] = [:]
   /// Accounts whose 2b26 was repeated, and may be answered twice.
   private var repeated: Set<UInt32> = []
+  /// Accounts whose crossing the map-server has given up. The request still stands.
+  private var abandoned: Set<UInt32> = []
 
   mutating func note(_ frame: Frame) {
     guard let account = try? frame.u32(at: 2) else { return }
@@ -30,7 +32,18 @@ struct OpenTransfers {
     return repeated.remove(account) == nil || wasHeld
   }
 
-  mutating func endChange(of account: UInt32) { leaving[account] = nil }
+  /// False unless the account's 2b05 is unanswered.
+  mutating func abandonChange(of account: UInt32, isHeld: Bool) -> Bool {
+    guard isHeld || leaving[account] != nil else { return false }
+    abandoned.insert(account)
+    return true
+  }
+
+  /// True if the map-server has given the crossing up.
+  mutating func endChange(of account: UInt32) -> Bool {
+    leaving[account] = nil
+    return abandoned.remove(account) != nil
+  }
 
   mutating func forget(_ account: UInt32) { (entering[account], leaving[account]) = (nil, nil) }
 }

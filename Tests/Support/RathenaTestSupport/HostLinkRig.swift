@@ -13,6 +13,7 @@ struct HostLinkRig {
   var saves: [Kept] = []
   var toMapServer: [[UInt8]] = []
   var events: [HostLinkEvent] = []
+  var abandoned: [UInt32] = []
   var closes = 0
   var asks = 0
   /// A bridge that answers the handshake at once, and an outbox that has nothing.
@@ -42,6 +43,7 @@ struct HostLinkRig {
     saves += effects.saves.map { Kept(bytes: bytes($0.message), sequence: $0.sequence, isSent: $0.isSent) }
     toMapServer += effects.toMapServer.map(bytes)
     events += effects.events
+    abandoned += effects.abandoned
     if effects.closesMapServer { closes += 1 }
     let asksForSaves = effects.asksForSaves
     if asksForSaves { asks += 1 }

@@ -21,7 +21,7 @@ package struct PulseMeter: Sendable {
   package mutating func tick(guests: [DoorGuest], links: [LinkSight], echoes: (HostID) -> Bool) -> [HostID] {
     let before = self
     self = PulseMeter()
-    for guest in guests where !guest.isServed {
+    for guest in guests where !guest.isServed || guest.awaitsBridge {
       waiting[guest.player.account] = before.waiting[guest.player.account, default: 0] + 1
     }
     for link in links where link.isOwner && link.state == .serving {
@@ -38,10 +38,13 @@ package struct PulseMeter: Sendable {
 
   package func pulse(guests: [DoorGuest], links: [LinkSight], mayAct: (ShardID) -> Bool) -> HostPulse {
     func isLong(_ ticks: Int?) -> Bool { ticks ?? 0 >= PulseMeter.patience }
-    let reached = guests.filter { !$0.isServed || !isLong($0.reign.flatMap { unanswered[$0.host] }) }
+    var reached = guests.filter { !$0.isServed || !isLong($0.reign.flatMap { unanswered[$0.host] }) }
+    for index in reached.indices where reached[index].awaitsBridge && isLong(waiting[reached[index].player.account]) {
+      reached[index].isServed = false
+    }
     var pulse = HostPulse(play: PlayReport(guests: reached, links: links) { mayAct($0) && !isLong(quiet[$0]?.ticks) })
     pulse.cutOff = UInt16(clamping: guests.count - reached.count)
-    pulse.overdue = UInt16(clamping: guests.count { !$0.isServed && isLong(waiting[$0.player.account]) })
+    pulse.overdue = UInt16(clamping: reached.count { !$0.isServed && isLong(waiting[$0.player.account]) })
     return pulse
   }
 }

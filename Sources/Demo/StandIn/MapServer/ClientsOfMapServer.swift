@@ -394,16 +394,23 @@ extension StockMapServer {
     }
   }
 
-  /// Who waits for an answer for too long.
+  /// Who waits for an answer for too long. Stock forgets an entry or a crossing, and leaves the connection open.
   mutating func expire(_ now: UInt64, into effects: inout PartEffects) {
-    let overdue = players.filter { $0.value.state != .playing && now > $0.value.since + StockMapServer.stallLimit }
-    for (account, player) in overdue.sorted(by: { $0.key < $1.key }) {
+    let overdue = players.filter {
+      ($0.value.state != .playing || !$0.value.missingRegistry.isEmpty) && now > $0.value.since + StockMapServer.stallLimit
+    }
+    for (account, var player) in overdue.sorted(by: { $0.key < $1.key }) {
       switch player.state {
-      case .entering, .crossing: failEntry(of: player, code: nil, into: &effects)
+      case .crossing:
+        meshExtension.sessions.end(account)
+        meshExtension.noteChange(of: [], now: now)
+        fallthrough
+      case .entering, .playing:
+        player.connection = nil
+        failEntry(of: player, code: nil, into: &effects)
       case .saving:
         players[account]?.since = now
         save(player, .final, into: &effects)
-      case .playing: break
       }
     }
     for account in players.filter({ $0.value.connection == nil && (!$0.value.isLate || $0.value.missingStorage.isEmpty) }).keys.sorted() {

@@ -18,6 +18,8 @@ package struct PlayerServers: Sendable {
   package static let doorLimit: Int = 16_384
   /// A map-server says less before it has accepted the login.
   private static let proofOfEntry: Int = 16
+  /// A map-server's first packet, with the account of the connection.
+  private static let greeting: UInt16 = 0x0283
 
   private struct Entrance: Sendable {
     var entering: [(stream: PlayerStream, since: UInt64)] = []
@@ -36,7 +38,7 @@ package struct PlayerServers: Sendable {
     }
   }
 
-  private var entries: [PlayerStream: (shard: ShardID, connection: PlainConnectionID?)] = [:]
+  private var entries: [PlayerStream: (shard: ShardID, connection: PlainConnectionID?, account: UInt32?)] = [:]
   private var streamOfConnection: [PlainConnectionID: PlayerStream] = [:]
   private var entrances: [ShardID: Entrance] = [:]
   /// What the map-server has said on each connection that has not entered, in bytes.
@@ -57,8 +59,19 @@ package struct PlayerServers: Sendable {
   func shard(of stream: PlayerStream) -> ShardID? { entries[stream]?.shard }
   func stream(on connection: PlainConnectionID) -> PlayerStream? { streamOfConnection[connection] }
 
+  func streams(of account: UInt32, to shard: ShardID) -> [PlayerStream] {
+    entries.filter { $0.value.account == account && $0.value.shard == shard }.keys.sorted()
+  }
+
+  /// Call with the map-server's output, before `answered`.
+  mutating func identify(_ stream: PlayerStream, by output: UnsafeRawBufferPointer) {
+    guard !strangers.isEmpty, strangers[stream] == 0 else { return }
+    var reader = Reader(output)
+    if (try? reader.u16()) == PlayerServers.greeting { entries[stream]?.account = try? reader.u32() }
+  }
+
   package mutating func add(_ stream: PlayerStream, to shard: ShardID) {
-    entries[stream] = (shard, nil)
+    entries[stream] = (shard, nil, nil)
     counts[stream.door, default: 0] += 1
     entrances[shard, default: Entrance()].waiting[stream.door, default: []].append(stream)
   }

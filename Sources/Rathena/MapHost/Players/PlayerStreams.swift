@@ -34,8 +34,7 @@ struct PlayerStreams {
     while let shard = playLinks.takeMalformed() { events.append(.malformedPlay(shard)) }
     for stream in output.takeOverrun() {
       events.append(.outputOverrun(stream.door))
-      close(stream, &effects)
-      end(stream, isForced: false, &effects)
+      fail(stream, &effects)
     }
     output.send(mesh, &effects)
     if !admitting.isEmpty {
@@ -93,8 +92,7 @@ struct PlayerStreams {
     guard let connection = players.connection(of: stream) else { return true }
     let now = mesh.now.monotonic
     guard let recent = meters.note(bytes.count, of: stream, hasEntered: players.hasEntered(stream), now: now) else {
-      close(stream, &effects)
-      end(stream, isForced: false, &effects)
+      fail(stream, &effects)
       return false
     }
     let sender = HeldInput.Sender(door: stream.door, recentBytes: recent)
@@ -169,6 +167,11 @@ struct PlayerStreams {
     playLinks.add(id, shard, process, &effects)
   }
 
+  /// The map-server has forgotten the player. The door takes the end of the stream for a failure, and re-enters.
+  mutating func abandon(_ account: UInt32, on shard: ShardID, _ effects: inout RathenaEffects) {
+    for stream in players.streams(of: account, to: shard) { fail(stream, &effects) }
+  }
+
   /// False when the connection is neither a player's nor a play link.
   mutating func handle(
     _ input: SocketInput, on id: PlainConnectionID, _ links: MapServerLinks, _ mesh: any MeshView,
@@ -179,6 +182,7 @@ struct PlayerStreams {
     func receive(_ connection: PlainConnectionID, _ bytes: UnsafeRawBufferPointer) {
       guard let stream = players.stream(on: connection) else { return }
       if kept.record(bytes, of: stream, now: now) { output.append(bytes, to: stream, at: now.monotonic) }
+      players.identify(stream, by: bytes)
       if let shard = players.answered(stream, with: bytes.count) { admitting.insert(shard) }
     }
     switch input {
@@ -214,6 +218,11 @@ struct PlayerStreams {
     _ = park(stream, now, &effects)
     admitting.insert(shard)
     return (stream, shard)
+  }
+
+  private mutating func fail(_ stream: PlayerStream, _ effects: inout RathenaEffects) {
+    close(stream, &effects)
+    end(stream, isForced: false, &effects)
   }
 
   private mutating func end(_ stream: PlayerStream, isForced: Bool, _ effects: inout RathenaEffects) {

@@ -55,7 +55,7 @@ package struct Transcript: Sendable {
       return expected.count == words.count && zip(expected, words).allSatisfy { $0 == "_" || $0 == $1 }
     }
     func number(_ place: Int, below limit: Int) -> Int? { Int(values[place]).flatMap { 0..<limit ~= $0 ? $0 : nil } }
-    func time(_ place: Int) -> UInt64? { number(place, below: 60_001).map { Nanoseconds.milliseconds(UInt64($0)) } }
+    func time(_ place: Int) -> UInt64? { number(place, below: 300_001).map { Nanoseconds.milliseconds(UInt64($0)) } }
     var player: Int? { number(0, below: players) }
     var host: Int? { number(0, below: hosts) }
     var shard: Int? { number(0, below: shards) }
