@@ -89,7 +89,7 @@ private struct SeveralGames {
     try refuse(setup + ["--shared-login", "--set", "network.port_range=7500-7600"], "ports of the range 7500-7600")
     let outcome = try scene.run(scene.command(0, setup + ["--shared-login"]))
     try #require(outcome.code == 0, outcome.comment)
-    #expect(outcome.errors.contains("spend the same `##` variables"), outcome.comment)
+    #expect(!outcome.errors.contains("`##` variables"), outcome.comment)
     let report = outcome.token
     #expect(report.contains("8000 UDP") && report.contains("mesh-ctl --game low invite"), "\(report)")
     try succeed(["rathena", "start", "--game", "low"])

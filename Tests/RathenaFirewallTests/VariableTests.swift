@@ -16,7 +16,9 @@ import Wire
 
   private func entered() throws -> Rig {
     var rig = Rig()
-    let variables = [answer(scope: 3, [("quest", 1), ("RouletteGold", 4)]), answer(scope: 1, [("##votes", 2)])]
+    // A restore leaves the game's claim on the account out.
+    let shared: [(String, Int64)] = [("##votes", 2), ("##mesh[s1]", 9)]
+    let variables = [answer(scope: 3, [("quest", 1), ("RouletteGold", 4)]), answer(scope: 1, shared)]
     for frame in [player.accepted] + variables + player.parts { try rig.handOut(frame) }
     return rig
   }

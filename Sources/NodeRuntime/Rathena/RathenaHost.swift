@@ -9,6 +9,7 @@ import RathenaBridge
 import RathenaDoor
 package import RathenaMapHost
 package import RathenaProtocol
+import RathenaTree
 import SecureChannel
 package import Wire
 import WorldData
@@ -81,6 +82,8 @@ package final class RathenaHost {
       duties.bridge?.hostSecret = RathenaHost.secret(of: identity.roster.identity)
       duties.bridge?.checksSaves = true
       duties.bridge?.isDatabaseReplicated = hasFailover
+      let isGuest = SharedLogin.isUsed(by: settings.supervisor.rathenaDirectory)
+      duties.bridge?.loginSharing = hasFailover ? .impossible : isGuest ? .certain : .possible
       duties.bridge?.policy = PolicySettings(settings.bridge)
       duties.bridge?.prefersNearDoors = settings.bridge.doorChoice == .nearest
       duties.bridge?.ticketKey = RathenaHost.secret(from: entropy)

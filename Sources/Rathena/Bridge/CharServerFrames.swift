@@ -192,7 +192,7 @@ struct CharServerFrames {
   private mutating func receive(
     _ frame: Frame, _ hosts: inout HostFrames, _ guards: inout Safeguards, _ scene: inout Scene, _ step: inout Step
   ) {
-    if guards.takes(ownAnswer: frame, &scene, &step) { return }
+    if scene.sessions.claims.takes(frame, &step) || guards.takes(ownAnswer: frame, &scene, &step) { return }
     if scene.backend.upstream.takes(ownAnswer: frame, &step) || probe.takes(frame) { return }
     if guards.takes(editorsAnswer: frame, &scene, &step) { return }
     // A frame that the operator's build has added names no known receiver.

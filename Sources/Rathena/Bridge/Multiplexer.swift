@@ -40,6 +40,9 @@ package struct Multiplexer {
     hosts.repeatedRefusals.lasting(at: time, scene.backend.servers)
   }
 
+  /// The last account that another game has kept out, for ten minutes.
+  package func claimedAccount(at time: UInt64) -> ClaimedAccount? { scene.sessions.claims.refusal(at: time) }
+
   package func mayEdit(account: UInt32) -> Bool { guards.edits.isPermitted(for: account) }
 
   package func changedVariables(_ sweep: inout VariableSweep) -> [SharedVariable] {
@@ -165,7 +168,7 @@ package struct Multiplexer {
       guards.policy.receive(report, of: door, sessions: scene.sessions, &step)
       doorRequests.receive(report, of: door, &scene.sessions, &scene.backend, &step)
       if case .intent = report { hosts.retryParked(&guards, &scene, &step) }
-    case .notArrived(let player): scene.allowLogin(after: player, &step)
+    case .notArrived(let player): scene.sessions.allowLogin(after: player, &scene.backend, &step)
     case .doorsGone(let host): doorRequests.closeDoors(of: host, &scene.sessions, &scene.backend, &step)
     case .closeGame:
       scene.backend.upstream.isGameClosed = true
@@ -190,6 +193,7 @@ package struct Multiplexer {
     case .probeServers:
       guard isLinked, isActive else { return }
       charServer.probeServers(&step)
+      scene.sessions.reviewClaims(scene.backend, &step)
       SaveKeeping.tick(guards.policy, &scene, &step)
       guards.resumeLoads(&scene, &step)
       hosts.retryCustomEntries(&guards, &scene, &step)

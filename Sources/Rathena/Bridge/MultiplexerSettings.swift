@@ -15,6 +15,7 @@ package struct MultiplexerSettings: Sendable {
   package var isDatabaseReplicated: Bool = false
   /// Asks home's servers for the SQL errors of each save. Off only where nothing answers an `SQLMarker`.
   package var checksSaves: Bool = false
+  package var loginSharing: LoginSharing = .impossible
   /// Random bytes with which doors authenticate their clients' tickets. Nil: doors issue none.
   package var ticketKey: [UInt8]?
   /// Random bytes from which `OnInit` draws, if this bridge starts the game. Nil: it marks no starts.
@@ -47,7 +48,7 @@ package struct MultiplexerSettings: Sendable {
   /// A map-server that stops sends all clients away, and says so to the bridge a moment later, by another way: who is meant
   /// alone hears it when so long nobody else was saved for the last time.
   package var dismissalWait = Nanoseconds.seconds(1)
-  /// A login waits at most this long for the end of the same account's previous session.
+  /// A login waits at most this long for the end of the same account's previous session, in this game or another.
   package var exitWait = Nanoseconds.seconds(5)
   /// A shard that was to move gets its next owner within this time, or players go back to where they were.
   package var moveWait = Nanoseconds.seconds(5)

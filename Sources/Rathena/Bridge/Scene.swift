@@ -45,14 +45,6 @@ struct Scene {
     sessions.crossingRefused(player.account)
   }
 
-  /// The char-server counts a selected character as online, and would refuse the next login. Its permission to enter stays.
-  mutating func allowLogin(after player: PlayerKey, _ step: inout Step) {
-    guard isActive, presence.row(account: player.account) == nil, !backend.upstream.requests.isEntering(player.account),
-      let reign = sessions.logins.chosen[player].flatMap({ backend.shards.owner(of: $0) })
-    else { return }
-    backend.upstream.setOffline(player, of: reign, &step)
-  }
-
   /// The char-server has set a character online that no map-server gets.
   mutating func undoLoad(of player: PlayerKey, askedIn reign: Reign, _ step: inout Step) {
     guard !backend.upstream.requests.isEntering(player.account) else { return }

@@ -31,6 +31,8 @@ package struct ScriptVariables {
 
   /// Of one player; a script may make arrays of any length.
   package static let limit = 32_768
+  /// Of the variables with which games that share a login-server claim an account. They are no part of a character.
+  package static let claimPrefix: String = "##mesh["
   /// After it rAthena begins another frame.
   private static let frameLimit = 60_000
   /// Of an entry: a name of 32 bytes, an index, a text of 254 bytes.
@@ -44,6 +46,15 @@ package struct ScriptVariables {
 
   /// All three scopes have been told whole.
   package var isComplete: Bool { told.count == Scope.allCases.count }
+
+  package func isComplete(_ scope: Scope) -> Bool { told.contains(scope) }
+
+  /// In no order.
+  package func numbers(beginningWith prefix: String) -> [(name: String, index: UInt32, value: UInt64)] {
+    numbers.filter { $0.key.name.starts(with: prefix.utf8) }.map {
+      (String(decoding: $0.key.name.dropLast(), as: UTF8.self), $0.key.index, $0.value)
+    }
+  }
 
   /// 3804: texts or numbers of one scope; the last frame of a scope names it.
   package mutating func learn(_ frame: Frame) throws(WireError) {

@@ -6,11 +6,6 @@ import KeyStore
 package enum SharedLogin {
   private static let file: String = "/conf/.mesh-shared-login"
 
-  /// The login-server forgets a game's players when that game's char-server or bridge is away, and they play on.
-  package static let warning: String =
-    "warning: while one game's char-server or home's node is down, its players can spend the same `##` variables "
-    + "again in the other game. Keep points in `#` variables, or in a table that scripts change with query_sql."
-
   package static func isUsed(by root: String) -> Bool { PrivateFile.exists(root + file) }
 
   package static func mark(_ root: String) throws(Fault) {

@@ -62,6 +62,21 @@ struct TwoGames {
       try require(seen, ["1 7", "2 7", "3 14"], "the account's visits and each character's earnings")
       try require(game.mesh.home.machine.processes(named: "login-server").count, 1, "the login-servers")
     }
+    game.test("points.char-server", expecting: [.charServerLost]) {
+      try visitOnce(away: second, other: first) {
+        try second.mesh.rathena.stop(.char)
+      } resume: {
+        try second.mesh.startAtHome([.char])
+      }
+    }
+    game.test("points.bridge", expecting: [.bridgeLost]) {
+      try visitOnce(away: first, other: second) {
+        if let node = first.mesh.home.node { kill(node, SIGKILL) }
+        try game.loop.wait(for: "the end of home's node") { first.mesh.home.node == nil }
+      } resume: {
+        try first.mesh.home.startNode()
+      }
+    }
     game.test("drill.first") { try playing(second) { try drill(first) } }
     game.test("drill.second") { try playing(first) { try drill(second) } }
     game.test("restore.second", expecting: [.bridgeLost, .charServerLost]) {
@@ -90,23 +105,51 @@ struct TwoGames {
   // MARK: Players
 
   /// A char-server calls a new login-server only every 10 s, and the news of a logout takes a moment.
-  private func visit<Value>(_ side: Side, as client: GameClient? = nil, _ body: (GameClient) throws -> Value) throws
-    -> Value
-  {
-    let player = client ?? side.traveller
-    defer { player.disconnect() }
+  private func logIn(_ player: GameClient) throws {
     var refusal: (any Error)?
     try game.loop.wait(for: "a login: \(String(describing: refusal))", every: 0.5) {
       refusal = nil
       do { try player.logIn() } catch { refusal = error }
       return refusal == nil
     }
+  }
+
+  private func visit<Value>(_ side: Side, as client: GameClient? = nil, _ body: (GameClient) throws -> Value) throws
+    -> Value
+  {
+    let player = client ?? side.traveller
+    defer { player.disconnect() }
+    try logIn(player)
     let value = try body(player)
     try player.logOut()
     try game.meshed.awaitText("0") {
       try side.mesh.rathena.query("SELECT online FROM `char` WHERE char_id = \(player.character)").joined()
     }
     return value
+  }
+
+  /// The traveller changes a `##` variable while its game cannot save, and tries the other game until that one names the cause.
+  private func visitOnce(away: Side, other: Side, interrupt: () throws -> Void, resume: () throws -> Void) throws {
+    let shard = try away.mesh.shard(of: "prontera")
+    try away.mesh.settle()
+    try away.mesh.pin(shard, to: away.mesh.hosts[1])
+    defer { away.traveller.disconnect() }
+    try logIn(away.traveller)
+    let isAtHomesDoor = try away.mesh.door(of: away.traveller)?.name == away.mesh.home.name
+    var visits = try game.meshed.number(away.traveller, "visit")
+    try interrupt()
+    if away.mesh.home.node != nil || !isAtHomesDoor { visits = try game.meshed.number(away.traveller, "visit") }
+    // The login-server itself may refuse the account for 30 s after the first attempt.
+    try game.loop.wait(for: "a refusal by the other game", upTo: 120, every: 2) {
+      defer { other.traveller.disconnect() }
+      guard (try? other.traveller.logIn()) == nil else { throw LabError("the account is in both games") }
+      return try other.mesh.home.run(["status"]).output.contains("M570")
+    }
+    away.traveller.disconnect()
+    try resume()
+    try away.mesh.settle()
+    try require(visit(other) { try game.meshed.number($0, "visit") }, visits + 1, "the account's visits")
+    try away.mesh.unpin(shard)
   }
 
   /// A player earns zeny every second during `body`, and must neither lose any nor see a loading screen.

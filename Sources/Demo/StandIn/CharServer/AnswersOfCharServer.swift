@@ -92,7 +92,7 @@ extension StockCharServer {
   ) throws(WireError) {
     let player = PlayerKey(account: try frame.u32(at: 2), character: try frame.u32(at: 6))
     let counter = characters[player.character]?.counter ?? 0
-    for kind in Registry.kinds {
+    for kind in Registry.kinds where kind != ScriptVariables.Scope.allServers.rawValue {
       let hasCounter = kind == Registry.ofCharacter && counter != 0
       effects.send(link, 32 + Registry.entrySize) {
         $0.registryHead(player, kind: 0, isText: true, count: 0)
@@ -103,10 +103,9 @@ extension StockCharServer {
       }
     }
     // What the login-server knows it tells everybody.
-    sendToMapServers(32, except: slot, into: &effects) {
-      $0.registryHead(player, kind: 0, isText: true, count: 0)
-      $0.registryHead(player, kind: 1, isText: false, count: 0)
-    }
+    let shared = Array((variables[player.account] ?? ScriptVariables()).frames(of: .allServers, player).joined())
+    effects.send(link, shared.count) { $0.append(shared) }
+    sendToMapServers(shared.count, except: slot, into: &effects) { $0.append(shared) }
   }
 
   /// 388a.

@@ -97,6 +97,7 @@ extension StockCharServer {
     case Command.saveCharacter: try save(frame, link, into: &effects)
     case Command.saveStorage: try saveStorage(frame, link, into: &effects)
     case Command.saveRegistry:
+      try variables[try frame.u32(at: 4), default: ScriptVariables()].change(frame)
       if let counter = try Registry.counter(inSave: frame), var character = characters[try frame.u32(at: 8)] {
         character.counter = counter
         keep(character, into: &effects)

@@ -84,6 +84,8 @@ package struct StockCharServer: Part {
 
   package let settings: Settings
   package private(set) var characters: [UInt32: GameCharacter] = [:]
+  /// By account. Of these, the login-server's `##` variables are read.
+  var variables: [UInt32: ScriptVariables] = [:]
   package var mail: MailTable = MailTable()
   package var guild: FakeGuild = FakeGuild()
   var connections: [ConnectionID: Connection] = [:]

@@ -46,8 +46,11 @@ final class BridgeService: Service {
   var warnings: [Warning] {
     let roles = shell.roles
     if roles.isActive, let refusals = roles.multiplexer?.repeatedRefusals(at: loop.now.monotonic) {
+      let claimed: Warning? = roles.multiplexer?.claimedAccount(at: loop.now.monotonic).map {
+        Warning(.accountInOtherGame, ["account": "\($0.account)", "game": $0.game.printable(limit: 32)])
+      }
       // A lost character has many kinds of frames.
-      return refusals.suffix(4).map { bridgeReporter.warning($0) }
+      return refusals.suffix(4).map { bridgeReporter.warning($0) } + [claimed].compactMap { $0 }
     }
     guard shell.rathena?.homeRole == nil else { return [] }
     guard roles.bridge != nil, roles.multiplexer?.isLinked == false else { return [] }

@@ -5,6 +5,7 @@ extension ServiceContract {
     replies: [ReplySchema(KeptSavesReply.self, "bridge saves")],
     errors: [
       .savesRejected, .sqlErrorsUnseen, .savesUnjudged, .homeSQLFailed, .nothingKept, .keptSaveRefused, .framesRefused,
+      .accountInOtherGame,
       .valueAdjusted,
     ])
 }
@@ -108,5 +109,15 @@ extension ErrorCode {
     cause is a mod that creates characters without the char-server, or acts on a player of another shard. If the frame \
     does not fit the build, rebuild all of rAthena's servers and deploy. The notice ends with that map-server, or ten \
     minutes after the last refusal.
+    """)
+
+  package static let accountInOtherGame: ErrorCode = ErrorCode(
+    "M570", "account in another game",
+    "account {account} cannot enter, because the game with the server account {game} still has it",
+    help: "mesh-ctl explain M570", severity: .notice,
+    """
+    The two games share a login-server. The other one has the account's session, or has not written its saves yet, so \
+    its `##` variables could be spent twice. Run `mesh-ctl status` for that game, and start what is down. A game that \
+    stays away loses its accounts after a day. The notice ends ten minutes after the last refusal.
     """)
 }

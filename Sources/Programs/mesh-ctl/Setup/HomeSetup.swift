@@ -122,7 +122,6 @@ struct HomeSetup: SetupPlan {
     }
     steps += node.dashboardSteps
     steps += conflicts.loginSteps(claims, isShared: tree.servers.sharesLogin)
-    if tree.servers.sharesLogin || !conflicts.sharers(of: claims).isEmpty { console.say(SharedLogin.warning) }
     steps.append(timeZone.step)
     let door = addresses.charDoor.isEverywhere ? "all addresses" : addresses.charDoor.host
     steps.append("Serve players at \(addresses.charAddress), through the char door on \(door)")

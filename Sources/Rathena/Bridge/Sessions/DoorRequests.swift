@@ -152,6 +152,7 @@ struct DoorRequests {
         return admit(login, from: source, at: goal, reign, for: door, &sessions, &backend, &step)
       }
       guard let map = sessions.logins.chosen[player.key] else { return sessions.answer(door, .refused, &step) }
+      guard hasAccount(of: player.key, at: door, since: request.since, &sessions, &backend, &step) else { return }
       guard !sessions.awaitsSaves(of: player.key.account, backend) else { return }
       guard !sessions.awaitsLogout(before: player, since: request.since, &backend, &step) else { return }
       // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
@@ -167,6 +168,11 @@ struct DoorRequests {
       // Somebody else has logged in since, or the login is unknown.
       guard let login = sessions.logins.returning(player)
       else { return sessions.answer(door, .refused, &step) }
+      // Without a row, the account may have gone to another game while this door was out of reach.
+      guard
+        sessions.presence.row(account: player.key.account) != nil
+          || hasAccount(of: player.key, at: door, since: request.since, &sessions, &backend, &step)
+      else { return }
       if cause == .dismissed, let session = sessions.doors[door], !session.isStranded {
         guard isDismissingAll(from, enteredAt: session.enteredAt, at: request.since, backend.shards) else { return }
         sessions.doors.update(door) { $0.isStranded = true }
@@ -195,6 +201,21 @@ struct DoorRequests {
       }
     case .holds, .closed, .intent, .movable, .claim, .tookOver: break
     }
+  }
+
+  /// False while another game with the same login-server may have the account. That game gets time for its last saves.
+  private func hasAccount(
+    of player: PlayerKey, at door: DoorID, since: UInt64, _ sessions: inout Sessions, _ backend: inout Backend,
+    _ step: inout Step
+  ) -> Bool {
+    let verdict: AccountClaims.Verdict = sessions.claims.request(
+      player.account, at: door, isLinked: backend.upstream.isReady, &step)
+    if case .held(let game) = verdict, step.time &- since >= settings.exitWait {
+      sessions.claims.noteRefusal(of: player.account, heldBy: game, at: step.time)
+      sessions.answer(door, .refused, &step)
+      sessions.allowLogin(after: player, &backend, &step)
+    }
+    return verdict == .granted
   }
 
   /// The map-server that sent a player away is stopping, or another one has taken its place since.

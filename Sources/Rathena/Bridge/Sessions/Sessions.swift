@@ -18,6 +18,7 @@ struct Sessions {
   var changes: DoorChanges = DoorChanges()
   var evictions: Evictions = Evictions()
   var late: LateLogouts = LateLogouts()
+  var claims: AccountClaims
   /// This bridge is new, and doors have not had time to report their players.
   private var areDoorsUnknown: Bool = false
   /// An earlier bridge has left its table, so whoever is not in it was not in the game.
@@ -29,6 +30,7 @@ struct Sessions {
 
   init(settings: MultiplexerSettings) {
     (self.settings, unjudged, logins) = (settings, UnjudgedSaves(settings: settings), Logins(settings: settings))
+    claims = AccountClaims(settings: settings)
   }
 
   /// The door that has the socket of this account's login.
@@ -316,6 +318,23 @@ struct Sessions {
     custody.release(presence: presence, backend, &step)
   }
 
+  // MARK: Other games
+
+  /// Once a second while the char-server is linked.
+  mutating func reviewClaims(_ backend: Backend, _ step: inout Step) {
+    if claims.isInUse { for row in presence.all { claims.want(row.player.account) } }
+    for account in claims.wanted { releaseClaim(on: account, backend, &step) }
+    claims.tick(&step)
+  }
+
+  /// Does nothing while this game may still change the account's variables.
+  private mutating func releaseClaim(on account: UInt32, _ backend: Backend, _ step: inout Step) {
+    guard claims.isInUse, presence.row(account: account) == nil, claims.door(of: account).flatMap({ doors[$0] }) == nil,
+      !backend.upstream.requests.isEntering(account), !hasKeptSaves(of: account, backend)
+    else { return }
+    claims.release(account, isLinked: backend.upstream.isReady, &step)
+  }
+
   // MARK: Shards
 
   /// The same host reigns on, so its map-server keeps its players. An inherited table may be several reigns old.
@@ -409,6 +428,15 @@ struct Sessions {
     // A new bridge keeps the rows of lost map-servers until the doors have reported.
     return row.player == player && row.reign.shard == reign.shard && !shards.isCurrent(row.reign)
       && door(of: player.account) == nil
+  }
+
+  /// The char-server counts a selected character as online, and would refuse the next login. Its permission to enter stays.
+  func allowLogin(after player: PlayerKey, _ backend: inout Backend, _ step: inout Step) {
+    guard backend.shards.isActive, presence.row(account: player.account) == nil,
+      !backend.upstream.requests.isEntering(player.account),
+      let reign = logins.chosen[player].flatMap({ backend.shards.owner(of: $0) })
+    else { return }
+    backend.upstream.setOffline(player, of: reign, &step)
   }
 
   /// 2b27. The player's row was spared while the entry was under way.
@@ -639,6 +667,7 @@ struct Sessions {
 
   /// Does nothing while the player has a row or a door.
   mutating func forgetLogin(_ account: UInt32, _ backend: inout Backend, _ step: inout Step) {
+    releaseClaim(on: account, backend, &step)
     guard presence.row(account: account) == nil, door(of: account) == nil, let login = logins.remove(account, &step)
     else { return }
     backend.cache.forget(login.player.key)

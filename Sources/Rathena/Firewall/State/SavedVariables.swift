@@ -48,6 +48,8 @@ package struct SavedVariables: Hashable, Sendable {
     log.withUnsafeBytes { bytes in
       var (reader, values) = (Reader(bytes), [Key: Value]())
       while let change = try? VariableChange(&reader) {
+        // A rollback must not bring back the claim of a session that has ended.
+        if change.name.starts(with: ScriptVariables.claimPrefix.utf8) { continue }
         let key = Key(name: Array(change.name), index: change.index, isText: change.number == nil)
         let shown = change.number ?? Int64(max(0, (change.text?.count ?? 0) - 1))
         values[key] = shown == 0 ? nil : (Array(change.entry), shown)

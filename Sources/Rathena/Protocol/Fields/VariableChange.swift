@@ -41,6 +41,15 @@ package struct VariableChange {
     }
   }
 
+  package static func assignment(of number: UInt64, to name: [UInt8], index: UInt32 = 0) -> [UInt8] {
+    written(14 + name.count) {
+      $0.shortBytes(name)
+      $0.u32(index)
+      $0.u8(0)
+      $0.u64(number)
+    }
+  }
+
   /// The entries must fit into one frame.
   package static func frame(_ entries: [[UInt8]], for player: PlayerKey) -> [UInt8] {
     let size = entries.reduce(headerSize) { $0 + $1.count }
