@@ -146,7 +146,8 @@ struct ArrivalTests {
     #expect(rig.abandoned == [player.account])
     rig.forget()
     rig.handle(.bridgeOpened)
-    #expect(rig.toBridge.map(\.bytes).suffix(2) == [Made.users([player]), request])
+    let expected: [[UInt8]] = [Made.users([player]), Made.askStorage(player, table: 1), request]
+    #expect(rig.toBridge.map(\.bytes).suffix(3) == expected)
     rig.forget()
     rig.down(Made.changeAnswer(request, refused: isRefused))
     #expect(rig.toBridge.map(\.bytes) == (isRefused ? [Made.offline(player)] : []) && rig.link.userCount == 0)
