@@ -180,6 +180,12 @@ struct ReleaseTests {
     #expect(LoadError.all(in: Array(output.utf8)).map(\.source) == ["Breeder is located in: npc/a.txt", nil])
   }
 
+  @Test func aTimestampIsNoPartOfAnError() {
+    let output = "12:30 [Error]: a\n12:30 [Status]: b\n12:31 [Error]: c\n12:31 [Debug]: Source (NPC): d\n"
+    let errors = LoadError.all(in: Array(output.utf8))
+    #expect(errors.map(\.lines) == [["a"], ["c"]] && errors.map(\.source) == [nil, "d"])
+  }
+
   @Test func errorsOfAMapServerHaveFileAndLine() {
     let output = """
       [Status]: Loading NPC file: npc/a.txt\r[Error]: \u{7}\n\

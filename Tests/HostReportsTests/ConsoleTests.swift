@@ -29,6 +29,19 @@ struct ConsoleTests {
     #expect(lines(output, isServing: false).count == 3)
   }
 
+  @Test(arguments: ["[08/Jan 12:30]", "12:30:05 ", "2027-01-08", "(sex) [12]|", "[Fri]: "])
+  func timestampsHideNoErrors(stamp: String) {
+    let printed = [
+      "\u{1b}[1;31m[Error]\u{1b}[0m: a", "[Debug]: Source (NPC): b", "[Info]: c [Error]: d", "[SQL]: DB error - e",
+    ]
+    let output = printed.map { stamp + $0 + "\n" }.joined() + " 7 : mes \"[Info]: f\";\n[9:59][Error]: a\n"
+    let texts = ["[Error]: a"] + printed.dropFirst() + [" 7 : mes \"[Info]: f\";"]
+    #expect(lines(output).map(\.text) == texts)
+    #expect(lines(output).map(\.isError) == [true, true, false, true, true])
+    #expect(lines(output).map(\.count) == [2, 1, 1, 1, 1])
+    #expect(tap(output).crash(at: start).lastLines == texts + ["[Error]: a"])
+  }
+
   @Test func aFloodIsCountedAndLeavesRoomForErrors() {
     let last = lines((0..<ConsoleTap.lineLimit + 5).map { "[Info]: \($0)\n" }.joined() + "[Error]: late\n").suffix(2)
     #expect(last.first?.text == "[Error]: late")

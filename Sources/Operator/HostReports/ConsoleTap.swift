@@ -32,10 +32,11 @@ package struct ConsoleTap {
     // What follows the last line feed is a progress message, as is everything before a carriage return.
     for whole in bytes.split(separator: 0x0a, omittingEmptySubsequences: false).dropLast() {
       guard let last = whole.split(separator: 0x0d).last else { continue }
-      let line = Self.withoutColours(last.prefix(2 * ConsoleEntry.textLimit))
-      if line.starts(with: noteTag) {
-        if notes.count < Self.noteLimit { notes.append(String(decoding: line[noteTag.count...], as: UTF8.self)) }
-      } else if line.contains(where: { $0 > 0x20 }) {
+      let plain = Self.withoutColours(last.prefix(2 * ConsoleEntry.textLimit))
+      if plain.starts(with: noteTag) {
+        if notes.count < Self.noteLimit { notes.append(String(decoding: plain[noteTag.count...], as: UTF8.self)) }
+      } else if plain.contains(where: { $0 > 0x20 }) {
+        let line = Array(ConsoleLine.withoutTimestamp(plain[...]))
         if tail.count == CrashReport.lineLimit { tail.removeFirst() }
         tail.append(line)
         if line[0] == UInt8(ascii: "[") { inError.remove(stream) }

@@ -48,7 +48,7 @@ package struct LoadError: Sendable {
   package static func all(in output: [UInt8]) -> [LoadError] {
     var (errors, isOpen, awaitsSource) = ([LoadError](), false, false)
     for whole in RuleText.lines(output) {
-      var line = Array(whole)
+      var line = Array(ConsoleLine.withoutTimestamp(whole))
       if let start = RuleText.offset(of: tag, in: line) {
         line = Array(line[(start + tag.utf8.count)...].drop { $0 <= 0x20 })
         if errors.isEmpty || !continuations.contains(where: { line.starts(with: $0.utf8) }) {
