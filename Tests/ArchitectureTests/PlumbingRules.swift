@@ -61,7 +61,7 @@ struct PlumbingRule: Sendable, CustomTestStringConvertible {
       exceptions: [
         "Core/Wire/Text.swift": (1, "the definition for UTF-8"),
         "Operator/Configuration/SavedText.swift": (1, "the definition for UTF-16"),
-        "Operator/Configuration/TypedLine.swift": (1, "inside a pasted line, U+FEFF is an invisible space"),
+        "Operator/Configuration/TypedText.swift": (1, "inside a pasted line, U+FEFF is an invisible space"),
         "Core/WorldData/ShardFile.swift": (1, "inside a pasted line, U+FEFF is an invisible space"),
       ]),
     PlumbingRule(

@@ -51,7 +51,7 @@ import Testing
     Case(inside("  $enable: true"), "C006 2:3", help: "an entry is `name: value`"),
     Case(inside("  network..compression: yes"), "C014 2:3", help: "single dots"),
     Case(inside("  .enable: yes"), "C014 2:3", help: "single dots"),
-    Case(inside("  network.max_connections: 1,000"), "C005 2:33", help: "1000, not 1,000"),
+    Case(inside("  network.max_connections: 1,000"), "C023 2:28", help: "write `1000` or `1`"),
     // Texts and lists.
     Case(inside("  node.data_dir: \"mesh/data"), "C003 2:18", help: "put a `\"`"),
     Case(inside("  node.data_dir: \"C:\\mesh\""), "C009 2:21", help: "written \\\\"),

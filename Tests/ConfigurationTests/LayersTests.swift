@@ -6,8 +6,8 @@ import Testing
     SettingsReader.load("conf/main.conf", options: options, from: files)
   }
 
-  @Test(arguments: ["'data'", "“data”", "\u{a0}data"])
-  func strayQuotesAndSpacesInAPathAreWarnedOf(value: String) {
+  @Test(arguments: ["'data'", "“data”"])
+  func strayQuotesInAPathAreWarnedOf(value: String) {
     let loaded = LayersTests.read(MemoryFiles([("conf/main.conf", "\np2p_settings.node.data_dir: \(value)")]))
     #expect(loaded.settings?.node.dataDirectory == value)
     #expect(loaded.messages.warnings.map(\.code) == [.badPath] && loaded.messages.warnings.first?.place?.line == 2)

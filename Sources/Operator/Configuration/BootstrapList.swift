@@ -41,7 +41,7 @@ package enum BootstrapList {
       problems.add(problem)
     } else {
       var places: [Range<Int>] = []
-      for words in lines(of: source.bytes) {
+      for words in lines(of: TypedText.withPlainSeparators(source.bytes)) {
         do {
           let peer = try peer(words, source)
           guard peers.count < peerLimit else {

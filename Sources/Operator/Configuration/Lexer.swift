@@ -10,14 +10,16 @@ import Wire
 ///     comment := "//" or "#" at the start of a line or after a blank; /* … */
 ///     ends    := newline, ";" or ","
 struct Lexer {
+  /// With plain separators. Values are taken from `typed`.
   let bytes: [UInt8]
+  private let typed: [UInt8]
   var at: Int
   var problems = Problems()
   /// A bare value goes to the end of the text (`--set`): there is nothing else that it could end at.
   var bareTakesAll = false
 
   init(_ bytes: [UInt8]) {
-    self.bytes = bytes
+    (self.bytes, typed) = (TypedText.withPlainSeparators(bytes), bytes)
     at = 0
   }
 
@@ -109,16 +111,20 @@ struct Lexer {
   // MARK: Values
 
   /// A bare text: it is not empty unless there is nothing before the end of the entry.
-  mutating func bare() -> Range<Int> {
+  /// Outside a list, it includes the commas within a number.
+  mutating func bare(isInList: Bool) -> Range<Int> {
     let start = at
     var end = at
+    var isNumber = !isInList
     scan: while let byte = next {
+      isNumber = isNumber && (Quantity.isDigit(byte) || "., '".utf8.contains(byte))
       if bareTakesAll {
         at += 1
         if !Lexer.isBlank(byte) { end = at }
         continue
       }
       switch byte {
+      case UInt8(ascii: ",") where isNumber && peek(1).map(Quantity.isDigit) == true: break
       case UInt8(ascii: "\n"), UInt8(ascii: ","), UInt8(ascii: ";"), UInt8(ascii: "}"), UInt8(ascii: "]"): break scan
       default: break
       }
@@ -130,6 +136,8 @@ struct Lexer {
         end = at
       }
     }
+    // The last byte may have stood for a wider character.
+    while end < typed.count, typed[end] & 0xc0 == 0x80 { end += 1 }
     return start..<end
   }
 
@@ -146,7 +154,7 @@ struct Lexer {
       if byte == UInt8(ascii: "\\") {
         escape(into: &result)
       } else {
-        result.append(byte)
+        result.append(typed[at])
         at += 1
       }
     }

@@ -100,7 +100,7 @@ extension MessageCode {
       )
     case .missingColon:
       (
-        "A setting is `name: value` (or `name = value`), one in each line, or several with `;` between. Numbers are written without separators: `1,000` would be the value 1 and a setting named 000.",
+        "A setting is `name: value` (or `name = value`), one in each line, or several with `;` between.",
         MessageCode.check
       )
     case .unexpected:
@@ -167,7 +167,7 @@ extension MessageCode {
       )
     case .notANumber:
       (
-        "Expected a decimal number with an optional unit (`30`, `1.5h`, `300ms`), without thousands separators.",
+        "Expected a decimal number with an optional unit (`30`, `1.5h`, `300ms`). `2.000` and `2,000` are refused, because countries read them differently: write `2000`.",
         MessageCode.show
       )
     case .outOfRange:

@@ -154,9 +154,7 @@ struct Parser {
   }
 
   private func hint(name: String, value: String) -> String {
-    let isNumber = name.utf8.allSatisfy { (0x30...0x39).contains($0) }
-    if isNumber { return "numbers are written without separators: 1000, not 1,000" }
-    return value.isEmpty ? "write `\(name): ` and a value" : "write `\(name): \(value)`"
+    value.isEmpty ? "write `\(name): ` and a value" : "write `\(name): \(value)`"
   }
 
   private mutating func missingBrace(_ name: Range<Int>, start: Int, at place: Int) {
@@ -231,7 +229,7 @@ struct Parser {
       let isVerbatim = text.utf8.count == lexer.at - start - 2
       return ValueNode(kind: .text(text), span: start..<lexer.at, textStart: isVerbatim ? start + 1 : nil)
     default:
-      let span = lexer.bare()
+      let span = lexer.bare(isInList: depth > 1)
       return ValueNode(kind: .text(source.text(span)), span: span, textStart: span.lowerBound)
     }
   }
@@ -381,7 +379,7 @@ struct Parser {
   private func indentation(_ offset: Int) -> Int {
     let start = source.lineStart(of: offset)
     var width = 0
-    for byte in source.bytes[start..<min(offset, start + 256)] {
+    for byte in lexer.bytes[start..<min(offset, start + 256)] {
       guard Lexer.isBlank(byte) else { break }
       width += byte == UInt8(ascii: "\t") ? 4 : 1
     }
@@ -390,7 +388,7 @@ struct Parser {
 
   private func isFirstInLine(_ offset: Int) -> Bool {
     var start = offset
-    while start > 0, Lexer.isBlank(source.bytes[start - 1]) { start -= 1 }
+    while start > 0, Lexer.isBlank(lexer.bytes[start - 1]) { start -= 1 }
     return start == 0 || source.bytes[start - 1] == UInt8(ascii: "\n")
   }
 }

@@ -81,11 +81,39 @@ struct Quantity: Sendable {
     case negative
     /// Finer than `grain`.
     case tooFine
+    /// Countries differ on whether `1.500` and `1,500` are thousands or decimals. These are the two readings.
+    case ambiguous(thousands: String, decimal: String)
   }
 
-  /// Reads `30`, `300ms`, `1.5 h`.
+  /// The number at the start of the text, without separators of thousands and with a decimal point.
+  private func plainNumber(_ number: Substring) throws(Failure) -> String {
+    let groups = number.split(omittingEmptySubsequences: false) { !$0.isNumber }
+    let marks = Array(number.filter { !$0.isNumber })
+    guard let mark = marks.first, let last = marks.last else { return String(number) }
+    let hasFraction = ".,".contains(last) && marks.count { $0 == last } == 1
+    let whole = hasFraction ? Array(groups.dropLast()) : groups
+    let canBeGrouped = (1...3).contains(groups[0].count) && groups[0].first != "0"
+    if marks.count == 1, hasFraction, canBeGrouped, groups[1].count == 3 {
+      let fraction = String(groups[1].reversed().drop { $0 == "0" }.reversed())
+      // Thousandths need a fourth place to be told from thousands.
+      let decimal = fraction.isEmpty ? "" : "." + fraction + (fraction.count == 3 ? "0" : "")
+      throw .ambiguous(thousands: groups.joined(), decimal: groups[0] + decimal)
+    }
+    let isGrouped =
+      canBeGrouped && whole.dropFirst().allSatisfy { $0.count == 3 }
+      && marks.prefix(whole.count - 1).allSatisfy { $0 == mark }
+    // In a count, `1,0` is rather a list without brackets.
+    guard whole.count == 1 || isGrouped, !(hasFraction && last == "," && units.isEmpty) else { throw .notANumber }
+    return whole.joined() + (hasFraction ? "." + groups[groups.count - 1] : "")
+  }
+
+  /// Reads `30`, `300ms`, `1.5 h`, `1,5 h` and `2 000 000`.
   func parse(_ text: String) throws(Failure) -> Int {
-    let bytes = Array(text.utf8)
+    var number = text.prefix { $0.isASCII && ($0.isNumber || ".,' _".contains($0)) }
+    while number.last == " " { number.removeLast() }
+    let plainNumber = try plainNumber(number)
+    let removed = number.utf8.count - plainNumber.utf8.count
+    let bytes = Array(plainNumber.utf8) + text[number.endIndex...].utf8
     var at = 0
     if bytes.first == UInt8(ascii: "-"), bytes.count > 1, Quantity.isDigit(bytes[1]) { throw .negative }
     var mantissa = 0
@@ -117,7 +145,7 @@ struct Quantity: Sendable {
         // "7000-7999" or "4x4" is no number with a unit; "5MB" and "5 parsecs" are.
         let looksLikeUnit = name.utf8.allSatisfy { Character(Unicode.Scalar($0)).isLetter || $0 == UInt8(ascii: "%") }
         guard looksLikeUnit else { throw .notANumber }
-        throw .unknownUnit(name, at: at..<bytes.count)
+        throw .unknownUnit(name, at: at + removed..<bytes.count + removed)
       }
       factor = unit.factor
     }

@@ -66,7 +66,9 @@ package enum ReferencePage {
     UTF-8, or UTF-16 with a byte order mark; any line endings; at most \(FileLimits.bytes / 1024) KiB a file, \
     \(FileLimits.files) files, \(FileLimits.depth) deep. The setting determines a value's type. \
     Yes is \(Shape.wordsForTrue.joined(separator: ", ")); no is \(Shape.wordsForFalse.joined(separator: ", ")). Times take \
-    ms, s, m, h, d; sizes kB, MB, GB, TB (of 1000) and KiB, MiB, GiB, TiB (of 1024). A name may appear once in a file; a \
+    ms, s, m, h, d; sizes kB, MB, GB, TB (of 1000) and KiB, MiB, GiB, TiB (of 1024). Numbers may have a decimal comma and \
+    separators of thousands, except the ambiguous `2.000` and `2,000`. Unicode's other spaces count as blanks, and \
+    outside paths its other digits and full-width forms count as ASCII. A name may appear once in a file; a \
     later file overrides; `+name: value` adds to a list. An import is resolved from the working folder, then from the \
     folder of the importing file, and read in place. A file must belong to root or the node's user, and must \
     not be world-writable.

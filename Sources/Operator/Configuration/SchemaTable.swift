@@ -233,7 +233,7 @@ extension Schema {
     ),
     Setting(
       "bridge.log_rows_per_day", \.bridge.logRowsPerDay, .number(.count, 0...100_000_000), .restart,
-      "Rows that one host may add to each log table per UTC day; a tenth of this for npclog, and a hundredth for atcommandlog, branchlog and mvplog. Further rows wait on the host. 0: collect no logs."
+      "Rows that one host may add to each log table or log file per UTC day; a tenth of this for the table npclog, and a hundredth for atcommandlog, branchlog and mvplog. Further rows wait on the host. 0: collect no logs of other hosts."
     ),
 
     // MARK: Supervisor

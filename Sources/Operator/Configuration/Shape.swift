@@ -70,7 +70,16 @@ extension Shape {
         code: .controlCharacter, text: "U+\(String(bad.value, radix: 16, uppercase: true)) cannot stand in a value",
         help: "write \(wanted)")
     }
-    return try read(text)
+    switch self {
+    case .path, .timeZone, .shards: return try read(text)
+    default:
+      let plain = TypedText.plain(text)
+      do { return try read(plain) } catch {
+        var mistake = error
+        if plain != text { mistake.part = nil }
+        throw mistake
+      }
+    }
   }
 
   private func read(_ text: String) throws(Mistake) -> Value {
@@ -121,6 +130,10 @@ extension Shape {
         throw Mistake(
           code: .wrongUnit, text: "`\(Printable.text(unit))` is not a unit of \(quantity.noun)",
           help: quantity.units.isEmpty ? "write a number without a unit" : "units are \(quantity.unitList)", part: part)
+      case .ambiguous(let thousands, let decimal):
+        throw Mistake(
+          code: .notANumber, text: "`\(Printable.text(text))` can mean \(thousands) or \(decimal)",
+          help: "write `\(thousands)`" + (quantity.units.isEmpty && decimal.contains(".") ? "" : " or `\(decimal)`"))
       case .tooFine:
         throw Mistake(
           code: .notANumber, text: "`\(Printable.text(text))` is finer than this setting can be",
@@ -258,6 +271,8 @@ extension Shape {
   }
 
   private func readElement(_ text: String) throws(Mistake) -> String {
+    if case .paths = self { return text }
+    let text = TypedText.plain(text)
     switch self {
     case .groups: return String(try readNumber(text, .count, 0...Int(Int32.max)))
     case .ranges where !ClientOptions.isRange(text):
@@ -276,7 +291,7 @@ extension Shape {
   }
 
   private func readShards(_ text: String) throws(Mistake) -> String {
-    let words = text.split(separator: " ").joined(separator: " ")
+    let words = TypedText.plain(text).split(separator: " ").joined(separator: " ")
     let isRule = words == "auto" || words.hasPrefix("auto ")
     guard let rule = ShardRule(text: isRule || words == "per-map" ? words : text) else {
       throw Mistake(code: .unknownChoice, text: "`\(Printable.text(text))` is not a rule", help: "write \(wanted)")

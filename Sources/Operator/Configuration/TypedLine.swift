@@ -16,10 +16,6 @@ package struct TypedLine: Sendable {
   }
 
   private static let quotes: String = "\"'`“”„‘’"
-  /// The two zero-width spaces, the end-of-file mark of DOS, and the direction marks of a path from Explorer.
-  private static let invisible: Set<Unicode.Scalar> = [
-    "\u{feff}", "\u{200b}", "\u{1a}", "\u{200e}", "\u{202a}", "\u{202c}",
-  ]
 
   /// Counted from 1.
   package let number: Int
@@ -43,7 +39,7 @@ package struct TypedLine: Sendable {
   private init(_ bytes: [UInt8], number: Int) {
     (self.bytes, self.number) = (bytes, number)
     var text = String(decoding: bytes, as: UTF8.self)
-    text.unicodeScalars.removeAll(where: TypedLine.invisible.contains)
+    text.unicodeScalars.removeAll(where: TypedText.invisible.contains)
     self.text = String(TypedLine.trimmed(text[...]))
   }
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Configuration
 import Control
 import KeyStore
 
@@ -85,12 +86,9 @@ struct Span: ExpressibleByArgument, Hashable, Sendable {
   init(_ duration: Duration) { self.duration = duration }
 
   init?(argument: String) {
-    let number = argument.prefix { $0.isASCII && ($0.isNumber || $0 == ".") }
-    let units: [Substring: Double] = ["": 1, "ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400]
-    guard !number.isEmpty, let value = Double(number), let unit = units[argument[number.endIndex...]],
-      value * unit <= 3_660 * 86_400
-    else { return nil }
-    duration = .milliseconds(Int64((value * unit * 1_000).rounded()))
+    guard let nanoseconds = TypedText.nanoseconds(argument) else { return nil }
+    duration = .nanoseconds(nanoseconds)
+    guard duration <= .seconds(3_660 * 86_400) else { return nil }
   }
 
   var seconds: Double { duration / .seconds(1) }

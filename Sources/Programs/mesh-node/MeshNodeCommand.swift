@@ -120,11 +120,7 @@ struct JoinTimeout: ExpressibleByArgument {
   var nanoseconds: UInt64
 
   init?(argument: String) {
-    let number = argument.prefix { $0.isASCII && $0.isNumber }
-    let units: [Substring: UInt64] = ["": 1_000, "ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000]
-    guard let count = UInt64(number), let unit = units[argument[number.endIndex...]], count > 0,
-      count <= 86_400_000 / unit
-    else { return nil }
-    nanoseconds = count * unit * 1_000_000
+    guard let span = TypedText.nanoseconds(argument), (1...86_400_000_000_000).contains(span) else { return nil }
+    nanoseconds = UInt64(span)
   }
 }

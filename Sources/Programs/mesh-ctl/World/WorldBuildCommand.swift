@@ -180,11 +180,11 @@ struct ShardRuleArgument: ExpressibleByArgument {
   var rule: ShardRule
 
   init?(argument: String) {
-    let words = argument.split(separator: " ")
+    let words = TypedText.plain(argument).split(separator: " ")
     if words.first == "auto" {
       guard words.count == 2, let count = Int(words[1]), (1...World.mapLimit).contains(count) else { return nil }
       rule = .automatic(shards: count)
-    } else if argument == "per-map" {
+    } else if words == ["per-map"] {
       rule = .perMap
     } else if argument.isEmpty {
       return nil
