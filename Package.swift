@@ -200,7 +200,7 @@ let package = Package(
       ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", system]),
     bulk("GameSQL", ["Wire", deque]),
     bulk("HostReports", ["Control", "Wire"]),
-    bulk("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree"]),
+    bulk("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree", "Control", "KeyStore", system]),
     room(
       "NodeRuntime",
       [

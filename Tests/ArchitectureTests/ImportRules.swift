@@ -48,7 +48,7 @@ private let allowedImports: [String: Set<String>] = [
     "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost",
     "Wire", "Glibc", "SystemPackage",
   ],
-  "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree"],
+  "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree", "Control", "KeyStore", "Glibc", "SystemPackage"],
   "GameSQL": ["Wire", "DequeModule"],
   "HomeFailover": ["Wire", "DequeModule"],
   "SharedBook": ["Wire"],

@@ -99,7 +99,7 @@ final class SandboxBench {
   func succeeding(_ attempts: [String], version: Int = 1_000) throws -> [String] {
     let arguments = attempts.flatMap { $0.split(separator: " ", maxSplits: 1).map(String.init) }
     let plan = try sandbox(launcher: launcher(version: version))
-      .plan(root: tree, view: tree, folder: shard, arguments: arguments).plan
+      .plan(root: tree, view: tree, folder: shard, spool: "", arguments: arguments).plan
     let words = ["/usr/bin/env", "-i"] + (plan.environment ?? ["TOKEN=secret"]) + [plan.executable] + plan.arguments
     return SandboxBench.output(of: words, in: folder).split(separator: "\n").map(String.init)
   }

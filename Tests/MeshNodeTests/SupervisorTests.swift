@@ -79,7 +79,7 @@ extension ShellTests {
         #expect(lines[1...4] == ["import: conf/map_athena.conf", "delmap: all", "map: geffen", "map: prontera"])
         for line in [
           "map_port: \(port)", "bind_ip: 127.0.0.1", "char_port: 6121", "autosave_time: 5", "minsave_time: 25",
-          "npc: \(folder)/start.txt",
+          "npc: \(folder)/start.txt", "console_silent: 0", "save_settings: 65535",
         ] { #expect(lines.contains(line)) }
         let inter = bench.text("map-servers/shard-1/inter.conf")
         #expect(inter.contains("import: conf/inter_athena.conf\nvending_db: vendings_0000000000000001\n"))

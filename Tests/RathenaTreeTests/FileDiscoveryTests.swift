@@ -44,6 +44,13 @@ struct FileDiscoveryTests {
     return texts
   }
 
+  @Test func aLogFileIsNoDataOfTheGame() throws {
+    try tree.write("conf/log_athena.conf", "log_chat_db: records/chat.txt\nlog_words: records/words.txt\n")
+    for name in ["chat", "words"] { try tree.write("records/\(name).txt", "hello\n") }
+    try record()
+    #expect(try exported().keys.filter { $0.hasPrefix("records/") } == ["records/words.txt"])
+  }
+
   @Test(arguments: ["npc/stock.txt", "npc/new.txt", "db/map_cache.dat", FileManifest.path])
   func oneReadingServesUntilTheTreeChanges(path: String) throws {
     // The files must be older than a tick of the clock.

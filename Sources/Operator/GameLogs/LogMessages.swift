@@ -66,6 +66,8 @@ package struct LogUpload: Hashable, Sendable {
   package var codePage: CodePage = .utf8mb4
   /// In ascending order of id.
   package var rows: [LogTable: [LogRow]] = [:]
+  /// `nil` if the host writes no log files. A bridge of 0.4.0 refuses any other value.
+  package var chunks: [LogFile: LogChunk]?
 
   package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
 
@@ -95,12 +97,14 @@ package struct LogUpload: Hashable, Sendable {
           upload.rows[table, default: []].append(row)
         }
       }
+      if reader.remaining > 0 { upload.chunks = try reader.logFiles(LogChunk.init) }
       return upload
     }
   }
 
   package var bytes: [UInt8] {
-    written(rows.values.joined().reduce(reasonLimit + 128) { $0 + $1.size }) { writer in
+    let fileBytes: Int = (chunks ?? [:]).values.reduce(Writer.logFilesSize) { $0 + $1.bytes.count }
+    return written(rows.values.joined().reduce(reasonLimit + 128 + fileBytes) { $0 + $1.size }) { writer in
       writer.u8(format)
       writer.u8(state.rawValue)
       writer.reason(reason)
@@ -119,6 +123,7 @@ package struct LogUpload: Hashable, Sendable {
           for value in row.exact.values { writer.sizedBytes(value) }
         }
       }
+      if let chunks { writer.logFiles(chunks) { $0.write(into: &$1) } }
     }
   }
 }
@@ -150,11 +155,16 @@ package struct LogReceipt: Hashable, Sendable {
   }
 
   package var state: State
-  /// While collecting: why one table's rows were not stored.
+  /// While collecting: why one log's rows were not stored.
   package var reason: String
   /// Identifies the collector's connection to the operator's database.
   package var session: UInt64 = 0
   package var positions: [LogTable: Position] = [:]
+  /// In any state, but only in the answer to an upload with `chunks`.
+  package var files: [LogFile: LogFilePosition]?
+
+  package static let notCollected: LogReceipt = LogReceipt(
+    .off, reason: "the bridge does not collect logs (bridge.log_rows_per_day is 0)")
 
   package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
 
@@ -171,12 +181,14 @@ package struct LogReceipt: Hashable, Sendable {
         position.extras = try reader.columnNames(atMost: LogLayout.extraLimit)
         receipt.positions[table] = position
       }
+      if reader.remaining > 0 { receipt.files = try reader.logFiles(LogFilePosition.init) }
       return receipt
     }
   }
 
   package var bytes: [UInt8] {
-    written(positions.values.flatMap(\.extras).reduce(reasonLimit + 1_024) { $0 + 2 + $1.utf8.count }) { writer in
+    let fixed: Int = reasonLimit + 1_024 + Writer.logFilesSize
+    return written(positions.values.flatMap(\.extras).reduce(fixed) { $0 + 2 + $1.utf8.count }) { writer in
       writer.u8(format)
       writer.u8(state.rawValue)
       writer.reason(reason)
@@ -188,6 +200,7 @@ package struct LogReceipt: Hashable, Sendable {
         for count in [position.stored, position.rejected, position.altered, position.allowance] { writer.varint(count) }
         writer.columnNames(position.extras)
       }
+      if let files { writer.logFiles(files) { $0.write(into: &$1) } }
     }
   }
 }

@@ -3,7 +3,7 @@ import Database
 /// Reads a host's log tables for upload. It keeps nothing on disk: the bridge's receipt says where to continue.
 package final class LogSource {
   /// Leaves room for the rest of an upload.
-  private static let rowBytes: Int = LogUpload.sizeLimit - 2_048
+  static let rowBytes: Int = LogUpload.sizeLimit - 2_048
   /// InnoDB may commit rows out of id order, so a row is sent only this long after its id was first seen.
   private static let settleNanoseconds: UInt64 = 500_000_000
   /// A new connection notices changed settings and tables.

@@ -25,6 +25,12 @@ struct MeshLogsCommand: ParsableCommand {
   @Option(help: ArgumentHelp("Store uploads, up to this many rows per host, table and day.", valueName: "rows"))
   var collect: Int?
 
+  @Option(help: ArgumentHelp("The node's data folder, to forward or store log files too.", valueName: "folder"))
+  var dataDir: String?
+
+  @Option(help: ArgumentHelp("With --collect: the node's own host, whose log files have no limit.", valueName: "id"))
+  var ownHost: String?
+
   @Flag(help: "Import the `$` variables that an earlier release has stored with the shards.")
   var variables: Bool = false
 
@@ -53,7 +59,8 @@ struct MeshLogsCommand: ParsableCommand {
   var writeMapreg: Bool = false
 
   func validate() throws {
-    guard collect ?? 1 > 0 else { throw ValidationError("--collect needs a number above 0") }
+    guard collect ?? 0 >= 0 else { throw ValidationError("--collect needs a number from 0") }
+    guard ownHost.map({ HostID($0) != nil }) ?? true else { throw ValidationError("--own-host needs a host's id") }
   }
 
   func run() throws {
@@ -143,7 +150,16 @@ struct MeshLogsCommand: ParsableCommand {
   private func forwardLogs() throws {
     guard let collect else {
       let source = LogSource { () throws(DatabaseFailure) in try connect(isCollector: false) }
-      return try serve { source.upload(after: $0.isEmpty ? nil : try LogReceipt($0), now: now).bytes }
+      let files = dataDir.map { LogFileSource(LogSpool(in: $0 + "/map-servers")) }
+      return try serve { message in
+        let receipt: LogReceipt? = message.isEmpty ? nil : try LogReceipt(message)
+        var upload: LogUpload = source.upload(after: receipt, now: now)
+        files?.add(to: &upload, after: receipt, now: time(nil))
+        return upload.bytes
+      }
+    }
+    let files = dataDir.map {
+      LogFileSink(tree: rathena, dataFolder: $0, own: ownHost.flatMap { HostID($0) }, dailyLimit: collect)
     }
     let sink = LogSink(dailyLimit: collect) { () throws(DatabaseFailure) in
       guard let connection = try connect(isCollector: true) else {
@@ -154,7 +170,11 @@ struct MeshLogsCommand: ParsableCommand {
     try serve { message in
       let delivery = try LogDelivery(message)
       do throws(WireError) {
-        return sink.store(try LogUpload(delivery.upload), from: delivery.host, named: delivery.name, now: now).bytes
+        let upload = try LogUpload(delivery.upload)
+        var receipt: LogReceipt =
+          collect == 0 ? .notCollected : sink.store(upload, from: delivery.host, named: delivery.name, now: now)
+        files?.store(upload, from: delivery.host, into: &receipt, now: time(nil))
+        return receipt.bytes
       } catch {
         return LogReceipt(.failed, reason: "malformed upload (\(error))").bytes
       }

@@ -28,7 +28,7 @@ package struct ServerConfiguration: Sendable {
     let isManaged: Bool
 
     /// The leading digits, as rAthena reads numbers.
-    var integer: Int { strtol(value, nil, 10) }
+    package var integer: Int { strtol(value, nil, 10) }
     var port: UInt16 { UInt16(truncatingIfNeeded: integer) }
     /// The part of a user name or password that the servers exchange.
     var credential: String { String(decoding: bytes.prefix(LinkPassword.limit), as: UTF8.self) }

@@ -4,7 +4,9 @@ import KeyStore
 
 /// Paths as rAthena's configuration writes them: absolute, or relative to the root of the tree.
 package enum TreePath {
-  static func resolved(_ path: String, in root: String) -> String { path.hasPrefix("/") ? path : "\(root)/\(path)" }
+  package static func resolved(_ path: String, in root: String) -> String {
+    path.hasPrefix("/") ? path : "\(root)/\(path)"
+  }
 
   /// Without empty components, `.`, and inner `..`.
   package static func normalized(_ path: String) -> String {

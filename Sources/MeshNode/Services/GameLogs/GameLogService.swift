@@ -61,6 +61,11 @@ extension GameLogService: LogForwardingNode {
     return true
   }
 
+  var bridgeTakesLogFiles: Bool {
+    guard let bridge = shell.roles.bridge else { return false }
+    return bridge == identity.host || shell.signer.release(of: bridge)?.level ?? .oldest >= .sharedBook
+  }
+
   func sendLogReceipt(_ bytes: [UInt8], to host: HostID) {
     gather(.rathena(.reply(topic: GameLogService.topic, to: host, bytes)))
   }

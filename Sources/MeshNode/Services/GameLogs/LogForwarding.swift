@@ -10,12 +10,13 @@ import Wire
 protocol LogForwardingNode: AnyObject {
   /// Returns false if no bridge that knows such messages is connected.
   func sendLogUpload(_ bytes: [UInt8]) -> Bool
+  var bridgeTakesLogFiles: Bool { get }
   func sendLogReceipt(_ bytes: [UInt8], to host: HostID)
   func hostName(_ host: HostID) -> HostName
   func tell(_ announcement: Announcement)
 }
 
-/// Brings the log rows of hosts with a local database to the operator's (docs/reference/game-logs.md).
+/// Brings hosts' log rows and log files to the operator's database and tree (docs/reference/game-logs.md).
 final class LogForwarding {
   /// A problem is announced when it has lasted this many seconds, so a restart elsewhere causes no warning.
   private static let patience: Int = 30
@@ -32,24 +33,27 @@ final class LogForwarding {
   ) {
     (self.node, self.own) = (node, own)
     let (tree, bridge, supervisor) = (settings.operatorTree, settings.bridge, settings.supervisor)
+    let data: String = "--data-dir=\(settings.node.dataDirectory)"
     let source = LogHelper(
       loop, tree: supervisor.rathenaDirectory, inter: supervisor.interConfiguration,
-      supervisor.databasePort == 0 ? [] : ["--adapt"])
+      [data] + (supervisor.databasePort == 0 ? [] : ["--adapt"]))
     uploader =
       runsMapServers
-      ? LogUploader(loop, source) { [unowned node] in node.sendLogUpload($0) }
-      : nil
-    let collects = bridge.logRowsPerDay > 0 && !(tree.isEmpty && bridge.logConfiguration.isEmpty)
+      ? LogUploader(loop, source) { [unowned node] upload in
+        var known: LogUpload = upload
+        if !node.bridgeTakesLogFiles { known.chunks = nil }
+        return node.sendLogUpload(known.bytes)
+      } : nil
+    let options: [String] = [data, "--own-host=\(own)", "--collect=\(bridge.logRowsPerDay)"]
+    let collects = !(tree.isEmpty && bridge.logConfiguration.isEmpty)
     let refusal =
       bridge.logRowsPerDay == 0
-      ? LogReceipt(.off, reason: "the bridge does not collect logs (bridge.log_rows_per_day is 0)")
+      ? LogReceipt.notCollected
       : LogReceipt(.failed, reason: "there is no rAthena tree to name the log database; set bridge.log_config")
     collector =
       isBridge
       ? LogCollector(
-        loop, own: own,
-        collects
-          ? LogHelper(loop, tree: tree, inter: bridge.logConfiguration, ["--collect=\(bridge.logRowsPerDay)"]) : nil,
+        loop, own: own, collects ? LogHelper(loop, tree: tree, inter: bridge.logConfiguration, options) : nil,
         refusal: refusal
       ) { [unowned node] in node.sendLogReceipt($1, to: $0) } : nil
   }

@@ -12,13 +12,13 @@ final class LogUploader {
   private(set) var progress: LogProgress = LogProgress()
   private let loop: Loop
   private let helper: LogHelper
-  private let send: ([UInt8]) -> Bool
+  private let send: (LogUpload) -> Bool
   private var nextAt: UInt64 = 0
   private var unanswered: LogUpload?
   private var receipt: LogReceipt?
 
   /// - Parameter send: returns false if there is no bridge that accepts uploads.
-  init(_ loop: Loop, _ helper: LogHelper, send: @escaping ([UInt8]) -> Bool) {
+  init(_ loop: Loop, _ helper: LogHelper, send: @escaping (LogUpload) -> Bool) {
     (self.loop, self.helper, self.send) = (loop, helper, send)
   }
 
@@ -43,7 +43,10 @@ final class LogUploader {
     let receipt = (try? LogReceipt(bytes)) ?? LogReceipt(.failed, reason: "the bridge has sent a malformed receipt")
     (unanswered, self.receipt) = (nil, receipt)
     progress.note(receipt)
-    if receipt.state == .off || (upload.state == .shared && upload.session == receipt.session) {
+    let isNeedless = receipt.state == .off || (upload.state == .shared && upload.session == receipt.session)
+    if upload.chunks?.isEmpty == false, receipt.files != nil, receipt.reason.isEmpty {
+      pause(0)
+    } else if isNeedless, upload.chunks == nil {
       pause(LogUploader.longestPauseSeconds)
     } else {
       let hasMore = upload.state == .forwarding && (!upload.rows.isEmpty || upload.session != receipt.session)
@@ -57,12 +60,12 @@ final class LogUploader {
     progress.note(upload, at: loop.now.wall)
     guard upload.state != .off else {
       helper.stop()
-      _ = send(upload.bytes)
+      _ = send(upload)
       return pause(LogUploader.longestPauseSeconds)
     }
     unanswered = upload
     pause(LogUploader.receiptLimitSeconds)
-    guard !send(upload.bytes) else { return }
+    guard !send(upload) else { return }
     unanswered = nil
     progress.note(LogReceipt(.failed, reason: "the bridge is unreachable or busy"))
     pause(LogUploader.idlePauseSeconds)

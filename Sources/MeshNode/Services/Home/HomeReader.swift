@@ -43,6 +43,10 @@ struct HomeReader: Sendable {
     } catch {
       problems.append("doors keep their IP rules: \(error.sentence)")
     }
+    // Unreadable settings keep map-servers from starting, which has its own warning.
+    if !root.isEmpty, let map = try? ServerConfiguration("conf/map_athena.conf", of: root) {
+      settings.consoleLog = UInt8(truncatingIfNeeded: map["console_msg_log"]?.integer ?? 0)
+    }
     guard let proxy else {
       settings.proxy = nil
       return (settings, problems)

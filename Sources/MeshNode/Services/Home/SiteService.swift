@@ -94,7 +94,7 @@ final class SiteService: Service {
 
   private func adopt(_ settings: HomeSettings?) {
     applyClientRules()
-    if let zone = settings?.timeZone { mapServers.use(zone) }
+    if let settings { mapServers.use(settings) }
   }
 
   private func applyClientRules() {

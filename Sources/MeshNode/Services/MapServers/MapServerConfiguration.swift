@@ -17,6 +17,7 @@ import Wire
 ///     tree/                        the working folder: links to the rAthena tree (`TreeView`)
 ///     output  output.1             what the process has printed
 ///     process                      its id, if it is forked
+///   .spool/                        log files on their way to the bridge (`LogSpool`)
 ///   .template/                     the same for the template, and its socket (`TemplatePlace`)
 /// ```
 struct MapServerConfiguration {
@@ -36,14 +37,17 @@ struct MapServerConfiguration {
 
   var mapFile: String { folder + "/map.conf" }
   var interFile: String { folder + "/inter.conf" }
-  var startFile: String { folder + "/start.txt" }
+  var startFile: String { MapServerConfiguration.startFile(in: folder) }
+
+  static func startFile(in folder: String) -> String { folder + "/start.txt" }
 
   /// Of the process, whose working folder is rAthena's root.
   var arguments: [String] { ["--map-config", mapFile, "--inter-config", interFile] }
 
   private static let head = "// Written by mesh-node at each start of this map-server: what is changed here is lost.\n"
 
-  /// Later lines win.
+  /// Later lines win. The node learns of errors and of a start's progress from the console, so nothing is silenced. The
+  /// firewall and paid requests rely on the saves after trades and mails, and rAthena caps `save_settings` to all of them.
   var mapText: String {
     MapServerConfiguration.head
       + """
@@ -61,8 +65,10 @@ struct MapServerConfiguration {
         passwd: \(login.password)
         autosave_time: \(MapServerConfiguration.autosaveSeconds)
         minsave_time: \(MapServerConfiguration.savePauseMilliseconds)
+        save_settings: 65535
         use_grf: no
         console: off
+        console_silent: 0
         stdout_with_ansisequence: no
         npc: \(startFile)
 

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import GameFiles
+import GameLogs
 import Glibc
 import KeyStore
 import RathenaProtocol
@@ -36,6 +37,7 @@ struct MapServerPlace: Sendable {
   }
 
   var template: TemplatePlace { TemplatePlace(in: folder) }
+  var spool: LogSpool { LogSpool(in: folder) }
   var hasPrivateDatabase: Bool { settings.databasePort != 0 }
 
   /// Looked at for each start: a host without a tree is still a voter, a door and a holder of copies, and takes up

@@ -169,9 +169,10 @@ final class MapServerService: Service {
     supervisor?.lookAtOwnFiles()
   }
 
-  func use(_ zone: GameTimeZone) {
-    database?.use(zone)
-    supervisor?.use(zone)
+  func use(_ home: HomeSettings) {
+    database?.use(home.timeZone)
+    supervisor?.use(home.timeZone)
+    supervisor?.consoleLog = home.consoleLog
   }
 
   private func wishMapServers() {

@@ -1,6 +1,7 @@
 import Control
 import EventLoop
 import GameFiles
+import GameLogs
 import GameSQL
 import Glibc
 import Hashing
@@ -34,6 +35,8 @@ struct MapServerStart: Sendable {
   let isOperators: Bool
   /// Nil: the node's own.
   let timeZone: GameTimeZone?
+  /// Home's `console_msg_log`.
+  let consoleLog: UInt8
   /// Nil: the map-server connects to the tree's database itself.
   let proxy: Result<ProxyPorts, Fault>?
   /// Another map-server runs in the shard's folder.
@@ -91,13 +94,18 @@ struct MapServerStart: Sendable {
     _ rathena: MapServerPlace.Installation, in folder: String, as role: MapServerSandbox.Role, hasOtherShards: Bool
   ) throws(Fault) -> (plan: ChildPlan, status: SandboxStatus) {
     let access = try proxy.map { ports throws(Fault) in ProxyAccess(ports: try ports.get(), token: login.password) }
-    let configuration = try write(rathena, access, to: folder)
+    let stock = try ServerConfiguration(inter: rathena.interConfiguration, of: rathena.root)
+    try checkDatabase(stock, rathena.root)
+    try PrivateFile.makeFolder(folder)
     let view = try TreeView.make(
-      of: rathena.root, in: configuration.folder + "/tree", scripts: [configuration.startFile],
+      of: rathena.root, in: folder + "/tree", scripts: [MapServerConfiguration.startFile(in: folder)],
       interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "",
       isInUse: hasPredecessor)
+    let logs = view == rathena.root ? nil : try place.spool.attach(view, consoleLog: consoleLog)
+    let configuration = try write(rathena, stock, access, logs: logs?.mapText ?? "", to: folder)
     var (plan, status) = try sandbox.plan(
-      root: rathena.root, view: view, folder: configuration.folder, arguments: configuration.arguments, role: role)
+      root: rathena.root, view: view, folder: folder, spool: place.spool.folder,
+      arguments: configuration.arguments + (logs?.arguments ?? []), role: role)
     plan.environment = announcingExtension(in: plan.environment, hasOtherShards) + (access?.environment ?? [])
     if let root = tree.deployedRoot { plan.environment?.append("ATHENA_MESH_DEPLOYED=" + root) }
     if place.hasPrivateDatabase { plan.environment?.append("ATHENA_MESH_PRIVATE_DATABASE=1") }
@@ -170,16 +178,14 @@ struct MapServerStart: Sendable {
   }
 
   private func write(
-    _ rathena: MapServerPlace.Installation, _ access: ProxyAccess?, to folder: String
+    _ rathena: MapServerPlace.Installation, _ stock: ServerConfiguration, _ access: ProxyAccess?, logs: String,
+    to folder: String
   ) throws(Fault) -> MapServerConfiguration {
-    let stock = try ServerConfiguration(inter: rathena.interConfiguration, of: rathena.root)
-    try checkDatabase(stock, rathena.root)
-    try PrivateFile.makeFolder(folder)
     let configuration = MapServerConfiguration(
       server: server, maps: maps,
       charLinkPort: place.charLinkPort, login: login, folder: folder,
       interConfiguration: rathena.interConfiguration)
-    try MapServerPlace.write(configuration.mapText, to: configuration.mapFile)
+    try MapServerPlace.write(configuration.mapText + logs, to: configuration.mapFile)
     try MapServerPlace.write(configuration.interText + (access?.interText ?? ""), to: configuration.interFile)
     let scripts = configuration.startText(like: ShopTables(stock))
     try MapServerPlace.write(scripts, to: configuration.startFile)

@@ -82,6 +82,8 @@ package final class Supervisor {
   private var ownFiles: UInt64?
   /// Nil until home's is known: map-servers then have this node's.
   private var timeZone: GameTimeZone?
+  /// Home's `console_msg_log`, for the map-servers that start from now on.
+  package var consoleLog: UInt8 = 0
   private var looks: Int = 0
   private(set) var toldTree: WorldTree?
   private var comparison: (world: UInt64, mismatch: TreeMismatch?)?
@@ -384,7 +386,7 @@ package final class Supervisor {
     MapServerStart(
       server: server, wish: wish, login: MapServerLogin(entropy), place: place, tree: tree, sandbox: sandbox,
       wantedTree: wantedTree, nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone,
-      proxy: sql?.ports, hasPredecessor: awaitsPredecessor(server))
+      consoleLog: consoleLog, proxy: sql?.ports, hasPredecessor: awaitsPredecessor(server))
   }
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {

@@ -12,6 +12,8 @@ package struct FileDiscovery {
   private let interConfiguration: String
   private let typed: TypedManifest?
   private let memo: FileMemo
+  /// The settings name them, but hosts must not get them.
+  private let logFiles: [String]
   private var rules: RuleSet
 
   /// - Parameter isRestored: the tree is a backup's. Its manifest was published, and counts as hosts have read it.
@@ -20,6 +22,8 @@ package struct FileDiscovery {
   {
     self.memo = memo
     (self.root, self.interConfiguration) = (root, interConfiguration)
+    let logs = try? ServerConfiguration("conf/log_athena.conf", of: root, dialect: .plain)
+    logFiles = (logs?.lines ?? []).filter { $0.key.hasSuffix("_db") }.map { TreePath.normalized($0.value) }
     let typed: TypedManifest? = if isRestored { nil } else { try TypedManifest(of: root) }
     let given: FileManifest = if let typed { typed.manifest } else { try FileManifest(of: root) }
     (self.typed, manifest) = (typed, given)
@@ -113,7 +117,9 @@ package struct FileDiscovery {
       of: root, interConfiguration: interConfiguration, keepsContent: true, manifest: manifest, memo: memo)
   }
 
-  private func isNew(_ path: String) -> Bool { !manifest.names(path) && !rules.accounts(for: path) }
+  private func isNew(_ path: String) -> Bool {
+    !manifest.names(path) && !rules.accounts(for: path) && !logFiles.contains(path)
+  }
 
   private func programMentions() throws(Fault) -> Set<String>? {
     let path: String = root + "/map-server"

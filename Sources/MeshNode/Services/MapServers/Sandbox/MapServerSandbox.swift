@@ -59,8 +59,9 @@ package struct MapServerSandbox: Sendable {
   /// - Parameters:
   ///   - view: its working folder (`TreeView`).
   ///   - folder: holds its generated configuration.
+  ///   - spool: takes its log files (`LogSpool`).
   package func plan(
-    root: String, view: String, folder: String, arguments: [String], role: Role = .alone
+    root: String, view: String, folder: String, spool: String, arguments: [String], role: Role = .alone
   ) throws(Fault) -> (plan: ChildPlan, status: SandboxStatus) {
     var plan = ChildPlan("\(view)/\(MapServerPlace.program)", arguments)
     plan.directory = view
@@ -81,7 +82,8 @@ package struct MapServerSandbox: Sendable {
     switch (status, inputs) {
     case (.active, let inputs?), (.socketsOpen, let inputs?):
       // Core dumps land in the view.
-      options += ["--read", folder] + (view == root ? [] : ["--create", view]) + grants(root, inputs)
+      options += ["--read", folder] + (view == root ? [] : ["--create", view, "--create", spool])
+      options += grants(root, inputs)
       if case .template(let place) = role { options += grantsForForks(in: place, root) }
     default:
       guard !options.isEmpty else { return (plan, status) }
