@@ -179,7 +179,8 @@ let package = Package(
         "ProcessLaunch", system,
       ],
       path: "Sources/Rathena/Tree"),
-    shell("Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", system]),
+    shell(
+      "Enrolment", ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "EventLoop", system]),
     shell("HostSetup", ["Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", system]),
     bulk(
       "GameFiles",

@@ -138,7 +138,9 @@ package final class Shell {
   private func send(_ send: ChannelEffects.Send, _ buffer: MessageBuffer) {
     let bytes = UnsafeRawBufferPointer(buffer.bytes(of: send.message))
     if bytes.first == HelloLedger.Kind.hello { addresses.hellos.sent(to: send.to, at: loop.now.monotonic) }
-    (addresses.sparePort?.socket(for: send.to) ?? ports.datagrams).send(bytes, to: send.to)
+    let advertised = advertised
+    let spare = advertised == nil ? nil : addresses.sparePort?.socket(for: send.to)
+    (spare ?? ports.datagrams).send(bytes, to: send.to, advertised: advertised)
   }
 
   private func giveBack() {

@@ -8,6 +8,7 @@
 #include <link.h>
 #include <linux/filter.h>
 #include <malloc.h>
+#include <netinet/tcp.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -92,10 +93,48 @@ int uvshim_local_endpoint(int fd, uvshim_endpoint *into) {
 
 // MARK: Datagrams
 
+// Room for the one control message of either family that names a datagram's local address.
+typedef struct {
+  _Alignas(struct cmsghdr) char bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+} packet_info;
+
+static uvshim_endpoint called_address(const struct msghdr *message) {
+  const struct cmsghdr *header = CMSG_FIRSTHDR(message);
+  if (header && header->cmsg_level == IPPROTO_IP && header->cmsg_type == IP_PKTINFO) {
+    const struct in_pktinfo *info = (const struct in_pktinfo *)CMSG_DATA(header);
+    const struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = info->ipi_spec_dst};
+    return uvshim_from_sockaddr((const struct sockaddr *)&address);
+  }
+  if (header && header->cmsg_level == IPPROTO_IPV6 && header->cmsg_type == IPV6_PKTINFO) {
+    const struct in6_pktinfo *info = (const struct in6_pktinfo *)CMSG_DATA(header);
+    const struct sockaddr_in6 address = {.sin6_family = AF_INET6, .sin6_addr = info->ipi6_addr};
+    return uvshim_from_sockaddr((const struct sockaddr *)&address);
+  }
+  return (uvshim_endpoint){0, 0, 0};
+}
+
+// The interface stays open, so the routing table still chooses it.
+static void name_source(struct msghdr *message, packet_info *room, const struct sockaddr_storage *source) {
+  struct cmsghdr *header = (struct cmsghdr *)room->bytes;
+  if (source->ss_family == AF_INET) {
+    const struct in_pktinfo info = {.ipi_spec_dst = ((const struct sockaddr_in *)source)->sin_addr};
+    *header = (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof info), .cmsg_level = IPPROTO_IP, .cmsg_type = IP_PKTINFO};
+    memcpy(CMSG_DATA(header), &info, sizeof info);
+  } else {
+    const struct in6_pktinfo info = {.ipi6_addr = ((const struct sockaddr_in6 *)source)->sin6_addr};
+    *header =
+        (struct cmsghdr){.cmsg_len = CMSG_LEN(sizeof info), .cmsg_level = IPPROTO_IPV6, .cmsg_type = IPV6_PKTINFO};
+    memcpy(CMSG_DATA(header), &info, sizeof info);
+  }
+  message->msg_control = room;
+  message->msg_controllen = header->cmsg_len;
+}
+
 struct uvshim_batch {
   struct mmsghdr headers[UVSHIM_BATCH];
   struct iovec vectors[UVSHIM_BATCH];
   struct sockaddr_in6 names[UVSHIM_BATCH];
+  packet_info infos[UVSHIM_BATCH];
   uvshim_arrival arrivals[UVSHIM_BATCH];
   uint8_t bytes[UVSHIM_BATCH * UVSHIM_SLOT];
 };
@@ -109,6 +148,7 @@ uvshim_batch *uvshim_batch_new(void) {
     batch->headers[i].msg_hdr.msg_iov = &batch->vectors[i];
     batch->headers[i].msg_hdr.msg_iovlen = 1;
     batch->headers[i].msg_hdr.msg_name = &batch->names[i];
+    batch->headers[i].msg_hdr.msg_control = &batch->infos[i];
   }
   return batch;
 }
@@ -119,25 +159,33 @@ uint8_t *uvshim_batch_bytes(uvshim_batch *batch) { return batch->bytes; }
 
 int uvshim_receive(int fd, uvshim_batch *batch, unsigned int count) {
   if (count > UVSHIM_BATCH) count = UVSHIM_BATCH;
-  for (unsigned int i = 0; i < count; i++) batch->headers[i].msg_hdr.msg_namelen = sizeof batch->names[i];
+  for (unsigned int i = 0; i < count; i++) {
+    batch->headers[i].msg_hdr.msg_namelen = sizeof batch->names[i];
+    batch->headers[i].msg_hdr.msg_controllen = sizeof batch->infos[i];
+  }
   int got;
   do got = recvmmsg(fd, batch->headers, count, MSG_DONTWAIT, NULL);
   while (got < 0 && errno == EINTR);
   if (got < 0) return errno == EAGAIN || errno == EWOULDBLOCK ? 0 : -errno;
   for (int i = 0; i < got; i++) {
     batch->arrivals[i].from = uvshim_from_sockaddr((const struct sockaddr *)&batch->names[i]);
+    batch->arrivals[i].to = called_address(&batch->headers[i].msg_hdr);
     batch->arrivals[i].length = batch->headers[i].msg_len;
     batch->arrivals[i].truncated = (batch->headers[i].msg_hdr.msg_flags & MSG_TRUNC) != 0;
   }
   return got;
 }
 
-int uvshim_send(int fd, int family, const void *bytes, size_t count, uvshim_endpoint to) {
-  struct sockaddr_storage address;
+int uvshim_send(int fd, int family, const void *bytes, size_t count, uvshim_endpoint to, uvshim_endpoint from) {
+  struct sockaddr_storage address, source;
   socklen_t length = uvshim_to_sockaddr(family, to, &address);
   if (length == 0) return -EAFNOSUPPORT;
+  struct iovec vector = {.iov_base = (void *)bytes, .iov_len = count};
+  struct msghdr message = {.msg_name = &address, .msg_namelen = length, .msg_iov = &vector, .msg_iovlen = 1};
+  packet_info room;
+  if ((from.high || from.low) && uvshim_to_sockaddr(family, from, &source)) name_source(&message, &room, &source);
   ssize_t sent;
-  do sent = sendto(fd, bytes, count, MSG_DONTWAIT | MSG_NOSIGNAL, (const struct sockaddr *)&address, length);
+  do sent = sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
   while (sent < 0 && errno == EINTR);
   return sent < 0 ? -errno : 0;
 }
@@ -157,6 +205,10 @@ int uvshim_udp_socket(uvshim_endpoint at, int reuse_address, const uint32_t *fil
   if (family == AF_INET6) {
     if (!error) error = set_option(fd, IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_PROBE);
     if (!error) error = set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
+    // It reports IPv4 addresses too, as mapped ones.
+    if (!error) error = set_option(fd, IPPROTO_IPV6, IPV6_RECVPKTINFO, 1);
+  } else if (!error) {
+    error = set_option(fd, IPPROTO_IP, IP_PKTINFO, 1);
   }
   if (!error && reuse_address) error = set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
   if (!error && filter_words) error = uvshim_attach_word_filter(fd, filter_words);
@@ -257,6 +309,8 @@ int uvshim_reset_on_close(int fd) {
   struct linger linger = {.l_onoff = 1, .l_linger = 0};
   return result(setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger));
 }
+
+int uvshim_limit_segments(int fd, int bytes) { return set_option(fd, IPPROTO_TCP, TCP_MAXSEG, bytes); }
 
 int uvshim_widen_receive_buffer(int fd) {
   // SO_RCVBUF ends at net.core.rmem_max, mostly 208 KiB. For a low-water mark Linux (4.18 on) makes room, and leaves it.

@@ -35,7 +35,9 @@ private let allowedImports: [String: Set<String>] = [
     "WorldData", "RathenaProtocol", "Configuration", "Control", "KeyStore", "Database", "ProcessLaunch", "Glibc",
     "SystemPackage", "Wire",
   ],
-  "Enrolment": ["Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "Glibc", "SystemPackage"],
+  "Enrolment": [
+    "Wire", "Hashing", "SecureChannel", "Configuration", "Control", "KeyStore", "EventLoop", "Glibc", "SystemPackage",
+  ],
   "GameFiles": [
     "Wire", "Hashing", "WorldData", "Control", "KeyStore", "RathenaProtocol", "RathenaTree", "Glibc", "Synchronization",
     "GameSQL", "ProcessLaunch", "SystemPackage",

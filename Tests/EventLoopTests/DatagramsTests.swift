@@ -50,6 +50,46 @@ extension EventLoopTests {
       try await roundTrip(bound: any, from: DatagramsTests.v6, to: DatagramsTests.v6)
     }
 
+    @Test("a socket on all addresses answers from the one that was called", arguments: [false, true])
+    func secondAddress(isDualStack: Bool) async throws {
+      let any = isDualStack && hasIPv6 ? Endpoint.anyAddress(port: 0) : Endpoint(ipv4: 0, port: 0)
+      try await roundTrip(bound: any, from: DatagramsTests.v4, to: Endpoint(ipv4: 0x7f00_0028, port: 0))
+    }
+
+    @Test("a first datagram leaves from the advertised address, unless the socket is bound to another one")
+    func advertised() async throws {
+      try await withLoop { bench in
+        let (any, peer) = (
+          try bench.loop.datagrams(on: Endpoint(ipv4: 0, port: 0)), try bench.loop.datagrams(on: DatagramsTests.v4)
+        )
+        let bound = try bench.loop.datagrams(on: DatagramsTests.v4)
+        var senders: [String] = []
+        bench.received = { _, sender, _ in senders.append(sender.addressText) }
+        for socket in [any, bound] {
+          [1].withUnsafeBytes { _ = socket.send($0, to: peer.local, advertised: Endpoint(ipv4: 0x7f00_0028, port: 7)) }
+        }
+        bench.runUndisturbed { senders.count == 2 }
+        #expect(senders == ["127.0.0.40", "127.0.0.1"])
+        for socket in [any, peer, bound] { socket.close() }
+      }
+    }
+
+    @Test("the called address counts for a while, the advertised one only on its own side, and the table is bounded")
+    func sources() throws {
+      func at(_ text: String) throws -> Endpoint { try #require(Endpoint(address: text, port: 7_000)) }
+      let (peer, called, own) = (try at("203.0.113.9"), try at("198.51.100.40"), try at("198.51.100.41"))
+      var sources = ReplySources()
+      sources.note(peer, called: called, at: 1)
+      #expect(sources.source(for: peer, advertised: own, at: ReplySources.life) == called)
+      #expect(sources.source(for: peer, advertised: own, at: 1 + ReplySources.life) == own)
+      #expect(sources.source(for: peer, advertised: nil, at: 1 + ReplySources.life) == nil)
+      for other in ["10.8.0.2", "2001:db8::2"] {
+        #expect(sources.source(for: try at(other), advertised: own, at: 1) == nil)
+      }
+      for port in 1...ReplySources.limit { sources.note(own.withPort(UInt16(port)), called: called, at: 1) }
+      #expect(sources.source(for: peer, advertised: nil, at: 1) == nil)
+    }
+
     @Test("a taken port is refused, and the receive buffer tells what was granted")
     func binding() async throws {
       try await withLoop { bench in

@@ -42,6 +42,24 @@ extension EventLoopTests {
       }
     }
 
+    @Test("a port that other machines can reach keeps the segments of both directions within 1,280 bytes")
+    func segmentSize() async throws {
+      try await withLoop { bench in
+        let (acceptor, log, size) = (Acceptor(), StreamLog(), 122_000)
+        let listener = try bench.loop.listen(on: Endpoint(ipv4: 0, port: 0), limit: 1, client: acceptor)
+        let stream = try bench.loop.connect(to: .loopback(port: try #require(listener.local).port), client: log)
+        bench.run { acceptor.streams.count == 1 && log.events == ["connected"] }
+        let ends = [stream, acceptor.streams[0]]
+        for end in ends { end.write([UInt8](repeating: 1, count: size)) }
+        bench.run { log.count == size && acceptor.logs[0].count == size }
+        for end in ends {
+          #expect(try #require(end.quality).segmentsSent >= 100)
+          end.close()
+        }
+        listener.close()
+      }
+    }
+
     @Test("each side ends in its own time: question, end, answer, end")
     func halfClose() async throws {
       try await withLoop { bench in

@@ -1,3 +1,4 @@
+import EventLoop
 import Glibc
 import Wire
 
@@ -32,6 +33,7 @@ final class FramedSocket {
     let descriptor = socket(first.ai_family, type, 0)
     guard descriptor >= 0 else { return nil }
     let opened = FramedSocket(descriptor)
+    guard (try? endpoint.limitSegments(of: descriptor)) != nil else { return nil }
     return attach(descriptor, first.ai_addr, first.ai_addrlen) ? opened : nil
   }
 

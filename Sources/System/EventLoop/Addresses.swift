@@ -16,6 +16,17 @@ extension Endpoint {
     }
   }
 
+  /// What a packet of 1,280 bytes holds besides the headers of IPv6 and TCP. The mesh's datagrams fit that size too.
+  private static let segmentLimit: Int32 = 1_220
+
+  /// Prepares a TCP socket that is about to listen at this address, or to connect to it.
+  ///
+  /// Tunnels that drop larger packets without an ICMP message would stall the connection for good. The limit is told to
+  /// the far side, so it holds in both directions.
+  package func limitSegments(of descriptor: Int32) throws(UVError) {
+    if reach != .loopback { try checked(uvshim_limit_segments(descriptor, Endpoint.segmentLimit)) }
+  }
+
   /// `::` with this port: every address of the machine, IPv6 and IPv4.
   package static func anyAddress(port: UInt16) -> Endpoint { Endpoint(high: 0, low: 0, port: port) }
   /// 127.0.0.1

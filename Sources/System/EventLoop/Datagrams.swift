@@ -71,6 +71,8 @@ package final class Datagrams: Handle {
   private(set) var isReadable = false
   private var counted = Counters()
   private var kernelDrops: UInt32 = 0
+  /// Nil if the socket is bound to one address.
+  private var sources: ReplySources?
   private let descriptor: Int32
   private let family: Int32
   private let batch: OpaquePointer
@@ -84,6 +86,7 @@ package final class Datagrams: Handle {
     arrivals = uvshim_batch_arrivals(batch)
     bytes = uvshim_batch_bytes(batch)
     family = uvshim_family(local.raw)
+    sources = local.reach == .unusable ? ReplySources() : nil
     receiveBufferGranted = Int(granted)
     super.init(loop, .datagrams, UV_POLL)
   }
@@ -159,6 +162,7 @@ package final class Datagrams: Handle {
       let length = Int(arrival.length)
       counted.received &+= 1
       counted.bytesReceived &+= UInt64(arrival.length)
+      sources?.note(Endpoint(arrival.from), called: Endpoint(arrival.to), at: now.monotonic)
       client.received(
         UnsafeMutableRawBufferPointer(start: bytes + index * UVSHIM_SLOT, count: length),
         from: Endpoint(arrival.from), on: self, now: now)
@@ -167,10 +171,18 @@ package final class Datagrams: Handle {
   }
 
   /// Sends one datagram or counts why not; nothing is queued but by the kernel. `true` when the kernel took it.
+  ///
+  /// It leaves from the address that `to` has called, or else from `advertised` where that suits (see `ReplySources`).
   @discardableResult
-  package func send(_ datagram: UnsafeRawBufferPointer, to: Endpoint) -> Bool {
+  package func send(_ datagram: UnsafeRawBufferPointer, to: Endpoint, advertised: Endpoint? = nil) -> Bool {
     guard isOpen else { return false }
-    let result = uvshim_send(descriptor, family, datagram.baseAddress, datagram.count, to.raw)
+    func send(from source: Endpoint?) -> Int32 {
+      uvshim_send(descriptor, family, datagram.baseAddress, datagram.count, to.raw, source?.raw ?? uvshim_endpoint())
+    }
+    let source = sources?.source(for: to, advertised: advertised, at: loop.now.monotonic)
+    var result = send(from: source)
+    // The address belongs to a router, or has left this machine.
+    if result < 0, source != nil, UVError(code: result) != .again { result = send(from: nil) }
     if result == 0 {
       counted.sent &+= 1
       counted.bytesSent &+= UInt64(datagram.count)

@@ -49,6 +49,7 @@ package final class Listener: Handle {
 
   fileprivate func bind(to endpoint: Endpoint) throws(UVError) {
     try checked(endpoint.withSocketAddress { uv_tcp_bind(pointer(as: uv_tcp_t.self), $0, 0) })
+    try endpoint.limitSegments(of: uvshim_file_descriptor(base))
   }
 
   fileprivate func bind(toPath path: String) throws(UVError) {

@@ -58,11 +58,12 @@ package final class Stream: Handle {
 
   private var stream: UnsafeMutablePointer<uv_stream_t> { pointer(as: uv_stream_t.self) }
 
-  init(_ loop: Loop, _ transport: Transport) throws(UVError) {
+  /// With a `family`, a TCP socket is created at once.
+  init(_ loop: Loop, _ transport: Transport, family: Int32 = AF_UNSPEC) throws(UVError) {
     self.transport = transport
     super.init(loop, .stream, transport == .tcp ? UV_TCP : UV_NAMED_PIPE)
     switch transport {
-    case .tcp: try adopt(uv_tcp_init(loop.uv, pointer(as: uv_tcp_t.self)))
+    case .tcp: try adopt(uv_tcp_init_ex(loop.uv, pointer(as: uv_tcp_t.self), UInt32(family)))
     case .unix: try adopt(uv_pipe_init(loop.uv, pointer(as: uv_pipe_t.self), 0))
     }
   }
@@ -347,6 +348,12 @@ package final class Stream: Handle {
     throws(UVError)
   {
     peer = endpoint
+    do throws(UVError) {
+      try endpoint.limitSegments(of: uvshim_file_descriptor(base))
+    } catch {
+      discard()
+      throw error
+    }
     let request = UnsafeMutablePointer<uv_connect_t>.allocate(capacity: 1)
     let bound = source?.withSocketAddress { uv_tcp_bind(pointer(as: uv_tcp_t.self), $0, 0) } ?? 0
     let result = endpoint.withSocketAddress { address in
@@ -390,7 +397,7 @@ extension Loop {
   package func connect(
     to endpoint: Endpoint, from source: Endpoint? = nil, within limit: UInt64 = 10_000_000_000, client: any StreamClient
   ) throws(UVError) -> Stream {
-    let stream = try Stream(self, .tcp)
+    let stream = try Stream(self, .tcp, family: uvshim_family(endpoint.raw))
     try stream.connect(to: endpoint, from: source, limit: limit, client: client)
     return stream
   }

@@ -50,6 +50,8 @@ enum {
 
 typedef struct {
   uvshim_endpoint from;
+  /// The address of this machine that was called, without a port.
+  uvshim_endpoint to;
   uint32_t length;
   uint32_t truncated;
 } uvshim_arrival;
@@ -64,8 +66,8 @@ uint8_t *uvshim_batch_bytes(uvshim_batch *batch);
 
 /// Receives at most `count` (<= UVSHIM_BATCH) datagrams without waiting. 0 when none is there.
 int uvshim_receive(int fd, uvshim_batch *batch, unsigned int count);
-/// Sends one datagram without waiting.
-int uvshim_send(int fd, int family, const void *bytes, size_t count, uvshim_endpoint to);
+/// Sends one datagram without waiting. `from` is an address of this machine, or all zero for the kernel's choice.
+int uvshim_send(int fd, int family, const void *bytes, size_t count, uvshim_endpoint to, uvshim_endpoint from);
 
 /// A bound, non-blocking UDP socket: close-on-exec, DF set, dual stack when the address is `::`, not IP_FREEBIND.
 /// `filter_words`: NULL, or the four words of uvshim_attach_word_filter, attached before the socket is bound.
@@ -99,6 +101,8 @@ typedef struct {
 int uvshim_peer_credentials(int fd, uvshim_credentials *into);
 /// The next close of this socket sends a reset and forgets unsent bytes.
 int uvshim_reset_on_close(int fd);
+/// Limits the segments of both directions. Call it before the socket connects or listens.
+int uvshim_limit_segments(int fd, int bytes);
 /// Gives a TCP connection the largest receive buffer that needs no privilege.
 int uvshim_widen_receive_buffer(int fd);
 /// Bytes that the far side of a TCP connection has acknowledged.
