@@ -74,14 +74,16 @@ package final class AddressWatch {
   }
 
   private func resolved(_ result: Result<[Endpoint], UVError>) {
-    let usable = ((try? result.get()) ?? []).filter { $0.reach != .unusable }
+    // Installers give a machine's own name a loopback address in /etc/hosts. Without an address, peers' sightings count.
+    let usable = ((try? result.get()) ?? []).filter { ![.unusable, .loopback].contains($0.reach) }
     // Game clients know only IPv4. A name with several addresses keeps the one in use.
     let found = usable.contains(where: \.isIPv4) ? usable.filter(\.isIPv4) : usable
     defer { isUnresolved = found.isEmpty }
     if let address = found.first(where: { $0 == current }) ?? found.first {
       adopt(address, reason: "\(host) resolves to it")
     } else if !isUnresolved {
-      let reason = if case .failure(let error) = result { error.message } else { "it has no usable address" }
+      let reason =
+        if case .failure(let error) = result { error.message } else { "it has no address here that others can reach" }
       tell(.unresolved(name: host, reason: reason))
     }
   }
@@ -123,7 +125,7 @@ extension Shell {
       tell(
         Announcement(
           name: .nodeNameUnresolved, level: .warning, health: .degraded, subject: identity.host,
-          text: "network.advertise: " + Fault(.nameNotResolved, ["name": name, "reason": reason]).sentence,
+          text: "network.advertise: `\(name)` is not used: \(reason)",
           code: .nameNotResolved))
     }
   }

@@ -137,7 +137,7 @@ extension Schema {
     ),
     Setting(
       "network.advertise", \.network.advertised, .addressOrNone, .restart,
-      "Address or DNS name at which peers and players reach this host, for example through a forwarded port. The port defaults to the mesh port. A name is resolved every 20 s. Empty: use the address that peers observe."
+      "Address or DNS name at which peers and players reach this host, for example through a forwarded port. The port defaults to the mesh port. A name is resolved every 20 s. Empty, or a name that means loopback on this machine: use the address that peers observe."
     ),
     Setting(
       "network.door_port", \.network.doorPort, .number(.count, 0...65535), .restart,

@@ -17,6 +17,8 @@ package struct HomeAddresses {
   /// See `bridge.map_door`.
   package let mapDoor: HostAndPort?
   package let proxy: HostAndPort?
+  /// The wanted name, if it means loopback on this machine. The char-server would send players there.
+  package let loopbackName: String?
 
   /// Takes the first of `--address`, the mesh's settings, rAthena's `char_ip` unless that is a proxy's, and this machine's
   /// own address.
@@ -25,13 +27,17 @@ package struct HomeAddresses {
     let (charServer, advertised) = (try CharServerSettings(of: root), settings.network.advertised)
     let (outgoing, route) = (ThisMachine.outgoingAddress(), try PlayerRoute(of: root))
     let local = outgoing?.addressText
-    let known = given ?? advertised?.host ?? (outgoing?.reach == .global ? local : nil)
+    let names = [given, advertised?.host].compactMap(\.self)
+    let wanted = names.first { !Reachability.isLoopbackName($0) }
+    loopbackName = wanted == names.first ? nil : names.first
+    let known = wanted ?? (outgoing?.reach == .global ? local : nil)
     let proxy = settings.bridge.proxy ?? route.proxy(home: known)
     let charProxy = charServer.publicAddress.flatMap {
       $0 == proxy?.host || route.isProxy($0, home: known) ? $0 : nil
     }
     let direct = charProxy == nil ? charServer.publicAddress : known ?? charProxy
-    guard let name = given ?? advertised?.host ?? direct ?? local else {
+    if let loopbackName, known ?? direct == nil { throw blocked(HomeAddresses.refusal(of: loopbackName)) }
+    guard let name = wanted ?? direct ?? local else {
       throw blocked("this machine's public address is unknown; give --address")
     }
     guard let number = IPv4Range.number(name) ?? Reachability.address(of: name) else {
@@ -51,5 +57,13 @@ package struct HomeAddresses {
     charDoor = configured ?? only ?? .everywhere(port: charServer.port)
     let hasLoopback = charDoor.port == charServer.port && (charDoor.isEverywhere || charDoor.host == "127.0.0.1")
     self.charServer = HostAndPort(host: hasLoopback ? "127.0.0.2" : "127.0.0.1", port: charServer.port)
+  }
+
+  /// For a name that means loopback, if the machine's public address is not known in another way.
+  package static func refusal(of name: String) -> String {
+    let address = Endpoint(ipv4: Reachability.address(of: name) ?? 0, port: 0)
+    let meaning = address.reach == .loopback ? address.addressText : "loopback"
+    return "`\(name.printable(limit: 60))` means \(meaning) on this machine; "
+      + "remove it from that line of /etc/hosts, or give the public IPv4 address"
   }
 }

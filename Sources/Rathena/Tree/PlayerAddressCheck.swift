@@ -76,8 +76,9 @@ enum PlayerAddressCheck {
         fix: "mesh-ctl config explain bridge.char_door", check: check)
     }
     guard mapDoor != nil else {
+      let state = check.settings.network.advertised == nil ? "is not set" : "means loopback here and is not used"
       return Finding(
-        .public, .warn, "network.advertise is not set: players may be sent to a private address of this host",
+        .public, .warn, "network.advertise \(state): players may be sent to a private address of this host",
         evidence: ["The node uses the address at which other hosts see it. `mesh-ctl status` shows that address."],
         fix: advertiseHelp, check: check)
     }
@@ -86,7 +87,7 @@ enum PlayerAddressCheck {
   }
 
   private static func mapDoor(_ network: Settings.Network) -> Address? {
-    if let advertised = network.advertised {
+    if let advertised = network.advertised, !Reachability.isLoopbackName(advertised.host) {
       return Address(setting: "network.advertise", host: advertised.host, fix: advertiseHelp)
     }
     guard !["0.0.0.0", "::"].contains(network.listenAddress) else { return nil }

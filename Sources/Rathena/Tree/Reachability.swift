@@ -21,13 +21,23 @@ package enum Reachability {
   }
 
   /// The first IPv4 address of a host name.
-  package static func address(of host: String) -> UInt32? {
+  package static func address(of host: String) -> UInt32? { addresses(of: host).first }
+
+  private static func addresses(of host: String) -> [UInt32] {
     var hints = addrinfo()
     hints.ai_family = AF_INET
     var list: UnsafeMutablePointer<addrinfo>?
-    guard getaddrinfo(host, nil, &hints, &list) == 0, let first = list?.pointee.ai_addr else { return nil }
+    guard getaddrinfo(host, nil, &hints, &list) == 0, let first = list else { return [] }
     defer { freeaddrinfo(list) }
-    return UInt32(bigEndian: UnsafeRawPointer(first).loadUnaligned(as: sockaddr_in.self).sin_addr.s_addr)
+    return sequence(first: first) { $0.pointee.ai_next }.compactMap(\.pointee.ai_addr).map {
+      UInt32(bigEndian: UnsafeRawPointer($0).loadUnaligned(as: sockaddr_in.self).sin_addr.s_addr)
+    }
+  }
+
+  /// Whether this is a name with a loopback address. Installers write such a line for a machine's own name into
+  /// `/etc/hosts`, while the name has its real address everywhere else. `localhost` means the same everywhere.
+  package static func isLoopbackName(_ host: String) -> Bool {
+    host != "localhost" && IPv4Range.number(host) == nil && addresses(of: host).contains(where: IPv4Range.loopback.contains)
   }
 
   /// Why nothing listens there, or `nil`: a connection is opened and closed again.

@@ -206,7 +206,8 @@ final class HomeService: Service {
     var door: String? {
       settings.bridge.charDoor.flatMap { $0.isEverywhere ? ThisMachine.outgoingAddress()?.addressText : $0.host }
     }
-    let address = shell.ownAddress.isIPv4 ? shell.ownAddress.addressText : door ?? ""
+    let own = shell.ownAddress
+    let address = own.isIPv4 && own.reach != .unusable ? own.addressText : door ?? ""
     send(.owner(epoch: takesPart || leadsReplication ? ownedEpoch?.rawValue : nil, address: address))
   }
 

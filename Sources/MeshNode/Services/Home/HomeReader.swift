@@ -51,7 +51,10 @@ struct HomeReader: Sendable {
       settings.proxy = nil
       return (settings, problems)
     }
-    if let address = IPv4Range.number(proxy.host) ?? (resolvesNames ? Reachability.address(of: proxy.host) : nil) {
+    if resolvesNames, Reachability.isLoopbackName(proxy.host) {
+      problems.append("bridge.proxy: \(proxy.host) means loopback on this machine; give the proxy's IPv4 address")
+    } else if let address = IPv4Range.number(proxy.host) ?? (resolvesNames ? Reachability.address(of: proxy.host) : nil)
+    {
       settings.proxy = LinkAddress(ipv4: address, port: proxy.port)
     } else if resolvesNames {
       problems.append("bridge.proxy: \(proxy.host) has no IPv4 address")

@@ -31,6 +31,8 @@ struct HomeRestore: SetupPlan {
   private let settings: RestoredSettings
   private let logins: RestoredLogins
   private let stage: Stage?
+  /// Nil keeps that of the earlier home.
+  private let address: String?
   /// What is left to the operator.
   private let advice: [String]
   let steps: [String]
@@ -65,13 +67,19 @@ struct HomeRestore: SetupPlan {
     self.node = obstacles.check { () throws(Fault) in try node.withFreePorts(conflicts, earlier: earlier) } ?? node
     logins = RestoredLogins(claims, conflicts, isShared: servers.sharesLogin, isKeepingWanted: command.keepAccounts)
     databases = HomeRestore.loads(of: backup, command, logins, at: stage, &obstacles)
+    let wanted = command.address?.text ?? settings.address ?? node.settings.network.advertised?.host
+    if let wanted, Reachability.isLoopbackName(wanted) {
+      // The tree's char_ip is no substitute, because it is the earlier home's.
+      address = ThisMachine.outgoingAddress().flatMap { $0.reach == .global ? $0.addressText : nil }
+      if address == nil { obstacles.add(Fault(.restoreBlocked, ["reason": HomeAddresses.refusal(of: wanted)])) }
+    } else {
+      address = command.address?.text
+    }
     try obstacles.requireNone()
     account = try node.account(for: PrivateFile.exists(root) ? root : nil)
     advice = databases.flatMap(\.advice).reduce(into: []) { if !$0.contains($1) { $0.append($1) } }
 
     let accounts = Set(databases.flatMap(\.accountNames)).sorted().map(\.description).joined(separator: ", ")
-    let address =
-      command.address?.text ?? settings.address ?? node.settings.network.advertised?.host ?? "rAthena's char_ip"
     let preparations = [
       "Unpack rAthena as of \(manifest.at) into \(root)",
       "Create and load \(manifest.databases.map { "the database " + $0.name }.joined(separator: " and "))"
@@ -81,7 +89,7 @@ struct HomeRestore: SetupPlan {
     let start = [
       "Build the extension into the map-server, if that lacks it", self.node.startStep(as: account),
       "Start \(servers.names)",
-      "Serve players at \(address)" + (command.address == nil ? ", as before (see --address)" : ""),
+      "Serve players at " + (address ?? "\(wanted ?? "rAthena's char_ip"), as before (see --address)"),
     ]
     steps = (stage == .starting ? [] : preparations + logins.steps) + start + advice.map { "Left to you: " + $0 }
   }
@@ -112,7 +120,7 @@ struct HomeRestore: SetupPlan {
     }
     console.forgetSetup()
     var wishes = HomeSetup.Wishes(root: root, order: command.order, operatorOptions: command.operatorOptions)
-    (wishes.address, wishes.predecessor) = (command.address?.text, (predecessor, signer))
+    (wishes.address, wishes.predecessor) = (address, (predecessor, signer))
     let (result, setupNotes) = try HomeSetup(wishes, LocalNode(command: "restore", console), console).apply()
     unlink(HomeRestore.progressFile(node))
     notes += backup.reply.problem.map { ["warning: the backup \($0); those maps begin as after a restart"] } ?? []
@@ -301,7 +309,7 @@ struct HomeRestore: SetupPlan {
     try PrivateFile.makeFolder(files.folder.keys)
     if backup.has(.operatorKey), !files.hasOperatorKey { try files.saveOperatorFile(backup.content(of: .operatorKey)) }
     if !files.hasNetwork {
-      let address = try HomeAddresses(given: command.address?.text, root: root, settings: configured).mesh
+      let address = try HomeAddresses(given: address, root: root, settings: configured).mesh
       let founding = Founding(network: manifest.network, host: manifest.host, address: address, days: nil)
       _ = try founding.make(with: (signer, nil), node.keyring, console)
     }
@@ -316,7 +324,7 @@ struct HomeRestore: SetupPlan {
 
   /// `setup` would take the earlier home's address for that of a proxy.
   private func replaceAddress() throws(Fault) {
-    guard let address = command.address?.text, try console.setup().settings.bridge.proxy == nil else { return }
+    guard let address, try console.setup().settings.bridge.proxy == nil else { return }
     var wishes = ImportPlan.Wishes()
     (wishes.charAddress, wishes.mapAddress) = (address, address)
     try ImportPlan(wishes, root: root).write()

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Configuration
 import Control
+import HostSetup
 import KeyStore
 import RathenaTree
 import SecureChannel
@@ -146,6 +147,9 @@ struct RathenaWriteCommand: ParsableCommand {
     else { throw ValidationError("Option values must not start with a space or contain control characters.") }
     guard charIP.map(ImportPlan.isCharAddress) ?? true else {
       throw ValidationError("--char-ip must be the IPv4 address or host name of one machine, without a port.")
+    }
+    if let charIP, Reachability.isLoopbackName(charIP) {
+      throw ValidationError("--char-ip: \(HomeAddresses.refusal(of: charIP)).")
     }
     guard database == nil || databasePasswordFile != nil else {
       throw ValidationError("--database needs --database-password-file.")

@@ -125,6 +125,9 @@ struct HomeSetup: SetupPlan {
     steps.append(timeZone.step)
     let door = addresses.charDoor.isEverywhere ? "all addresses" : addresses.charDoor.host
     steps.append("Serve players at \(addresses.charAddress), through the char door on \(door)")
+    if let name = addresses.loopbackName {
+      steps.append("Use \(addresses.name) for \(name), which means loopback on this machine")
+    }
     steps += addresses.proxy.map { ["Send players to home's map door through the proxy at \($0.text)"] } ?? []
     self.steps = steps
   }
