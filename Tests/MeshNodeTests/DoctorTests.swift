@@ -106,29 +106,63 @@ struct DoctorTests {
     }
   }
 
-  @Test("sessions and connections from outside prove that peers reach us")
+  @Test("only what happens while the doctor watches proves that peers reach us")
   func fromOutside() throws {
-    let evidence = evidence({
-      $0.sessionsFromOutside = 2
-      $0.connectionsFromOutside = 1
-    }) { $0.hasSession = true }
-    #expect(try finding(.udpIn, evidence).status == .ok)
-    #expect(try finding(.tcpIn, evidence).status == .ok)
+    var evidence = evidence({ $0.sessionsFromOutside = 2 }) { _ in }
+    #expect(try finding(.udpIn, evidence).status == .skip && finding(.tcpIn, evidence).status == .skip)
+    evidence.surveys = [survey("a", ahead: 0, hasDialled: true)]
+    #expect(try finding(.udpIn, evidence).status == .ok && finding(.tcpIn, evidence).status == .ok)
   }
 
-  private func survey(_ name: String, ahead: Double? = nil, isHeard: Bool = false) -> SurveyEvidence {
+  @Test("a peer that cannot connect is named")
+  func closedToOne() throws {
+    var evidence = NetworkEvidence(port: 7200)
+    evidence.surveys = [survey("a", ahead: 0, hasDialled: true), survey("b", ahead: 0, answersSmall: true)]
+    evidence.isReachable = true
+    let closed = try finding(.tcpIn, evidence)
+    #expect(closed.status == .fail && closed.sentence.hasPrefix("b tried to connect to TCP port 7200"))
+    evidence.isReachable = false
+    #expect(try finding(.tcpIn, evidence).status == .skip, "a host behind NAT expects no connections")
+    evidence.expectsForwarding = true
+    #expect(try finding(.tcpIn, evidence).status == .warn)
+  }
+
+  @Test("a living peer that does not answer this host is named, with the direction", arguments: [true, false])
+  func brokenPair(isHeard: Bool) throws {
+    var evidence = NetworkEvidence(port: 7200)
+    evidence.surveys = [survey("a", ahead: 0), survey("b")]
+    evidence.surveys[1].isHeard = isHeard
+    let out = try finding(.udpOut, evidence)
+    #expect(out.status == .fail && out.sentence.hasPrefix("the path between this host and b is broken"))
+    #expect(out.evidence.first?.hasSuffix(isHeard ? "lost on the way to it" : "nothing comes from it") == true)
+    #expect(try finding(.udpIn, evidence).status == (isHeard ? .skip : .warn))
+    #expect(try finding(.mtu, evidence).status == .ok, "the size is not the cause")
+    evidence.surveys[1].isAlive = false
+    #expect(try finding(.udpOut, evidence).sentence == "1 of 2 peers that were asked answer")
+    evidence.surveys[0].isDetoured = true
+    #expect(try finding(.udpOut, evidence).status == .warn)
+  }
+
+  @Test("dropped packets are not the answers of a host on which no node runs")
+  func stoppedPeer() throws {
+    #expect(try finding(.udpIn, evidence({ $0.droppedAfterArrival = 9 }) { $0.tcp = .refused }).status == .skip)
+  }
+
+  private func survey(_ name: String, ahead: Double? = nil, answersSmall: Bool = false, hasDialled: Bool = false)
+    -> SurveyEvidence
+  {
     var survey = SurveyEvidence(name: name, endpoint: home)
     survey.questions = 4
     survey.ahead = ahead
     survey.precision = 0.0004
-    survey.isHeard = isHeard
+    (survey.answersSmall, survey.hasDialled) = (answersSmall, hasDialled)
     return survey
   }
 
   @Test("full size: proved only by an answer, refuted only by silence beside small datagrams that pass")
   func mtu() throws {
     func status(_ surveys: SurveyEvidence...) throws -> Finding {
-      try finding(.mtu, evidence({ $0.surveys = surveys }) { $0.hasSession = true })
+      try finding(.mtu, evidence({ $0.surveys = surveys }) { _ in })
     }
     let tooLong = evidence({
       $0.surveys = [survey("a", ahead: 0)]
@@ -139,14 +173,14 @@ struct DoctorTests {
     let unproved = try status(survey("a"))
     #expect(unproved.status == .skip && unproved.sentence.hasPrefix("not proved"))
     #expect(try status().sentence.hasPrefix("not proved"))
-    let stuck = try status(survey("a", ahead: 0), survey("b", isHeard: true))
+    let stuck = try status(survey("a", ahead: 0), survey("b", answersSmall: true))
     #expect(stuck.status == .fail && stuck.sentence.contains("1 of 2 hosts"))
     #expect(stuck.evidence == ["b \(home): 4 questions, no answer"])
     let partly = try status(survey("a", ahead: 0), survey("b"))
     #expect(partly.status == .ok && partly.sentence.contains("1 of 2 hosts"))
   }
 
-  @Test("the clock: ahead and behind of the middle one, one that is alone wrong, certificates of the future")
+  @Test("the clock: the majority decides, two hosts cannot know, certificates of the future")
   func clock() {
     func finding(_ ahead: [Double], newest: UInt64? = nil) -> Finding {
       var evidence = ClockEvidence(now: 1_790_000_000)
@@ -157,16 +191,22 @@ struct DoctorTests {
     #expect(finding([]).status == .skip && finding([]).sentence.hasPrefix("not proved"))
     let good = finding([0.03, -0.002, 0.01])
     #expect(good.status == .ok && good.sentence.hasPrefix("10 ms from the clocks of 3 other hosts"), "\(good)")
-    let wrong = finding([0.01, 0.02, 200])
-    #expect(wrong.status == .ok && wrong.evidence == ["the clock of n2 is 00:03:20 ahead of this one"])
-    let behind = finding([130, 131, 0])
-    #expect(behind.status == .fail && behind.sentence == "this clock is 00:02:10 behind the clocks of 3 other hosts")
+    for (others, words) in [([0.01, 200], "ahead of"), ([-200, 0.01], "behind")] {
+      let wrong = finding(others)
+      #expect(wrong.status == .warn && wrong.sentence.hasSuffix("is 00:03:20 \(words) those of 2 hosts"), "\(wrong)")
+      #expect(wrong.sentence.hasPrefix(others[0] < 0 ? "the clock of n0" : "the clock of n1"))
+    }
+    let behind = finding([130, 131])
+    #expect(behind.status == .fail && behind.sentence == "this clock is 00:02:10 behind the clocks of 2 other hosts")
     let ahead = finding([-6, -7, -8])
     #expect(ahead.status == .warn && ahead.sentence == "this clock is 7.0 s ahead of the clocks of 3 other hosts")
-    let alone = finding([-125])
-    #expect(alone.status == .fail && alone.evidence.first?.contains("the only one") == true)
+    for others in [[-125], [130, 131, 0], [200, -200]] as [[Double]] {
+      let open = finding(others)
+      #expect(open.status == .fail && open.sentence.hasSuffix("no majority tells which is right"), "\(open)")
+    }
     #expect(finding([0], newest: 1_790_000_120).status == .ok)
-    let future = finding([0], newest: 1_790_000_121)
+    #expect(finding([0], newest: 1_790_000_121).sentence.contains("signed by one that was 121 s or more ahead"))
+    let future = finding([], newest: 1_790_000_121)
     #expect(future.status == .fail && future.sentence == "this clock is behind by at least 121 s")
   }
 

@@ -118,7 +118,7 @@ import Wire
   @Test func surveysGoToTheChannelAndTheirAnswersToTheShell() throws {
     let (own, peer) = try Stage.acquainted(TestNetwork())
     own.command(.survey(peer.host))
-    #expect(own.script.takeCommands().map(\.words) == ["survey \(peer.host)"])
+    #expect(own.script.takeCommands().map(\.words) == ["locate \(peer.host) \(peer.endpoint)", "survey \(peer.host)"])
     own.channelSays(.surveyed(peer.host, wall: 7, roundTrip: 9))
     guard case .channel(.surveyed(peer.host, wall: 7, roundTrip: 9))? = own.events.first else {
       Issue.record("\(own.events)")

@@ -29,7 +29,7 @@ import Wire
     let before = lab.now.wall
     lab.command(.survey(two.host), one)
     lab.run(milliseconds: 50)
-    #expect(sizes == [1_232, 1_232])
+    #expect(sizes == [64, 1_232, 64, 1_232], "a request to dial back goes with it")
     let answer = try #require(surveys(one).first)
     #expect(surveys(one).count == 1 && surveys(two).isEmpty)
     #expect(answer.host == two.host && answer.roundTrip == 2 * lab.latency)
@@ -43,11 +43,22 @@ import Wire
     lab.send("small", from: one, to: two)
     lab.run(seconds: 1)
     #expect(surveys(one).isEmpty)
+    let contact = one.channel.contact(with: two.host)
+    #expect(contact.answeredAt > 0 && contact.dialledAt > 0 && one.counted(.droppedPreface) == 0)
     #expect(two.gossip.last == [UInt8]("small".utf8))
     lab.tap = nil
     lab.command(.survey(two.host), one)
     lab.run(milliseconds: 50)
     #expect(surveys(one).count == 1)
+  }
+
+  @Test(arguments: [0, 1]) func aPathThatIsCutInOneDirectionShowsNoContact(deaf: Int) throws {
+    let (lab, one, two) = try joined(seed: 6)
+    let cut = lab.nodes[deaf].endpoint
+    lab.tap = { $0.to == cut ? [] : [$0] }
+    lab.command(.survey(two.host), one)
+    lab.run(seconds: 1)
+    #expect(surveys(one).isEmpty && one.channel.contact(with: two.host).answeredAt == 0)
   }
 
   @Test func onlyTheLastQuestionIsAnsweredAndOnlyOnce() throws {
@@ -70,14 +81,12 @@ import Wire
     #expect(surveys(one).count == 1)
   }
 
-  @Test func thereIsNoSurveyWithoutASessionAndNoStormOfThem() throws {
+  @Test func aSurveyAsksForASessionFirstAndThereIsNoStormOfThem() throws {
     let lab = try Lab.mesh(2, seed: 4)
     let (one, two) = (lab.nodes[0], lab.nodes[1])
     lab.command(.survey(two.host), one)
     lab.run(seconds: 1)
-    #expect(one.bytesSent == 0 && one.counted(.surveysRefused) == 1)
-    lab.send("up", from: one, to: two)
-    lab.run(seconds: 1)
+    #expect(one.sessionUps == 1 && one.counted(.surveysSent) == 0)
     for _ in 0..<50 { lab.command(.survey(two.host), one) }
     #expect(one.counted(.surveysSent) == 1)
   }

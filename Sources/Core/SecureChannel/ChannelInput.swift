@@ -115,8 +115,8 @@ package enum ChannelCommand {
   case linkFrame(LinkChannel, [UInt8], to: HostID, secret: Bool = false)
   /// A joint above found authenticated misbehaviour: it counts like the channel's own findings.
   case report(HostID, Violation)
-  /// Asks a host with whom a session stands for its wall clock, in datagrams of full size: `.surveyed` follows when they
-  /// pass.
+  /// Asks a host for its wall clock, in datagrams of full size: `.surveyed` follows when they pass. A small datagram asks
+  /// it to dial back, which `Channel.contact(with:)` shows.
   case survey(HostID)
   /// So many bytes of that channel were consumed: the sender may go on.
   case linkCredit(LinkChannel, Int, HostID)

@@ -28,6 +28,10 @@ struct Peer {
   /// The question of `doctor` that waits for its answer.
   var survey: Survey?
 
+  /// The token with which `doctor` asks it to dial back. It stays, so that late answers count.
+  var dialToken: UInt64?
+  var contact: Contact = Contact()
+
   struct Survey {
     var token: UInt64
     var sentAt: UInt64

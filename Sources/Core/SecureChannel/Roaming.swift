@@ -94,6 +94,7 @@ extension Channel {
       peers[peer].pathProbe = nil
       move(peer, to: from, now: now, into: &effects)
     case .dialBack: dialBack(peer, slot, token: frame.token, now: now, into: &effects)
+    case .dialling where frame.token == peers[peer].dialToken: peers[peer].contact.answeredAt = now.monotonic
     case .dialling: reachability.dials(peer, token: frame.token, at: now.monotonic)
     }
   }

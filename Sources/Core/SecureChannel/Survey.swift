@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 /// Body of a survey frame: {operation 1, token 8, the sender's wall clock in ns 8, zeros}, always of the largest size a
 /// frame may have.
@@ -39,19 +39,38 @@ struct SurveyFrame {
   }
 }
 
-/// Asked by `doctor`, at most once in `interval` per peer, and only where a session stands.
+/// When a host last did what a survey asks besides the question of full size. Times are monotonic nanoseconds.
+package struct Contact {
+  /// It has answered a small datagram on the direct path.
+  package var answeredAt: UInt64 = 0
+  /// It has opened a TCP connection to this host.
+  package var dialledAt: UInt64 = 0
+}
+
+/// Asked by `doctor`, at most once in `interval` per peer. Without a session, a survey only asks for one.
 extension Channel {
   static let surveyInterval = Nanoseconds.milliseconds(100)
 
+  package func contact(with host: HostID) -> Contact { peers.slot(of: host).map { peers[$0].contact } ?? Contact() }
+
+  package func isRelayed(_ host: HostID) -> Bool { peers.slot(of: host).flatMap { peers[$0].path?.isRelayed } ?? false }
+
   mutating func survey(_ host: HostID, now: Now, into effects: inout ChannelEffects) {
-    guard let peer = peers.slot(of: host), let current = peers[peer].current,
+    guard let peer = peers.slot(of: host),
       peers[peer].survey.map({ now.monotonic &- $0.sentAt >= Channel.surveyInterval }) ?? true
     else { return counters.add(.surveysRefused) }
+    guard let current = peers[peer].current else { return seekSession(peer, now: now, into: &effects) }
+    let dialToken = peers[peer].dialToken ?? entropy.u64()
+    peers[peer].dialToken = dialToken
+    sendPath(
+      PathFrame(operation: .dialBack, token: dialToken), current, to: peers[peer].path ?? sessions[current].origin,
+      now: now, into: &effects)
     let token = entropy.u64()
     peers[peer].survey = Peer.Survey(token: token, sentAt: now.monotonic)
     counters.add(.surveysSent)
     sendSurvey(
       SurveyFrame(operation: .question, token: token, wall: now.wall), peer, current, now: now, into: &effects)
+    renewIfDue(peer, current, now: now, into: &effects)
   }
 
   mutating func receiveSurvey(

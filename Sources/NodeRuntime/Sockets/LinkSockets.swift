@@ -17,8 +17,6 @@ protocol LinkSocketsClient: AnyObject {
 /// The TCP connections of the mesh port, by the numbers under which the channel knows them.
 package final class LinkSockets {
   package struct Counters {
-    /// Connections that came in, and those of them that were refused because too many are open.
-    package var accepted: UInt64 = 0
     var acceptErrors: UInt64 = 0
     var connectErrors: UInt64 = 0
     package var bytesReceived: UInt64 = 0
@@ -167,7 +165,6 @@ package final class LinkSockets {
 extension LinkSockets: ListenerClient {
   package func accepted(_ stream: Stream, by listener: Listener) -> (any StreamClient)? {
     guard !isClosing, let peer = stream.peer else { return nil }
-    counters.accepted &+= 1
     lastAccepted &+= 1
     let connection = ConnectionID(rawValue: lastAccepted | ConnectionID.acceptedBit)
     stream.tag = connection.rawValue

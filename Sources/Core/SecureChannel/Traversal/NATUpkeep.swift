@@ -109,6 +109,9 @@ extension Channel {
       return try StreamID(&reader)
     }
     guard let id, id.sequence == 0 else { return false }
-    return reachability.arrived(id.random, at: now.monotonic)
+    if reachability.arrived(id.random, at: now.monotonic) { return true }
+    guard let peer = peers.indices.first(where: { peers[$0].dialToken == id.random }) else { return false }
+    peers[peer].contact.dialledAt = now.monotonic
+    return true
   }
 }

@@ -18,42 +18,64 @@ package struct ClockEvidence {
 
   package init(now: UInt64) { self.now = now }
 
+  private static let fix: String = "sudo timedatectl set-ntp true"
+
+  /// A clock is called wrong only if more than half of all clocks, this one included, agree on another time.
   package var finding: Finding {
-    let fix = "sudo timedatectl set-ntp true"
+    let told = surveys.filter { $0.ahead != nil }.sorted { $0.offset < $1.offset }
+    let differing = told.filter { abs($0.offset) > ClockEvidence.usual + $0.precision }
+    let note = "this machine says \(Timestamp(seconds: now)); peers tolerate 120 s of difference"
+    let lines = differing.prefix(5).map { "the clock of \($0.name) is \(ClockEvidence.words($0.offset)) this one" }
+    func isMajority(_ clocks: Int) -> Bool { 2 * clocks > told.count + 1 }
+    func status(_ seconds: Double) -> Finding.Status { abs(seconds) >= ClockEvidence.tolerated ? .fail : .warn }
+
+    let agreeing = told.count - differing.count
+    let isConfirmed = agreeing > 0 && isMajority(agreeing + 1)
     if let newest, newest.notBefore > now &+ Certificate.clockSkew {
-      return Finding(
-        .clock, .fail, "this clock is behind by at least \(newest.notBefore - now) s",
-        evidence: [
-          "the certificate of \(newest.name) begins at \(Timestamp(seconds: newest.notBefore))",
-          "this machine says \(Timestamp(seconds: now))",
-        ], fix: fix)
+      let evidence = ["the certificate of \(newest.name) begins at \(Timestamp(seconds: newest.notBefore))", note]
+      let lead = "\(newest.notBefore - now) s"
+      return isConfirmed
+        ? Finding(
+          .clock, .fail, "most clocks agree, but a certificate was signed by one that was \(lead) or more ahead",
+          evidence: evidence, fix: "\(ClockEvidence.fix)      (on the operator's machine)")
+        : Finding(.clock, .fail, "this clock is behind by at least \(lead)", evidence: evidence, fix: ClockEvidence.fix)
     }
-    let told = surveys.filter { $0.ahead != nil }.sorted { ($0.ahead ?? 0) < ($1.ahead ?? 0) }
-    guard let middle = told.isEmpty ? nil : told[told.count / 2], let ahead = middle.ahead else {
-      return Finding(
-        .clock, .skip, "not proved: no other host has told its time",
-        evidence: ["this machine says \(Timestamp(seconds: now)); peers tolerate 120 s of difference"])
+    guard !told.isEmpty else {
+      return Finding(.clock, .skip, "not proved: no other host has told its time", evidence: [note])
     }
-    // With one other clock nobody can say which of the two is wrong; with more the middle one is right.
-    let others = told.filter { abs(($0.ahead ?? 0) - ahead) > ClockEvidence.usual }
-    let evidence =
-      told.count == 1
-      ? ["the clock of \(middle.name), the only one that was told, may be the wrong one"]
-      : others.prefix(5).map { "the clock of \($0.name) is \(ClockEvidence.words($0.ahead ?? 0)) this one" }
-    guard abs(ahead) > ClockEvidence.usual else {
+    guard let farthest = differing.max(by: { abs($0.offset) < abs($1.offset) }) else {
+      let middle = told[told.count / 2]
       return Finding(
         .clock, .ok,
-        "\(Figures.short(abs(ahead))) from the clocks of \(Plural.of(told.count, "other host")) "
-          + "(middle one, +/- \(Figures.short(middle.precision)))", evidence: told.count == 1 ? [] : evidence)
+        "\(Figures.short(abs(middle.offset))) from the clocks of \(Plural.of(told.count, "other host")) "
+          + "(middle one, +/- \(Figures.short(middle.precision)))")
+    }
+    if isConfirmed {
+      return Finding(
+        .clock, .warn,
+        "the clock of \(farthest.name) is \(ClockEvidence.words(farthest.offset)) those of \(Plural.hosts(agreeing + 1))",
+        evidence: differing.count > 1 ? lines : [], fix: "\(ClockEvidence.fix)      (on \(differing.names))")
+    }
+    for other in differing {
+      let alike = differing.count { abs($0.offset - other.offset) <= ClockEvidence.usual }
+      guard isMajority(alike) else { continue }
+      return Finding(
+        .clock, status(other.offset),
+        "this clock is \(ClockEvidence.words(-other.offset)) the clocks of \(Plural.of(alike, "other host"))",
+        evidence: [note], fix: ClockEvidence.fix)
     }
     return Finding(
-      .clock, abs(ahead) >= ClockEvidence.tolerated ? .fail : .warn,
-      "this clock is \(ClockEvidence.words(-ahead)) the clocks of \(Plural.of(told.count, "other host"))",
-      evidence: evidence + ["this machine says \(Timestamp(seconds: now)); peers tolerate 120 s of difference"],
-      fix: fix)
+      .clock, status(farthest.offset),
+      "the clocks of this host and \(farthest.name) differ by \(Figures.short(abs(farthest.offset))), and no majority "
+        + "tells which is right", evidence: lines + [note],
+      fix: "\(ClockEvidence.fix)      (here and on \(differing.names))")
   }
 
   private static func words(_ ahead: Double) -> String {
     "\(Figures.short(abs(ahead))) \(ahead < 0 ? "behind" : "ahead of")"
   }
+}
+
+extension SurveyEvidence {
+  fileprivate var offset: Double { ahead ?? 0 }
 }

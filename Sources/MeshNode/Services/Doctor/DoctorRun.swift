@@ -31,7 +31,6 @@ final class DoctorRun {
   var peers: [Peer]
   var surveys: [Survey] = []
   let packetsBefore: PacketCounters?
-  var diskFinding: Finding?
   private(set) var isCancelled = false
   private var streams: [EventLoop.Stream] = []
 
@@ -43,8 +42,10 @@ final class DoctorRun {
     packetsBefore = PacketCounters()
   }
 
+  /// Tries each peer once.
   func tryTCP(_ loop: Loop) {
-    for index in peers.indices {
+    guard !isTryingTCP else { return }
+    for index in peers.indices where peers[index].tcp == .notTried {
       do throws(UVError) {
         let stream = try loop.connect(to: peers[index].known.endpoint, within: DoctorRun.tcpLimit, client: self)
         stream.tag = UInt64(index)
@@ -91,10 +92,12 @@ struct PacketCounters {
 
   init?() {
     guard let text = ProcFile.text("/proc/net/snmp"), let received = ProcText.counter("Ip", "InReceives", in: text),
-      let delivered = ProcText.counter("Ip", "InDelivers", in: text)
+      let delivered = ProcText.counter("Ip", "InDelivers", in: text),
+      let forwarded = ProcText.counter("Ip", "ForwDatagrams", in: text)
     else { return nil }
     self.received = received
-    self.delivered = delivered
+    // A machine with containers or a VPN hands packets on without delivering them.
+    self.delivered = delivered &+ forwarded
   }
 
   /// Packets that came since `earlier` and were not handed on.

@@ -45,9 +45,9 @@ final class DoctorService: Service {
     }
     let run = DoctorRun(connection, wanted: wanted, peers: doctorPeers(), at: loop.now.monotonic)
     doctors.append(run)
-    if wanted.contains(where: { [.clock, .mtu].contains($0) }) { run.surveys = doctorSurveys() }
-    if wanted.contains(.disk) { machine.probeDisk(run) { [weak self] in self?.doctorIsDue(now: SystemClock.now) } }
-    if wanted.contains(where: { [.udpOut, .udpIn].contains($0) }), !anySession(run) { run.tryTCP(loop) }
+    if wanted.contains(where: { [.clock, .udpOut, .udpIn, .tcpIn, .mtu].contains($0) }) {
+      run.surveys = doctorSurveys()
+    }
     shell.schedule(ShellTimer.doctor, in: 0)
     return .later
   }
@@ -58,6 +58,12 @@ final class DoctorService: Service {
       guard let endpoint = shell.addresses.lookup.resolved[peer.key.hostID] else { continue }
       known.append(KnownPeer(key: peer.key, host: peer.key.hostID, endpoint: endpoint))
     }
+    // The first host has no list.
+    let listed = Set(known.map(\.host))
+    for view in otherMembers where !listed.contains(view.host) {
+      guard let key = shell.channel.key(of: view.host) else { continue }
+      known.append(KnownPeer(key: key, host: view.host, endpoint: view.endpoint))
+    }
     return known.prefix(DoctorRun.peerLimit).map { peer in
       let listed = shell.addresses.lookup.listed.first { $0.key.hostID == peer.host }?.name
       return DoctorRun.Peer(
@@ -65,8 +71,9 @@ final class DoctorService: Service {
     }
   }
 
-  private func anySession(_ run: DoctorRun) -> Bool {
-    shell.channel.sessionCount > 0 && run.peers.contains { shell.channel.hasSession(with: $0.known.host) }
+  /// Those that have not left for good.
+  private var otherMembers: [MemberView] {
+    memberViews.filter { $0.host != identity.host && $0.status <= .dead && !$0.isBuried }
   }
 
   func doctorIsDue(now: Now) {
@@ -85,9 +92,9 @@ final class DoctorService: Service {
     guard let liveAt = shell.life.liveAt else { return shell.ending.hasBegun }
     if now.monotonic >= max(run.startedAt, liveAt) &+ DoctorRun.limit { return true }
     guard continueSurveys(run, now: now) else { return false }
-    if run.wanted.contains(.disk), run.diskFinding == nil { return false }
     guard run.wanted.contains(where: { [.udpOut, .udpIn].contains($0) }) else { return true }
-    if run.peers.isEmpty || anySession(run) { return true }
+    if run.peers.isEmpty || run.surveys.contains(where: \.evidence.answers) { return true }
+    run.tryTCP(loop)
     if run.isTryingTCP { return false }
     return run.peers.contains { peer in
       let entry = shell.addresses.hellos[peer.known.endpoint]
@@ -104,25 +111,29 @@ final class DoctorService: Service {
 
   private func evidence(of run: DoctorRun) -> NetworkEvidence {
     var evidence = NetworkEvidence(port: shell.ports.endpoint.port)
-    let failures = shell.ports.datagrams.sendFailures
+    let failures = shell.ports.datagrams.sendFailures.filter { $0.last >= run.startedAt }
     evidence.peers = run.peers.map { peer in
       var found = PeerEvidence(name: peer.name, endpoint: peer.known.endpoint)
       let entry = shell.addresses.hellos[peer.known.endpoint]
       found.hellos = entry.sent - min(entry.sent, peer.before.sent)
       found.answers = entry.answered - min(entry.answered, peer.before.answered)
-      found.hasSession = shell.channel.hasSession(with: peer.known.host)
-      found.sendError = failures.first { $0.to == peer.known.endpoint && $0.last >= run.startedAt }?.error
+      found.sendError = failures.first { $0.to == peer.known.endpoint }?.error
       found.tcp = peer.tcp
       return found
     }
     if let before = run.packetsBefore, let after = PacketCounters() {
       evidence.droppedAfterArrival = after.dropped(since: before)
     }
-    // One that only a peer believes in proves nothing about what leaves this machine.
-    evidence.sessions = shell.channel.confirmedSessionCount
     evidence.sessionsFromOutside = shell.addresses.sightings.sessionsFromOutside
-    evidence.connectionsFromOutside = shell.links.counters.accepted
-    evidence.surveys = run.surveys.map(\.evidence)
+    evidence.surveys = run.surveys.map { survey in
+      var (found, member) = (survey.evidence, shell.membership.member(survey.host))
+      found.isHeard = member?.silence ?? .max < loop.now.monotonic &- run.startedAt
+      found.isAlive = member?.status == .alive
+      found.isDetoured =
+        shell.channel.isRelayed(survey.host) && [survey.host, identity.host].allSatisfy(shell.channel.isReachable)
+      found.sendError = failures.first { $0.to == found.endpoint }?.error
+      return found
+    }
     evidence.tooLong = failures.filter { $0.error == UVError(code: -EMSGSIZE) }.map(\.to)
     evidence.observed = shell.addresses.sightings.ownEndpoints
     evidence.ownAddresses = HostAddresses.all()
@@ -134,12 +145,12 @@ final class DoctorService: Service {
     return evidence
   }
 
-  /// Living hosts with whom a session stands.
+  /// Living hosts, and first those of class 0 and those that have not answered gossip's direct probes.
   private func doctorSurveys() -> [DoctorRun.Survey] {
-    let reached = memberViews.filter { view in
-      view.host != self.identity.host && view.status.isLive && shell.channel.hasSession(with: view.host)
+    func rank(_ view: MemberView) -> (UInt8, Double) {
+      (min(1, identity.roster.certificate(of: view.host)?.trustClass ?? 1), -(view.loss ?? 0))
     }
-    return reached.prefix(DoctorRun.peerLimit).map {
+    return otherMembers.filter(\.status.isLive).sorted { rank($0) < rank($1) }.prefix(DoctorRun.surveyLimit).map {
       DoctorRun.Survey(host: $0.host, evidence: SurveyEvidence(name: name(of: $0.host), endpoint: $0.endpoint))
     }
   }
@@ -147,21 +158,19 @@ final class DoctorService: Service {
   /// Asks those that have not answered again. True when no more is to be learned.
   private func continueSurveys(_ run: DoctorRun, now: Now) -> Bool {
     var isOver = true
-    for index in run.surveys.indices where run.surveys[index].evidence.ahead == nil {
+    for index in run.surveys.indices {
+      let contact = shell.channel.contact(with: run.surveys[index].host)
+      run.surveys[index].evidence.answersSmall = contact.answeredAt >= run.startedAt
+      run.surveys[index].evidence.hasDialled = contact.dialledAt >= run.startedAt
       let survey = run.surveys[index]
-      if now.monotonic < survey.lastAsked &+ DoctorRun.questionPause, survey.lastAsked > 0 {
+      if survey.evidence.ahead != nil, survey.evidence.hasDialled || !run.wanted.contains(.tcpIn) { continue }
+      if now.monotonic < survey.lastAsked &+ DoctorRun.questionPause {
         isOver = false
       } else if survey.evidence.questions < DoctorRun.questions {
         run.surveys[index].evidence.questions += 1
         run.surveys[index].lastAsked = now.monotonic
         isOver = false
         command(.survey(survey.host))
-      } else {
-        let silence = shell.membership.member(survey.host)?.silence ?? .max
-        run.surveys[index].evidence.isHeard = silence < now.monotonic &- run.startedAt
-        if !run.surveys[index].evidence.isHeard, now.monotonic < run.startedAt &+ DoctorRun.hearingLimit {
-          isOver = false
-        }
       }
     }
     return isOver

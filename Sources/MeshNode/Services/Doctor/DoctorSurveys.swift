@@ -1,19 +1,20 @@
 import Wire
 
-/// The doctor's questions of full size: one to each of a few hosts until it has answered, or has had its chances.
+/// The doctor's questions: to each of a few hosts until it has answered, or has had its chances.
 extension DoctorRun {
-  /// Questions of full size to one host, and when they were asked.
+  /// Questions to one host, and when they were asked.
   struct Survey {
     var host: HostID
     var evidence: SurveyEvidence
     var lastAsked: UInt64 = 0
   }
 
-  /// Four lost in a row are no accident.
-  static let questions = 4
-  static let questionPause: UInt64 = 400_000_000
-  /// How long to wait for a sign of life from a host that has not answered.
-  static let hearingLimit: UInt64 = 5_000_000_000
+  /// Each of them dials back, and a host takes 64 new connections at once.
+  static let surveyLimit: Int = 32
+  /// Only the newest question of full size counts, so this is also the longest round trip.
+  static let questionPause: UInt64 = 700_000_000
+  /// About six seconds: time for a handshake, for a host that is dialling already, and for gossip to suspect a dead one.
+  static let questions: Int = 8
 
   func surveyed(_ host: HostID, wall: UInt64, roundTrip: UInt64, at own: UInt64) {
     guard let index = surveys.firstIndex(where: { $0.host == host }), surveys[index].evidence.ahead == nil else {

@@ -21,8 +21,6 @@ package struct PeerEvidence: Equatable {
   package var hellos = 0
   /// Answers that came back from its address.
   package var answers = 0
-  /// There is a confirmed session with it.
-  package var hasSession = false
   /// Why datagrams to it did not leave this machine.
   package var sendError: UVError?
   package var tcp = TCP.notTried
@@ -33,7 +31,7 @@ package struct PeerEvidence: Equatable {
   }
 }
 
-/// What came of questions of full size to one host.
+/// What came of the questions to one host.
 package struct SurveyEvidence: Equatable {
   package var name: String
   package var endpoint: Endpoint
@@ -42,8 +40,20 @@ package struct SurveyEvidence: Equatable {
   package var ahead: Double?
   /// Half of the round trip: the answer tells the time of some moment within it.
   package var precision = 0.0
-  /// Something came from it after it was first asked, so small datagrams pass.
+  /// Something came from it after it was first asked.
   package var isHeard = false
+  /// It has answered a small question.
+  package var answersSmall: Bool = false
+  /// It has connected to this host's TCP port when it was asked to.
+  package var hasDialled: Bool = false
+  /// Gossip does not even suspect it, so if it is silent here, it answers others.
+  package var isAlive: Bool = true
+  /// Its datagrams pass through a relay, although neither host is known to be behind a NAT.
+  package var isDetoured: Bool = false
+  /// Why datagrams to it did not leave this machine.
+  package var sendError: UVError?
+
+  package var answers: Bool { answersSmall || ahead != nil }
 
   package init(name: String, endpoint: Endpoint) {
     self.name = name
@@ -61,10 +71,7 @@ package struct NetworkEvidence: Equatable {
   package var droppedAfterArrival: UInt64?
   /// Sessions that peers opened without being asked, since the start.
   package var sessionsFromOutside: UInt64 = 0
-  package var sessions = 0
-  /// TCP connections that peers opened to the mesh port, since the start.
-  package var connectionsFromOutside: UInt64 = 0
-  /// Hosts with a session that were asked for their clocks in datagrams of full size.
+  /// The hosts that were asked while the doctor watched.
   package var surveys: [SurveyEvidence] = []
   /// Sends that the kernel refused as longer than the path's MTU.
   package var tooLong: [Endpoint] = []
@@ -84,11 +91,15 @@ package struct NetworkEvidence: Equatable {
 
   package init(port: UInt16) { self.port = port }
 
-  var anyAnswer: Bool { sessions > 0 || peers.contains { $0.answers > 0 || $0.hasSession } }
+  var anyAnswer: Bool { surveys.contains(where: \.answers) || peers.contains { $0.answers > 0 } }
 
   /// This machine's own filter keeps answers from us: handshakes leave, nothing comes back, and packets that arrived
-  /// were not handed on.
+  /// were not handed on. A peer without a running node cannot have sent them.
   var dropsIncoming: Bool {
-    !anyAnswer && (droppedAfterArrival ?? 0) > 0 && peers.contains { $0.hellos > 0 && $0.sendError == nil }
+    !anyAnswer && (droppedAfterArrival ?? 0) > 0
+      && peers.contains { $0.hellos > 0 && $0.sendError == nil && $0.tcp != .refused }
   }
+
+  /// Hosts that live by the word of others, but do not answer this one.
+  var cutOff: [SurveyEvidence] { anyAnswer ? surveys.filter { $0.isAlive && !$0.answers } : [] }
 }

@@ -18,17 +18,9 @@ extension NetworkEvidence {
   // MARK: udp-out
 
   private func udpOut() -> Finding {
-    guard !peers.isEmpty || sessions > 0 else { return Finding(.udpOut, .skip, "no other host is known yet") }
+    guard !peers.isEmpty || !surveys.isEmpty else { return Finding(.udpOut, .skip, "no other host is known yet") }
+    if anyAnswer { return pairs() }
     let evidence = peers.prefix(5).map(\.sentence)
-    if anyAnswer {
-      let answering = peers.count { $0.answers > 0 || $0.hasSession }
-      return Finding(
-        .udpOut, .ok,
-        peers.isEmpty
-          ? "\(Plural.of(sessions, "session")) with other hosts"
-          : "\(answering) of \(Plural.of(peers.count, "peer")) that were asked answer",
-        evidence: answering < peers.count ? evidence : [])
-    }
     if dropsIncoming {
       return Finding(
         .udpOut, .skip, "handshakes leave this machine; whether they arrive cannot be told while it drops answers",
@@ -70,6 +62,29 @@ extension NetworkEvidence {
       evidence: evidence + notes, fix: "\(allow(address.port, incoming: true))      (on \(silent.name))")
   }
 
+  /// Some peer answers, so the mesh's gossip hides a broken path to another one.
+  private func pairs() -> Finding {
+    if let first = cutOff.first {
+      let fix =
+        first.sendError == .notPermitted
+        ? allow(first.endpoint.port, incoming: false) : "mesh-ctl doctor      (on \(first.name))"
+      return Finding(
+        .udpOut, .fail, "the path between this host and \(cutOff.names) is broken, although other hosts answer",
+        evidence: cutOff.prefix(5).map(\.silence), fix: fix)
+    }
+    let detoured = surveys.filter { $0.answers && $0.isDetoured }
+    if let first = detoured.first {
+      return Finding(
+        .udpOut, .warn, "the direct path between this host and \(detoured.names) is broken; a relay stands in",
+        fix: "mesh-ctl doctor      (on \(first.name))")
+    }
+    let answering = Set(surveys.filter(\.answers).map(\.name) + peers.filter { $0.answers > 0 }.map(\.name))
+    let asked = answering.union(surveys.map(\.name))
+    return Finding(
+      .udpOut, .ok, "\(answering.count) of \(Plural.of(asked.count, "peer")) that were asked answer",
+      evidence: surveys.filter { !answering.contains($0.name) }.prefix(5).map(\.silence))
+  }
+
   // MARK: udp-in
 
   private func udpIn() -> Finding {
@@ -82,6 +97,11 @@ extension NetworkEvidence {
           "\(droppedAfterArrival ?? 0) packets reached this machine meanwhile and were not handed on (/proc/net/snmp)",
         ], fix: allow(port, incoming: true))
     }
+    guard anyAnswer else { return Finding(.udpIn, .skip, "cannot be told before a peer answers (see udp-out)") }
+    let unheard = cutOff.filter { !$0.isHeard }
+    if !unheard.isEmpty {
+      return Finding(.udpIn, .warn, "nothing comes from \(unheard.names), while other hosts are heard (see udp-out)")
+    }
     if isReachable == false {
       return Finding(.udpIn, .skip, "answers come in; new sessions may only follow this host's own (see nat)")
     }
@@ -90,29 +110,27 @@ extension NetworkEvidence {
         .udpIn, .ok,
         "peers have opened \(Plural.of(Int(clamping: sessionsFromOutside), "session")) to this host by themselves")
     }
-    if anyAnswer {
-      return Finding(
-        .udpIn, .skip, "no peer has opened a session by itself yet; answers come in",
-        evidence: ["a NAT or firewall that lets only answers in would look the same"])
-    }
-    return Finding(.udpIn, .skip, "cannot be told before a peer answers (see udp-out)")
+    return Finding(
+      .udpIn, .skip, "no peer has opened a session by itself yet; answers come in",
+      evidence: ["a NAT or firewall that lets only answers in would look the same"])
   }
 
   // MARK: tcp-in
 
   private func tcpIn() -> Finding {
-    if isReachable == false {
-      let sentence = "a peer has tried to connect to TCP port \(port), and did not get through"
-      return expectsForwarding
-        ? Finding(.tcpIn, .warn, sentence, fix: forwarding) : Finding(.tcpIn, .skip, sentence + " (see nat)")
+    let (reached, missed) = (surveys.filter(\.hasDialled), surveys.filter { $0.answersSmall && !$0.hasDialled })
+    guard !missed.isEmpty else {
+      return reached.isEmpty
+        ? Finding(.tcpIn, .skip, "not proved: no peer could be asked to connect to TCP port \(port)")
+        : Finding(.tcpIn, .ok, "\(Plural.hosts(reached.count)) connected to TCP port \(port) on request")
     }
-    return connectionsFromOutside > 0
-      ? Finding(
-        .tcpIn, .ok,
-        "peers have opened \(Plural.of(Int(clamping: connectionsFromOutside), "connection")) to TCP port \(port)")
-      : Finding(
-        .tcpIn, .skip, "no peer has opened a TCP connection to port \(port) yet",
-        evidence: ["peers connect when something large is to be sent to this host"])
+    let sentence = "\(missed.names) tried to connect to TCP port \(port), and did not get through"
+    let evidence = reached.isEmpty ? [] : ["\(reached.names) got through, so check the way from \(missed.names)"]
+    // The mesh still counts on this port.
+    if isReachable == true { return Finding(.tcpIn, .fail, sentence, evidence: evidence, fix: forwarding) }
+    return expectsForwarding
+      ? Finding(.tcpIn, .warn, sentence, evidence: evidence, fix: forwarding)
+      : Finding(.tcpIn, .skip, sentence + " (see nat)", evidence: evidence)
   }
 
   // MARK: mtu
@@ -128,7 +146,7 @@ extension NetworkEvidence {
         evidence: tooLong.prefix(5).map { "\($0): message too long" }, fix: "ip route get \(first.addressText)")
     }
     let passed = surveys.filter { $0.ahead != nil }
-    let stuck = surveys.filter { $0.ahead == nil && $0.isHeard }
+    let stuck = surveys.filter { $0.ahead == nil && $0.answersSmall }
     let words = { (survey: SurveyEvidence) in
       "\(survey.name) \(survey.endpoint): \(Plural.of(survey.questions, "question")), no answer"
     }
@@ -141,7 +159,7 @@ extension NetworkEvidence {
     let silent = surveys.filter { $0.ahead == nil }.prefix(5).map(words)
     guard !passed.isEmpty else {
       return surveys.isEmpty
-        ? Finding(.mtu, .skip, "not proved: no session with another host")
+        ? Finding(.mtu, .skip, "not proved: no other host is alive")
         : Finding(.mtu, .skip, "not proved: the hosts that were asked are silent", evidence: silent)
     }
     return Finding(
@@ -168,8 +186,10 @@ extension NetworkEvidence {
 
   private func nat() -> Finding {
     if isReachable == false { return closedPort() }
-    if observed.isEmpty, sessionsFromOutside > 0, let advertised, ownAddresses.contains(advertised.withPort(0)) {
-      return Finding(.nat, .ok, "no NAT: peers open sessions to \(advertised), an address of this machine")
+    if observed.isEmpty, isReachable ?? (sessionsFromOutside > 0), let advertised {
+      return ownAddresses.contains(advertised.withPort(0))
+        ? Finding(.nat, .ok, "no NAT: peers open sessions to \(advertised), an address of this machine")
+        : Finding(.nat, .ok, "behind a NAT that forwards: peers reach this host, which advertises \(advertised)")
     }
     guard let latest = observed.last else {
       return Finding(.nat, .skip, "no peer has told yet where it sees this host")
@@ -183,7 +203,7 @@ extension NetworkEvidence {
     if ownAddresses.contains(latest.withPort(0)) {
       return Finding(.nat, .ok, "no NAT: peers see this host at \(latest), an address of this machine")
     }
-    if isReachable ?? (advertised == latest && connectionsFromOutside > 0) {
+    if isReachable == true {
       return Finding(.nat, .ok, "behind a NAT that forwards: peers see this host at \(latest), and have connected to it")
     }
     return Finding(
@@ -201,7 +221,6 @@ extension NetworkEvidence {
 extension PeerEvidence {
   fileprivate var sentence: String {
     var words = "\(name) \(endpoint): \(Plural.of(hellos, "handshake")), \(Plural.of(answers, "answer"))"
-    if hasSession { words += ", session" }
     if let sendError { words += "; sending failed: \(sendError.message)" }
     switch tcp {
     case .notTried: break
@@ -212,4 +231,18 @@ extension PeerEvidence {
     }
     return words
   }
+}
+
+extension SurveyEvidence {
+  /// For a host that has not answered: what is known of the direction.
+  fileprivate var silence: String {
+    let cause =
+      sendError.map { "this machine does not send there: \($0.message)" }
+      ?? (isHeard ? "its datagrams arrive here, so ours are lost on the way to it" : "nothing comes from it")
+    return "\(name) \(endpoint): \(Plural.of(questions, "question")), no answer; \(cause)"
+  }
+}
+
+extension [SurveyEvidence] {
+  var names: String { prefix(5).map(\.name).joined(separator: ", ") + (count > 5 ? " and \(count - 5) more" : "") }
 }

@@ -21,16 +21,16 @@ extension ErrorCode {
   package static let checkClock = ErrorCode(
     "M081", "check: clock", "the clock agrees with the mesh", help: "mesh-ctl doctor clock", exit: .unhealthy,
     """
-    Compares this clock with the median of the peers' clocks and warns from 5 seconds of difference. Beyond 120 \
-    seconds, hosts silently reject certificates that are new or about to expire. Enable NTP (`timedatectl \
-    set-ntp true`).
+    Compares the clocks of this host and its peers, and warns from 5 seconds of difference. It calls a clock wrong \
+    only if more than half of all clocks agree on another time, so two hosts cannot tell. Beyond 120 seconds, hosts \
+    silently reject certificates that are new or about to expire. Enable NTP (`timedatectl set-ntp true`).
     """)
 
   package static let checkUDPOut = ErrorCode(
     "M082", "check: udp-out", "peers answer by UDP", help: "mesh-ctl doctor udp-out", exit: .unhealthy,
     """
-    Probes known peers. If none answers, outgoing UDP is blocked, the peers' ports are closed, or the network \
-    secret differs.
+    Asks up to 32 living hosts for an answer, and names each that answers others but not this host. If none \
+    answers, outgoing UDP is blocked, the peers' ports are closed, or the network secret differs.
     """)
 
   package static let checkUDPIn = ErrorCode(
@@ -44,14 +44,15 @@ extension ErrorCode {
   package static let checkTCPIn = ErrorCode(
     "M084", "check: tcp-in", "peers can reach this host by TCP", help: "mesh-ctl doctor tcp-in", exit: .unhealthy,
     """
-    The mesh uses the same port number for UDP and TCP. Open or forward it for both protocols.
+    Asks each peer to connect to this host, and names those that do not get through. The mesh uses the same port \
+    number for UDP and TCP. Open or forward it for both protocols.
     """)
 
   package static let checkMTU = ErrorCode(
     "M085", "check: mtu", "datagrams of full size arrive", help: "mesh-ctl doctor mtu", exit: .unhealthy,
     """
-    Datagrams of the mesh have at most 1,232 bytes and are never fragmented. A tunnel with a smaller MTU loses the \
-    large ones while small ones pass, which looks like random loss.
+    The mesh's datagrams have at most 1,232 bytes, so that they fit a packet of 1,280 bytes, as its TCP segments \
+    do. A tunnel with a smaller MTU loses the large ones while small ones pass, which looks like random loss.
     """)
 
   package static let checkNAT = ErrorCode(

@@ -37,7 +37,7 @@ struct KeysCheck {
     } catch {
       return Finding(
         .keys, .fail, "the certificate of \(name) is not good: \(error.cause)", evidence: mended,
-        fix: "mesh-ctl init --name \(name)")
+        fix: error == .notYetValid ? "sudo timedatectl set-ntp true" : "mesh-ctl init --name \(name)")
     }
     let left = Timestamp(seconds: certificate.notAfter).seconds(since: console.now)
     let words = "certificate of \(name) in \(network.name) good \(Timestamp(seconds: certificate.notAfter).term(from: console.now))"
