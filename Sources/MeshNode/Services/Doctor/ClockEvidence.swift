@@ -57,11 +57,12 @@ package struct ClockEvidence {
         evidence: differing.count > 1 ? lines : [], fix: "\(ClockEvidence.fix)      (on \(differing.names))")
     }
     for other in differing {
-      let alike = differing.count { abs($0.offset - other.offset) <= ClockEvidence.usual }
-      guard isMajority(alike) else { continue }
+      let alike = differing.filter { abs($0.offset - other.offset) <= ClockEvidence.usual }
+      guard isMajority(alike.count) else { continue }
+      let ahead = alike[alike.count / 2].offset
       return Finding(
-        .clock, status(other.offset),
-        "this clock is \(ClockEvidence.words(-other.offset)) the clocks of \(Plural.of(alike, "other host"))",
+        .clock, status(ahead),
+        "this clock is \(ClockEvidence.words(-ahead)) the clocks of \(Plural.of(alike.count, "other host"))",
         evidence: [note], fix: ClockEvidence.fix)
     }
     return Finding(

@@ -126,10 +126,11 @@ extension NetworkEvidence {
     }
     let sentence = "\(missed.names) tried to connect to TCP port \(port), and did not get through"
     let evidence = reached.isEmpty ? [] : ["\(reached.names) got through, so check the way from \(missed.names)"]
+    let fix = reached.isEmpty ? forwarding : "mesh-ctl doctor      (on \(missed[0].name))"
     // The mesh still counts on this port.
-    if isReachable == true { return Finding(.tcpIn, .fail, sentence, evidence: evidence, fix: forwarding) }
+    if isReachable == true { return Finding(.tcpIn, .fail, sentence, evidence: evidence, fix: fix) }
     return expectsForwarding
-      ? Finding(.tcpIn, .warn, sentence, evidence: evidence, fix: forwarding)
+      ? Finding(.tcpIn, .warn, sentence, evidence: evidence, fix: fix)
       : Finding(.tcpIn, .skip, sentence + " (see nat)", evidence: evidence)
   }
 
