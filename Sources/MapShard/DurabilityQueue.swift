@@ -80,7 +80,6 @@ extension ShardHost {
   }
 
   mutating func becomeDurable(_ token: UInt64, _ effects: inout ShardEffects) {
-    guard !storeFailed else { return }
     durability.reach(token)
     while let waiting = durability.popFirst(upTo: token) {
       switch waiting {
@@ -95,11 +94,15 @@ extension ShardHost {
     }
   }
 
-  /// Nothing later becomes durable: what needs this host's disk ends here (DESIGN: shards are released).
-  mutating func failStore(_ effects: inout ShardEffects) {
-    guard !storeFailed else { return }
-    storeFailed = true
-    for index in replicas.indices where isOwner(index) { release(index, &effects) }
+  var storeFailed: Bool { admission == .failed }
+
+  /// While the store has failed, the host owns, copies and votes on nothing. The log loses no record meanwhile, so to
+  /// others the host returns like one whose messages were lost.
+  mutating func admit(_ admission: LogAdmission, _ effects: inout ShardEffects) {
+    let hadFailed: Bool = storeFailed
+    self.admission = admission
+    guard storeFailed != hadFailed else { return }
+    for index in replicas.indices where storeFailed && isOwner(index) { release(index, &effects) }
     touchAll()
   }
 }

@@ -48,7 +48,7 @@ extension ShardHost {
   package var seat: SeatState {
     guard let set = sets.current, set.voters.contains(where: { $0.host == me.host }) else { return .none }
     guard set.voters.contains(VoterSeat(host: me.host, store: store)) else { return .otherStore }
-    if voter.isDamaged || storeFailed { return .damaged }
+    if voter.isDamaged { return .damaged }
     if let copying = voter.copying {
       return .copying(from: copying.from.map(\.host).filter { copying.sources[$0]?.isWhole != true })
     }

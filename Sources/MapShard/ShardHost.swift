@@ -27,7 +27,6 @@ package struct ShardHost {
   /// Clean stop: nothing is begun any more.
   var isStopping = false
   var isAbstaining: Bool = false
-  var storeFailed = false
   /// As the log says. New writes come in only while it is open.
   var admission = LogAdmission.open
   /// The log has lost records of shards that nobody can name: what it does not know may have stood in it.
@@ -92,8 +91,7 @@ package struct ShardHost {
     case .deadline(let timer): fire(timer, &effects)
     case .stall(let span): excuseOthers(for: span)
     case .durable(let token): becomeDurable(token, &effects)
-    case .admission(let admission): self.admission = admission
-    case .storeFailed: failStore(&effects)
+    case .admission(let admission): admit(admission, &effects)
     case .command(let command): obey(command, &effects)
     }
     settle(&effects)

@@ -26,8 +26,6 @@ package enum ShardInput {
   case durable(token: UInt64)
   /// Whether the log takes new writes.
   case admission(LogAdmission)
-  /// The store failed for good: nothing later becomes durable.
-  case storeFailed
   case command(ShardCommand)
 }
 

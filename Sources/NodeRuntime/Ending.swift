@@ -16,13 +16,6 @@ package enum Outcome {
   /// It left, and starts again with new settings.
   case restarting
   case failed(Fault)
-
-  package var exitCode: ExitCode {
-    switch self {
-    case .left, .restarting: .ok
-    case .failed(let fault): fault.nodeExitCode
-    }
-  }
 }
 
 /// The steps of ending: move players to other doors, give the shards away, say goodbye, then close everything, then stop the loop.

@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import Gossip
+import Logging
 import NodeCore
 import SecureChannel
 import Wire
@@ -64,7 +65,19 @@ extension Shell {
     if let counters = node.rathena.bridgeCounters { rathena?.notes.sample(counters, at: now.monotonic) }
     lookUpNames(now: now)
     keepAddress(at: now.monotonic)
-    if disk.lastFault == nil { seen.stateIsWritten() }
+    seen.state = disk.lastFault
+    disk.repeatFailedWrites()
+    watchDescriptors()
+  }
+
+  private func watchDescriptors() {
+    let (before, fault): (Fault?, Fault?) = (seen.descriptors, DescriptorShortage.ofThisProcess)
+    seen.descriptors = fault
+    guard before == nil, let fault else { return }
+    tell(
+      Announcement(
+        name: .nodeDescriptors, level: .error, health: .unhealthy, subject: identity.host, text: fault.sentence,
+        code: .descriptorsShort))
   }
 
   /// Fed only from the loop: one that makes no progress is noticed.

@@ -33,6 +33,8 @@ package struct ListedPeer: Equatable {
 /// at a time, at the start and every minute as long as nobody answers.
 package final class PeerSource {
   static let interval: UInt64 = 60_000_000_000
+  /// After a failure: at boot, the resolver may be ready a moment after the node.
+  private static let retry: UInt64 = Nanoseconds.seconds(5)
 
   package private(set) var listed: [ListedPeer]
   let remembered: [KnownPeer]
@@ -75,7 +77,8 @@ package final class PeerSource {
   func lookUp(
     at monotonic: UInt64, found: @escaping ([KnownPeer]) -> Void, failed: @escaping (ListedPeer, String) -> Void
   ) {
-    if queue.isEmpty, roundStarted.map({ monotonic &- $0 >= PeerSource.interval }) ?? true {
+    let pause: UInt64 = failures.isEmpty ? PeerSource.interval : PeerSource.retry
+    if queue.isEmpty, roundStarted.map({ monotonic &- $0 >= pause }) ?? true {
       roundStarted = monotonic
       queue = listed.filter { $0.endpoint == nil }
     }

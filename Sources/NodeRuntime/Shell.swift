@@ -190,6 +190,7 @@ extension Shell {
   package var store: NodeStore { node.store }
   package var worlds: WorldSync { node.worlds }
   package var protocolLevel: ProtocolLevel { node.protocolLevel }
+  package var troublesElsewhere: [HostTrouble] { node.troublesElsewhere }
   package var refusedHosts: Set<HostID> { node.refusedHosts }
   package var stewardship: Stewardship { node.stewardship }
   package var directory: Directory { node.stewardship.directory }
@@ -251,7 +252,7 @@ extension Shell: StoreDiskClient {
 
 extension Shell: WorldDiskClient {
   func worldStored(_ token: UInt64, _ fault: Fault?) {
-    seen.world = fault
+    seen.world = fault.map { ($0, loop.now.monotonic) }
     give(.world(fault == nil ? .stored(token: token) : .storeFailed(token: token)))
   }
 

@@ -377,14 +377,24 @@ import Wire
 
   @Test func aFailedStoreGivesTheShardAway() {
     let world = TestWorld.settled(4, list: [2, 3, 4])
-    world.input(world.host(2), .storeFailed)
+    world.input(world.host(2), .admission(.failed))
     #expect(world.run(atMost: 1_000) { world.acts(3) || world.acts(4) })
+    #expect(world.violations == [])
+  }
+
+  @Test func theOnlyHolderServesAgainWhenItsStoreWorks() {
+    let world = TestWorld.settled(3, list: [2])
+    world.input(world.host(2), .admission(.failed))
+    world.run(5_000)
+    #expect(world.acting == [])
+    world.input(world.host(2), .admission(.open))
+    #expect(world.run(atMost: 5_000) { world.acts(2) })
     #expect(world.violations == [])
   }
 
   @Test func aMemberWithAFailedStoreIsNotWaitedFor() {
     let world = TestWorld.settled(3, list: [2, 3])
-    world.input(world.host(3), .storeFailed)
+    world.input(world.host(3), .admission(.failed))
     world.run(500)
     world.restart(2)
     #expect(world.run(atMost: 5_000) { world.acts(2) })

@@ -63,7 +63,7 @@ struct LogWriterTests {
     #expect(host.waiting.isEmpty)
   }
 
-  @Test("a failed sync is final: nothing later is durable, everything later is refused and counted")
+  @Test("after a failed sync nothing is durable until the batch has been written again")
   func failedSync() {
     let host = LogHost(seed: 4, smallLog())
     host.write(shardA)
@@ -71,17 +71,48 @@ struct LogWriterTests {
     host.disk.refusesSync = true
     host.write(shardA)
     host.run(milliseconds: 30)
-    let syncs = host.disk.syncs
-    #expect(host.writer.admission == .failed)
-    #expect(host.events.contains { if case .failed(_, 5) = $0 { true } else { false } })
-    host.disk.refusesSync = false
     host.write(shardA)
-    host.run(milliseconds: 2_000)
-    #expect(host.disk.syncs == syncs)
-    #expect(host.writer.counters.refusedAfterFailure > 0)
+    host.run(milliseconds: 5_000)
     #expect(host.durableDeeds[shardA] == 1)
-    host.restart()
+    #expect(host.events == [.failed(file: StoreFile.segment(1).name, code: 5), .admission(.failed)])
+    host.disk.refusesSync = false
+    host.run(milliseconds: 2_000)
+    #expect(host.durableDeeds[shardA] == 3 && host.events.dropFirst(2) == [.mended, .admission(.open)])
+    host.crash()
     #expect(host.complaints() == [])
+  }
+
+  @Test("without descriptors the log goes on in its open segment, and makes up for the rest later")
+  func noDescriptors() {
+    let host = LogHost(seed: 14, smallLog())
+    host.write(shardA)
+    host.run(milliseconds: 30)
+    host.disk.refusal = { if case .create = $0 { 24 } else { nil } }
+    host.write(shardA, 70)
+    host.run(milliseconds: 12_000)
+    #expect(host.events.count == 1 && host.writer.admission == .open && host.waiting.isEmpty)
+    for _ in 0..<100 {
+      host.write(shardA, 8)
+      host.run(milliseconds: 6)
+    }
+    #expect(host.writer.admission == .failed && !host.waiting.isEmpty)
+    host.disk.refusal = { _ in nil }
+    host.run(milliseconds: 7_000)
+    #expect(host.writer.admission == .open && host.waiting.isEmpty && host.writer.counters.snapshots > 0)
+    #expect(host.events.count { $0 == .mended } == 1)
+    host.crash()
+    #expect(host.complaints() == [])
+  }
+
+  @Test("a log that is too far behind counts as failed, and loses nothing")
+  func overflow() {
+    var settings = smallLog()
+    settings.waitingLimit = 2 << 10
+    let host = LogHost(seed: 15, settings)
+    for _ in 0..<20 { host.write(shardA, 4) }
+    #expect(host.writer.admission == .failed)
+    host.run(milliseconds: 1_000)
+    #expect(host.writer.admission == .open && host.waiting.isEmpty && host.events.contains(.mended))
   }
 
   @Test("a full disk is met before a write: what was admitted waits and is kept when space is back")

@@ -41,6 +41,30 @@ struct CrashWorld {
     return []
   }
 
+  /// Complaints after a life in which any step of the disk fails now and then, and which has time to make up for that.
+  func runWithPassingFaults() -> [String] {
+    for _ in 0..<6 {
+      let code: Int32 = [5, 12, 24, 28, 30][host.chance.below(5)]
+      let rate: Double = host.chance.happens(0.3) ? 1 : 0.2
+      host.disk.refusesSync = host.chance.happens(0.3)
+      host.disk.refusal = { [unowned host] step in
+        if case .read = step, code != 12, code != 24 { return nil }
+        return host.chance.happens(rate) ? code : nil
+      }
+      for _ in 0..<host.chance.below(40) { step() }
+      (host.disk.refusesSync, host.disk.refusal) = (false, { _ in nil })
+      for _ in 0..<host.chance.below(20) { step() }
+    }
+    host.disk.space = .max
+    host.run(milliseconds: 20_000)
+    guard host.writer.admission == .open, host.waiting.isEmpty else { return ["it has not caught up"] }
+    for case .damaged(let fault) in host.events { return ["the scrub finds \(fault)"] }
+    let failures: Int = host.events.count { if case .failed = $0 { true } else { false } }
+    guard failures == host.events.count(where: { $0 == .mended }) else { return ["it still reports a failure"] }
+    host.crash()
+    return host.complaints()
+  }
+
   private func step() {
     let shard = shards[host.chance.below(shards.count)]
     switch host.chance.below(100) {
@@ -115,6 +139,13 @@ struct RecoveryCrashTests {
         Issue.record("seed \(seed): \(complaints.joined(separator: "\n"))")
         return
       }
+    }
+  }
+
+  @Test("after passing faults of the disk the log catches up, and a crash loses nothing")
+  func passingFaults() {
+    for seed in 1...UInt64(RecoveryCrashTests.seeds) {
+      #expect(CrashWorld(seed: seed).runWithPassingFaults() == [], "seed \(seed)")
     }
   }
 }

@@ -6,20 +6,17 @@ import Testing
 import Wire
 
 @Suite struct GameWarningsTests {
-  private static let own: HostID = HostID(rawValue: 1)
   private static let host: HostID = HostID(rawValue: 2)
   private let name: HostName = HostName(id: GameWarningsTests.host.description, name: "gef-2")
 
   private func warnings(_ trouble: GameHealth.Trouble, besides known: [Warning] = []) -> [Warning] {
-    GameHealth(troubles: [trouble]).warnings(
-      at: Self.own, besides: known, hosts: { _ in name }, shards: { _ in "town" })
+    GameHealth(troubles: [trouble]).warnings(besides: known, hosts: { _ in name }, shards: { _ in "town" })
   }
 
   @Test func everyTroubleSpoilsTheVerdictAndNamesACommand() {
     let ofAll: [GameHealth.Trouble] = [.noBridge, .noShard] + HomeServerOutage.allCases.map { .home($0) }
     let ofSome: [GameHealth.Trouble] = [
       .noDoor, .mapsLeftOut(1), .stalled(players: 1), .shard(ShardID(rawValue: 1)), .silentDoor(Self.host),
-      .warning(153, at: Self.host), .warning(.max, at: Self.host),
     ]
     for trouble in ofAll + ofSome {
       let found = warnings(trouble)
@@ -32,13 +29,17 @@ import Wire
   @Test func aTroubleIsNotToldTwice() {
     #expect(warnings(.silentDoor(Self.host), besides: [Warning(.hostDead, subject: name)]) == [])
     #expect(warnings(.home(.database), besides: [Warning(.databaseUnwritable, subject: name)]) == [])
-    let elsewhere = Warning(.sqlFailed, subject: HostName(id: "1", name: "home"))
-    let found = warnings(.warning(158, at: Self.host), besides: [elsewhere])
-    #expect(found.map(\.sentence) == ["gef-2 reports M158, SQL without an answer"])
-    #expect(found.map(\.reportedCode) == ["M158"])
   }
 
-  @Test func aHostDoesNotReferToItself() {
-    #expect(warnings(.warning(453, at: Self.own), besides: [Warning(.homeHostUnfit, subject: name)]) == [])
+  @Test func anotherHostsTroubleIsNamedUnlessItIsKnown() {
+    func warning(_ code: UInt16, besides known: [Warning] = []) -> Warning? {
+      HostTrouble(code, at: Self.host).warning(besides: known) { _ in name }
+    }
+    let found = warning(158, besides: [Warning(.sqlFailed, subject: HostName(id: "1", name: "home"))])
+    #expect(found?.sentence == "gef-2 reports M158, SQL without an answer")
+    #expect(found?.reportedCode == "M158" && found?.health == .degraded)
+    #expect(found?.command == "mesh-ctl status  # on gef-2")
+    #expect(warning(158, besides: [Warning(.sqlFailed, subject: name)]) == nil)
+    #expect(warning(.max)?.sentence == "gef-2 reports M65535")
   }
 }

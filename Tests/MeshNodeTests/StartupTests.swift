@@ -41,12 +41,13 @@ extension ShellTests {
       var socket: String { folder + "/data/control.sock" }
 
       /// `peers` are the bootstrap list; `age` is how long ago its certificate began.
-      init(age: UInt64 = 60, lifetime: UInt64 = 7 * 86_400, peers: [BootstrapPeer] = []) throws {
+      init(age: Int64 = 60, lifetime: UInt64 = 7 * 86_400, peers: [BootstrapPeer] = []) throws {
         binaries = try StartupTests.binaries()
         network = try TestNetwork(seed: 3)
         port = try StartupTests.freePort()
         key = try network.admit(
-          "n1", into: scratch.path + "/n1", from: SystemClock.now.wallSeconds - age, lifetime: lifetime, peers: peers)
+          "n1", into: scratch.path + "/n1", from: UInt64(Int64(SystemClock.now.wallSeconds) - age),
+          lifetime: lifetime, peers: peers)
       }
 
       /// Starts mesh-node with these words, and waits for its end.
@@ -74,6 +75,20 @@ extension ShellTests {
       func ask<Answer: Reply>(_ request: ControlRequest) -> Answer? {
         guard let client = try? ControlClient(socket: socket, timeout: .seconds(5)) else { return nil }
         return try? client.ask(request)
+      }
+
+      /// Until its control socket gives this error.
+      func waitUntilRefused(with code: ErrorCode) -> Fault? {
+        var fault: Fault?
+        let isMet = LabClock.wait(upTo: 20) {
+          do throws(Fault) {
+            let _: StatusReply = try ControlClient(socket: socket, timeout: .seconds(1)).ask(.status)
+          } catch {
+            fault = error
+          }
+          return fault?.code == code.rawValue
+        }
+        return isMet ? fault : nil
       }
 
       /// Until it answers on its control socket.
@@ -156,10 +171,68 @@ extension ShellTests {
           let taken = StartupTests.bound(to: host.port, type)
           defer { close(taken) }
           if type == SOCK_STREAM { listen(taken, 1) }
-          let run = try host.run([])
+          let run = try host.run(["--run-once"])
           #expect(run.ending == .exited(78) && run.words.contains("127.0.0.1:\(host.port)"), "\(run.words)")
           #expect(run.words.contains(type == SOCK_DGRAM ? "(UDP)" : "(TCP)"), "\(run.words)")
         }
+      }
+    }
+
+    @Test("a node waits for its port, says so, and starts when the port is free")
+    func waitsForPort() async throws {
+      try await onOwnThread {
+        let host = try Host()
+        let taken = StartupTests.bound(to: host.port, SOCK_DGRAM)
+        let process = try host.start([])
+        defer { process.kill() }
+        #expect(host.waitUntilRefused(with: .startWaits)?.sentence.contains("M034") == true, "\(process.logTail())")
+        close(taken)
+        #expect(host.waitUntilUp()?.own.processId == Int(process.identifier), "\(process.logTail())")
+      }
+    }
+
+    @Test("a node waits for a clock that is behind or ahead, and can be stopped meanwhile", arguments: [true, false])
+    func waitsForClock(isBehind: Bool) async throws {
+      try await onOwnThread {
+        let host = try Host(age: isBehind ? -90_000 : 90_000, lifetime: 86_400)
+        let process = try host.start([])
+        defer { process.kill() }
+        let cause = host.waitUntilRefused(with: .startWaits)?.sentence
+        #expect(cause?.contains(isBehind ? "M552" : "M017") == true, "\(process.logTail())")
+        #expect(LabClock.wait(upTo: 20) { (host.ask(.leave) as LeaveReply?)?.state == .left })
+        #expect(process.waitForEnding(within: 15) == .exited(0), "\(process.logTail())")
+      }
+    }
+
+    @Test("a node waits for a data folder that cannot be written")
+    func waitsForDisk() async throws {
+      try await onOwnThread {
+        let host = try Host()
+        try PrivateFile.makeFolder(host.folder + "/data/lock")
+        let process = try host.start([])
+        defer { process.kill() }
+        #expect(host.waitUntilRefused(with: .startWaits)?.sentence.contains("M053") == true, "\(process.logTail())")
+        rmdir(host.folder + "/data/lock")
+        #expect(host.waitUntilUp() != nil, "\(process.logTail())")
+      }
+    }
+
+    @Test("a lack of descriptors is named, and passes", .enabled(if: geteuid() == 0, "only root can count them"))
+    func descriptors() async throws {
+      try await onOwnThread {
+        let host = try Host()
+        let process = try host.start([])
+        defer { process.kill() }
+        #expect(host.waitUntilUp() != nil, "\(process.logTail())")
+        func limit(to count: Int) throws {
+          let words = ["prlimit", "--pid=\(process.identifier)", "--nofile=\(count):"]
+          try Subprocess(words, output: .standardError).finish(within: .seconds(20))
+        }
+        try limit(to: 8)
+        #expect(host.waitUntilRefused(with: .descriptorsShort) != nil)
+        #expect(LabClock.wait(upTo: 20) { process.logTail().contains("no further file") }, "\(process.logTail())")
+        try limit(to: 1_024)
+        #expect(LabClock.wait(upTo: 20) { host.waitUntilUp()?.verdict.health == .ok }, "\(process.logTail())")
       }
     }
 
@@ -195,7 +268,7 @@ extension ShellTests {
         let host = try Host()
         let file = host.scratch.path + "/a-file"
         close(creat(file, 0o600))
-        let run = try host.run(["--set", "node.data_dir=\(file)/data"])
+        let run = try host.run(["--run-once", "--set", "node.data_dir=\(file)/data"])
         #expect(run.ending == .exited(73) && run.words.contains("a-file"), "\(run.words)")
       }
     }
@@ -252,7 +325,7 @@ extension ShellTests {
     @Test("1: a certificate that has expired; a warning for one that soon will")
     func expired() async throws {
       try await onOwnThread {
-        let old = try Host(age: 90_000, lifetime: 86_400).run([])
+        let old = try Host(age: 90_000, lifetime: 86_400).run(["--run-once"])
         #expect(old.ending == .exited(1) && old.words.contains("M017"), "\(old.words)")
         let soon = try Host(age: 80_000, lifetime: 86_400)
         let process = try soon.start([])

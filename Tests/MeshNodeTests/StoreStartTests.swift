@@ -110,15 +110,14 @@ struct StoreStartTests {
     #expect(!stray.contains("comes again") && stray.contains("nobody can tell"))
   }
 
-  @Test("a failed store stays in the status; a file that was written is forgotten")
+  @Test("a failed store stays in the status; a world that nobody writes again is forgotten")
   func faultsOfTheDisk() {
     var seen = SeenFaults()
-    seen.store = Fault(.stateNotWritten, ["file": "log", "reason": "EIO"])
-    seen.state = Fault(.stateNotWritten, ["file": "peers", "reason": "EIO"])
-    seen.world = Fault(.stateNotWritten, ["file": "world", "reason": "EIO"])
-    #expect(seen.ofDisk.count == 3)
-    seen.stateIsWritten()
-    #expect(seen.ofDisk.count == 2 && seen.state == nil && seen.store != nil && seen.world != nil)
+    let store = Fault(.storeHasFailed, ["reason": "EIO"])
+    seen.store = store
+    seen.world = (Fault(.stateNotWritten, ["file": "world", "reason": "EIO"]), 0)
+    #expect(seen.lasting(at: Nanoseconds.seconds(31)).count == 2)
+    #expect(seen.lasting(at: Nanoseconds.seconds(61)) == [store])
   }
 
   @Test("a copied key stays in the status for ten minutes after the last sign of it")

@@ -46,8 +46,7 @@ import Wire
   @Test mutating func aHostIsBelievedOnlyAboutItself() {
     evidence.pulses[owner]?.play.shards[field] = .init(server: .frozen, served: 900)
     evidence.pulses[owner]?.cutOff = 900
-    evidence.pulses[owner]?.warning = 158
-    #expect(evidence.health.troubles == [.warning(158, at: owner)])
+    #expect(evidence.health.troubles == [])
     #expect(evidence.health.doors == [door: 5])
   }
 
@@ -88,7 +87,7 @@ import Wire
     health.troubles = [
       .noBridge, .noDoor, .noShard, .mapsLeftOut(3), .stalled(players: 7), .shard(town), .silentDoor(door),
     ]
-    health.troubles += [.warning(158, at: owner)] + HomeServerOutage.allCases.map { .home($0) }
+    health.troubles += HomeServerOutage.allCases.map { .home($0) }
     for players in 1...30 { health.doors[HostID(rawValue: UInt64(players))] = players }
     let bytes = try #require(StewardMessage.health(health).encoded())
     var read: GameHealth?

@@ -54,7 +54,7 @@ extension NodeTests {
       }
     }
 
-    @Test("a host whose store has failed gives its shards away, lives on, and `mesh-ctl status` ends with 4")
+    @Test("a host whose store has failed gives its shards away, tells every host, and recovers by itself")
     func failedStore() async throws {
       try await onOwnThread {
         let (lab, shards) = try mesh()
@@ -87,6 +87,15 @@ extension NodeTests {
         #expect(owner.isRunning)
         let screen = try lab.runControl(["--socket", owner.socket, "status", "-q"])
         #expect(screen.status == 4 && screen.output.contains("this host cannot keep data any more"))
+        func hosts(showing code: ErrorCode) -> Int {
+          lab.members.count { member in
+            let status: StatusReply? = lab.ask(member, .status, within: 5)
+            return status?.warnings.contains { $0.reportedCode ?? $0.code == code.rawValue } == true
+          }
+        }
+        #expect(LabClock.wait(upTo: 30, every: 0.2) { hosts(showing: .storeHasFailed) == lab.members.count })
+        try #require(rename(owner.folder + "/data/gone", owner.folder + "/data/store") == 0)
+        #expect(LabClock.wait(upTo: 30, every: 0.2) { hosts(showing: .storeHasFailed) == 0 })
       }
     }
   }

@@ -139,6 +139,20 @@ import Wire
     #expect(lab.strays.count == sent)
   }
 
+  @Test func aPeerIsReachedOnceThisHostHasAnAddressOfItsKind() throws {
+    let lab = Lab(seed: 8)
+    let one = try lab.add(endpoint: Endpoint(ipv4: 0x0a00_0001, port: 7000))
+    let two = try lab.add { $0.reaches = .loopback }
+    lab.introduce(one, to: two)
+    lab.send("too early", from: two, to: one)
+    lab.run(seconds: 2)
+    #expect(one.gossip.isEmpty)
+    lab.command(.reach(.privateRange), two)
+    lab.introduce(one, to: two)
+    lab.send("the interface is up", from: two, to: one)
+    #expect(lab.run(seconds: 10) { !one.gossip.isEmpty })
+  }
+
   @Test func aPeerThatMovedWhileWeSleptIsFoundWhereGossipSaysItIs() throws {
     let lab = try Lab.mesh(2, seed: 7)
     let (one, two) = (lab.nodes[0], lab.nodes[1])

@@ -125,6 +125,7 @@ package struct Node<Channel: PeerChannel> {
     case .setLoad(let load):
       ownLoad = load
       membership.handle(.command(.setLoad(load)), now: now, into: &effects.membership)
+    case .reach(let kinds): channel.handle(.command(.reach(kinds)), now: now, into: &effects.channel)
     case .setEndpoint(let endpoint):
       membership.handle(.command(.setEndpoint(endpoint)), now: now, into: &effects.membership)
     case .metadataChanged(let version):

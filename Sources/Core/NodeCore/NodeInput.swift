@@ -43,6 +43,8 @@ package enum NodeCommand {
   case setLoad(LoadRecord)
   /// The endpoint to advertise, when the configuration names one.
   case setEndpoint(Endpoint)
+  /// The kinds of addresses that this machine has now.
+  case reach(ReachSet)
   /// This host has signed new facts about itself.
   case metadataChanged(version: UInt64)
   /// Refreshes `Membership.sourceAddress`.

@@ -97,15 +97,12 @@ extension Node {
   }
 
   private func pulse(now: Now) -> HostPulse {
-    var pulse = health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) {
+    health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) {
       shards.acts(for: $0, at: now)
     }
-    pulse.warning = health.ownWarning
-    return pulse
   }
 
-  private mutating func exchangeHealth(warning: UInt16, now: Now, into effects: inout NodeEffects) {
-    health.ownWarning = warning
+  private mutating func exchangeHealth(now: Now, into effects: inout NodeEffects) {
     health.forgetOldPulses(now: now)
     let peers = linkQueues.hosts
     let owners = health.meter.tick(guests: rathena.unsortedGuests, links: rathena.links, echoes: peers.contains)
@@ -180,7 +177,7 @@ extension Node {
       input = .site(site)
     }
     run(now, &effects) { $0.handle(input, $1, &$2) }
-    if case .checkHealth(let warning) = input { exchangeHealth(warning: warning, now: now, into: &effects) }
+    if case .checkHealth = input { exchangeHealth(now: now, into: &effects) }
     if case .begin = input { worldChanged(isActivated: true, now: now, into: &effects) }
   }
 

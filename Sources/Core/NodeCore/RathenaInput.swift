@@ -79,8 +79,8 @@ package enum RathenaInput {
   case site(DoorSite)
   /// The shell has tried a TCP connection to one of `Node.doorsToProbe`.
   case probed(LinkAddress, isOpen: Bool)
-  /// Once a second. See `GameHealth`, and `HostPulse` for the warning.
-  case checkHealth(warning: UInt16)
+  /// Once a second. See `GameHealth`.
+  case checkHealth
   /// These five are described in `BridgeInput`.
   case tableMark(TableMark?)
   case beginCut(UInt64)

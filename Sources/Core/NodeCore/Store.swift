@@ -61,10 +61,8 @@ extension Node {
       store.handle(.content(shard, shards.content(of: shard)), now: now)
     }
     for event in said.events {
-      switch event {
-      case .failed: shards.handle(.storeFailed, now: now, into: &effects.shards)
-      case .admission(let admission): shards.handle(.admission(admission), now: now, into: &effects.shards)
-      default: break
+      if case .admission(let admission) = event {
+        shards.handle(.admission(admission), now: now, into: &effects.shards)
       }
       effects.events.append(.log(event))
     }

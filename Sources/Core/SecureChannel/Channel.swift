@@ -35,7 +35,7 @@ package struct Channel {
   let host: HostID
   let arena: SecretArena
   let entropy: any Entropy
-  let settings: ChannelSettings
+  private(set) var settings: ChannelSettings
   /// Our life: 64 random bits drawn at the start of the process.
   let bootID: UInt64
   /// How mac1 of messages to us is keyed.
@@ -142,6 +142,7 @@ package struct Channel {
       score(peer, violation, now: now, into: &effects)
     case .wantLink(let host, let wanted):
       wantLink(host, wanted, now: now, into: &effects)
+    case .reach(let kinds): settings.reaches.formUnion(kinds)
     case .breakLink(let host):
       guard let peer = peers.slot(of: host), let link = peers[peer].link else { return }
       fail(link, .connectionLost, now: now, into: &effects)

@@ -108,6 +108,8 @@ package enum ChannelCommand {
   case wantLink(HostID, Bool)
   /// The link to this host is broken off; a wanted one is opened anew, with everything that it carries.
   case breakLink(HostID)
+  /// Adds to `ChannelSettings.reaches`.
+  case reach(ReachSet)
   /// Send `content` whole. `id` comes back in `.transferSent` or `.transferFailed`.
   case transfer(TransferPurpose, [UInt8], to: HostID, id: UInt64)
   /// One frame on the link to a host (body of 1 byte to 1 MiB). Refused, and counted, when `linkRoom` is too small;

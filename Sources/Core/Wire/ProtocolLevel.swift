@@ -5,6 +5,8 @@ package struct ProtocolLevel: Hashable, Comparable, Sendable {
   /// Has the shared book, forwarded commands, copies of backups, certificates without an end, and reports of who hears
   /// the bridge.
   package static let sharedBook: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
+  /// Hosts tell each other their troubles.
+  package static let hostTroubles: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
 
   private let major: UInt8
   private let minor: UInt8

@@ -105,16 +105,15 @@ extension LogWriter {
     }
     let shards = parcel.listedShards
     let size = Batch.imageSize(body: parcel.body.count, shards: shards?.count ?? 0)
-    guard takeRoom(size, now, &effects), let segment = current else { return }
-    let isRetry = refusedParcel != nil
-    if isRetry { refusedParcel = nil } else { _ = queue.popFirst() }
+    guard takeRoom(size), let segment = current else { return }
+    if refusedParcel != nil { refusedParcel = nil } else { _ = queue.popFirst() }
     // What came up to now is under way.
     if queue.isEmpty, open == nil { isLazyDue = false }
     let head = Batch.Head(
       salt: segment.salt, sequence: parcel.sequence, wall: now.wall, bodySize: parcel.body.count,
       hasRegister: parcel.hasRegister, shards: shards)
     let file = StoreFile.segment(segment.number)
-    batchJob = BatchJob(number: nextJob, parcel: parcel, size: size, wall: now.wall, isRetry: isRetry)
+    batchJob = BatchJob(number: nextJob, parcel: parcel, size: size, wall: now.wall)
     effects.jobs.append(
       DiskJob(
         lane: .log, number: nextJob,
@@ -128,6 +127,7 @@ extension LogWriter {
       return
     }
     batchJob = nil
+    faults.batch = nil
     let sequence = job.parcel.sequence
     waiting -= job.parcel.body.count
     durableSequence = sequence
@@ -156,20 +156,19 @@ extension LogWriter {
     }
   }
 
-  mutating func batchFailed(_ number: UInt64, _ failure: DiskFailure, _ effects: inout LogEffects) {
+  mutating func batchFailed(_ number: UInt64, _ failure: DiskFailure) {
     guard let job = batchJob, job.number == number else {
       counters.strayAnswers &+= 1
       return
     }
-    let isWrite = failure.step == 0
-    if isWrite, failure.isFull {
-      // The file system had not kept its word about the reserved room. Nothing was synced: the same bytes can go to the
-      // same place again.
-      batchJob = nil
-      refusedParcel = job.parcel
-      isBatchRefused = true
-      return
-    }
-    fail(StoreFile.segment(current?.number ?? 0).name, code: failure.code, &effects)
+    // The same bytes go to the same sectors again, which no other batch shares.
+    batchJob = nil
+    refusedParcel = job.parcel
+    refuseBatch(for: current?.number ?? 0, failure)
+  }
+
+  mutating func refuseBatch(for segment: UInt64, _ failure: DiskFailure) {
+    isBatchRefused = true
+    faults.batch = WriteFaults.Fault(file: .segment(segment), failure: failure)
   }
 }

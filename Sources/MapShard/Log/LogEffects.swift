@@ -48,7 +48,7 @@ package enum DiskStep: Hashable, Sendable {
   case write(StoreFile, at: Int, [UInt8])
   /// Zeros, really written, so that later writes there change no metadata.
   case zero(StoreFile, at: Int, count: Int)
-  /// Data of the file durable (fdatasync). An error here is final: the kernel may have dropped what it could not write.
+  /// Data of the file durable (fdatasync). After an error the kernel may have dropped it, so it must be written again.
   case sync(StoreFile)
   case rename(StoreFile, to: StoreFile)
   /// Creations, renames and removals durable.
@@ -86,6 +86,10 @@ package struct DiskFailure: Error, Hashable, Sendable {
 
   /// ENOSPC and EDQUOT of Linux: space may come back.
   package var isFull: Bool { code == 28 || code == 122 }
+  /// ENOMEM, EACCES, ENFILE and EMFILE: a read that fails so says nothing about the file's content.
+  package var sparesContent: Bool { [12, 13, 23, 24].contains(code) }
+  /// ENOENT.
+  var isMissing: Bool { code == 2 }
 }
 
 /// What can happen to the log besides appends.
@@ -128,9 +132,8 @@ package struct LogEffects: Sendable {
 package enum SnapshotRefusal: Error, Hashable, Sendable {
   case unknown
   case damaged(StoreFault)
-  /// Too many requests wait.
+  /// Too many requests wait, or the file cannot be opened at present.
   case busy
-  case storeFailed
 }
 
 /// Whether new writes may come in. What is already admitted is always taken.
@@ -140,13 +143,15 @@ package enum LogAdmission: Hashable, Sendable {
   case full
   /// The disk cannot keep up with what waits.
   case slow
-  /// Final: `LogEvent.failed` said why.
+  /// Nothing becomes durable until the fault that `LogEvent.failed` has named is over.
   case failed
 }
 
 package enum LogEvent: Hashable, Sendable {
-  /// A write or sync failed: nothing later becomes durable in this life (`fsync` is never retried).
+  /// A file cannot be written, for another reason than a full disk. The log keeps trying.
   case failed(file: String, code: Int32)
+  /// What had failed is on the disk now.
+  case mended
   case admission(LogAdmission)
   case snapshotMade(ShardID, number: UInt64, Position)
   /// The content was above the limits, or the disk was full: tried again later.
@@ -175,8 +180,6 @@ package struct LogCounters: Hashable, Sendable {
   /// State segments that a snapshot shared with an earlier one.
   package var segmentsShared: UInt64 = 0
   package var snapshotsDropped: UInt64 = 0
-  /// Appends and requests that came after the store had failed.
-  package var refusedAfterFailure: UInt64 = 0
   package var refusedTooLarge: UInt64 = 0
   package var refusedBusy: UInt64 = 0
   package var faults: UInt64 = 0

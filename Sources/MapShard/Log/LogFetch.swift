@@ -72,9 +72,11 @@ extension LogWriter {
     fetchOn(&effects)
   }
 
-  mutating func fetchFailed(_ effects: inout LogEffects) {
+  mutating func fetchFailed(_ failure: DiskFailure, _ effects: inout LogEffects) {
     guard let fetch = fetching else { return }
-    fetchDamaged(fetch, &effects)
+    guard failure.sparesContent else { return fetchDamaged(fetch, &effects) }
+    end(.failure(.busy), &effects)
+    fetchOn(&effects)
   }
 
   private mutating func fetchDamaged(_ fetch: Fetch, _ effects: inout LogEffects) {

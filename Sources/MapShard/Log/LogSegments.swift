@@ -34,21 +34,21 @@ extension LogWriter {
   private static let zeroStep = 1 << 20
   private static let zeroAhead = 4 << 20
   /// EFBIG: the settings allow records that no segment can take.
-  static let tooLarge: Int32 = 27
+  static let tooLarge: DiskFailure = DiskFailure(step: 0, code: 27)
 
   /// True when the next batch can be written to `current`.
-  mutating func takeRoom(_ size: Int, _ now: Now, _ effects: inout LogEffects) -> Bool {
+  mutating func takeRoom(_ size: Int) -> Bool {
     if let segment = current, segment.used + size > segment.size {
       closed.append(segment.closed)
       current = nil
     }
     if current == nil {
       guard let next = prepared else { return false }
-      prepared = nil
       guard next.used + size <= next.size else {
-        fail(StoreFile.segment(next.number).name, code: LogWriter.tooLarge, &effects)
+        refuseBatch(for: next.number, LogWriter.tooLarge)
         return false
       }
+      prepared = nil
       current = next
       writeCheckpoint()
     }
@@ -97,6 +97,7 @@ extension LogWriter {
 
   mutating func segmentMade(_ segment: Segment) {
     isPreparing = false
+    faults.segment = nil
     prepared = segment
     counters.segmentsMade &+= 1
   }

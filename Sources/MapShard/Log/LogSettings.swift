@@ -20,7 +20,7 @@ package struct LogSettings: Hashable, Sendable {
   package var spaceGiven: UInt64 = 0
   /// Above this much waiting for the disk no new writes are admitted …
   package var waitingSlow = 8 << 20
-  /// … and above this much the store has failed: what has been admitted cannot be kept.
+  /// … and above this much the store counts as failed, so that the host takes on nothing more.
   package var waitingLimit = 256 << 20
   package var scrubPeriod = Nanoseconds.seconds(86_400)
   /// Bytes per second that the scrub reads.

@@ -8,6 +8,8 @@ enum SideWork {
   case snapshotPart([DiskStep])
   case snapshotPublish([DiskStep])
   case delete([StoreFile])
+  /// A file that never counted, and may not exist. If it stays, the next start removes it.
+  case discard(StoreFile)
   case truncate(StoreFile, Int)
   case scrub([DiskStep])
   case fetch([DiskStep])
@@ -22,6 +24,7 @@ enum SideWork {
       ]
     case .zero(let number, let offset, let count): return [.zero(.segment(number), at: offset, count: count)]
     case .delete(let files): return files.map { .delete($0) } + [.syncFolder]
+    case .discard(let file): return [.delete(file), .syncFolder]
     case .truncate(let file, let size): return [.truncate(file, to: size)]
     case .snapshotPart(let steps), .snapshotPublish(let steps), .scrub(let steps), .fetch(let steps): return steps
     }
@@ -53,7 +56,7 @@ extension LogWriter {
     case .zero(let number, let offset, let count): zerosWritten(number, upTo: offset + count)
     case .snapshotPart: snapshotPartWritten(now, &effects)
     case .snapshotPublish: snapshotPublished(now, &effects)
-    case .delete, .truncate: break
+    case .delete, .discard, .truncate: break
     case .scrub: scrubRead(reads, now, &effects)
     case .fetch: fetchRead(reads, &effects)
     }
@@ -65,41 +68,24 @@ extension LogWriter {
       return
     }
     sideJob = nil
-    let steps = job.work.steps
-    let step = steps.indices.contains(failure.step) ? steps[failure.step] : .syncFolder
-    switch (job.work, step) {
-    case (.makeSegment(let segment, _, _), .create), (.makeSegment(let segment, _, _), .zero),
-      (.makeSegment(let segment, _, _), .write):
-      guard failure.isFull else { return fail(StoreFile.segment(segment.number).name, code: failure.code, &effects) }
+    switch job.work {
+    case .makeSegment(let segment, _, _):
       isPreparing = false
       isPreparingRefused = true
-      sideQueue.append(.delete([.segment(segment.number)]))
-    case (.zero(let number, let offset, _), _) where failure.isFull:
-      // The file system had not reserved what it was asked to. Batches will say so themselves.
-      zerosWritten(number, upTo: offset)
-    case (.snapshotPart, .create) where failure.isFull, (.snapshotPart, .write) where failure.isFull:
-      snapshotRefusedByDisk(now, &effects)
-    case (.scrub, _): scrubFailed(now, &effects)
-    case (.fetch, _): fetchFailed(&effects)
-    case (.truncate, _), (.delete, .delete):
-      // The file stays, and is met again at the next start.
+      faults.segment = WriteFaults.Fault(file: .segment(segment.number), failure: failure)
+      sideQueue.append(.discard(.segment(segment.number)))
+    // Reserved room reads as zeros anyway. If the disk takes no writes, the batches will say so.
+    case .zero(let number, let offset, let count): zerosWritten(number, upTo: offset + count)
+    case .snapshotPart, .snapshotPublish: snapshotFailed(failure, now, &effects)
+    case .scrub: scrubFailed(failure, now, &effects)
+    case .fetch: fetchFailed(failure, &effects)
+    case .discard, .truncate: counters.removalsFailed &+= 1
+    case .delete(let files):
+      // The next sync of the folder makes up for the last step.
+      guard failure.step < files.count else { return }
       counters.removalsFailed &+= 1
-      if case .delete(let files) = job.work, failure.step + 1 < files.count {
-        sideQueue.append(.delete(Array(files[(failure.step + 1)...])))
-      }
-    default:
-      fail(step.file?.name ?? "the store's folder", code: failure.code, &effects)
-    }
-  }
-}
-
-extension DiskStep {
-  var file: StoreFile? {
-    switch self {
-    case .create(let file, _), .write(let file, _, _), .zero(let file, _, _), .sync(let file), .rename(let file, _),
-      .truncate(let file, _), .delete(let file), .read(let file, _, _):
-      file
-    case .syncFolder: nil
+      if !failure.isMissing { undeleted.append(files[failure.step]) }
+      if failure.step + 1 < files.count { sideQueue.prepend(.delete(Array(files[(failure.step + 1)...]))) }
     }
   }
 }

@@ -65,6 +65,8 @@ extension LogWriter {
       effects.contentsWanted.append(shard)
       return
     }
+    // The one that failed is not needed any more.
+    faults.snapshot = nil
   }
 
   mutating func contentCame(
@@ -120,7 +122,7 @@ extension LogWriter {
       if let shard = maker?.snapshot.shard { effects.events.append(.snapshotRefused(shard, .tooLarge)) }
       counters.refusedTooLarge &+= 1
       // `append` lets no such content in for installation.
-      if maker?.isInstall == true { return fail(maker?.file.name ?? "", code: LogWriter.tooLarge, &effects) }
+      if maker?.isInstall == true { return snapshotFailed(LogWriter.tooLarge, now, &effects) }
       return drop()
     }
     if let steps = maker?.steps() { sideQueue.append(.snapshotPart(steps)) }
@@ -143,6 +145,7 @@ extension LogWriter {
     isPublishing = false
     guard let maker else { return }
     self.maker = nil
+    faults.snapshot = nil
     let snapshot = maker.snapshot
     if maker.isInstall { _ = installs.popFirst() }
     unpublished.remove(snapshot.number)
@@ -191,14 +194,20 @@ extension LogWriter {
     sideQueue.append(.delete([maker.unfinished]))
   }
 
-  mutating func snapshotRefusedByDisk(_ now: Now, _ effects: inout LogEffects) {
-    guard let maker else { return }
+  mutating func snapshotFailed(_ failure: DiskFailure, _ now: Now, _ effects: inout LogEffects) {
+    guard let maker = maker.take() else { return }
     let shard = maker.snapshot.shard
-    effects.events.append(.snapshotRefused(shard, .diskFull))
-    sideQueue.append(.delete([maker.unfinished]))
-    self.maker = nil
+    if failure.isFull, faults.snapshot == nil { effects.events.append(.snapshotRefused(shard, .diskFull)) }
+    faults.snapshot = WriteFaults.Fault(file: maker.file, failure: failure)
     makerRetry = now.monotonic &+ LogWriter.retryPeriod
-    if !maker.isInstall { shards[shard]?.dirtySince = now.monotonic }
+    sideQueue.append(.discard(maker.unfinished))
+    let mayBeRenamed: Bool = exchange(&isPublishing, with: false)
+    // An installation begins again under the same name, which replaces the file.
+    guard !maker.isInstall else { return }
+    if mayBeRenamed { sideQueue.append(.delete([maker.file])) }
+    guard shards[shard]?.isWanted == false else { return }
+    shards[shard]?.isWanted = true
+    wanted.append(shard)
   }
 
   /// Removes what the history does not keep, and files whose blocks nobody shares any more.

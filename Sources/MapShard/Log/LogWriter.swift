@@ -5,7 +5,7 @@ package import Wire
 ///
 /// Batches: what comes while a batch is being written forms the next one, so one write and one sync are in flight and
 /// nobody waits for a timer; lazy records alone wait up to 50 ms. Snapshots, new segments, removals and the scrub go
-/// beside it in a second lane. After a failed write or sync nothing more is written in this life.
+/// beside it in a second lane. What the disk refuses is done again until it succeeds (`WriteFaults`).
 ///
 /// What is durable is what `effects.durable` says, token by token in the order of the appends.
 package struct LogWriter {
@@ -14,7 +14,9 @@ package struct LogWriter {
   package internal(set) var admission = LogAdmission.open
 
   let entropy: any Entropy
-  var isFailed = false
+  var faults: WriteFaults = WriteFaults()
+  /// Between the events `failed` and `mended`.
+  var isFailing: Bool = false
   var nextJob: UInt64 = 1
 
   // Batches. `queue` holds what is full or must stay apart, `open` what is being filled.
@@ -28,7 +30,7 @@ package struct LogWriter {
   var lazyTimer: UInt32 = 0
   var isLazyTimerSet = false
   var isLazyDue = false
-  /// The disk was full in the middle of a batch: it is written again when space is back.
+  /// A batch has failed: it is written again at the next tick.
   var isBatchRefused = false
   var refusedParcel: Parcel?
 
@@ -71,6 +73,8 @@ package struct LogWriter {
   // The second lane.
   var sideJob: SideJob?
   var sideQueue = Deque<SideWork>()
+  /// Files whose removal is tried again at the next tick. A segment that stayed would leave a gap in the log.
+  var undeleted: [StoreFile] = []
 
   var fetches = Deque<Fetch>()
   var fetching: Fetch?
@@ -92,8 +96,6 @@ package struct LogWriter {
     var parcel: Parcel
     var size: Int
     var wall: UInt64
-    /// The disk was full the last time.
-    var isRetry: Bool
   }
 
   struct Removal {
@@ -121,6 +123,8 @@ package struct LogWriter {
   }
 
   private static let tickPeriod = Nanoseconds.seconds(1)
+  /// ENOBUFS: more than `LogSettings.waitingLimit` waits for the disk.
+  private static let overflow: Int32 = 105
 
   /// - Parameter recovered: what `LogRecovery` found in the same folder; a fresh store gives an empty one.
   package init(
@@ -166,10 +170,6 @@ package struct LogWriter {
   package mutating func append(
     _ record: LogRecord, urgency: Urgency, token: UInt64, now: Now, into effects: inout LogEffects
   ) {
-    guard !isFailed else {
-      counters.refusedAfterFailure &+= 1
-      return
-    }
     guard isWithinLimits(record) else {
       counters.refusedTooLarge &+= 1
       return
@@ -195,22 +195,13 @@ package struct LogWriter {
     } else {
       setLazyTimer(now, &effects)
     }
-    if waiting > settings.waitingLimit {
-      fail("the log", code: 0, &effects)
-      return
-    }
     goOn(now, &effects)
   }
 
   package mutating func handle(_ input: LogInput, now: Now, into effects: inout LogEffects) {
-    guard !isFailed else {
-      if case .fetch(_, _, let request) = input { effects.fetched.append((request, .failure(.storeFailed))) }
-      counters.refusedAfterFailure &+= 1
-      return
-    }
     switch input {
     case .done(.log, let number, _): batchDone(number, now, &effects)
-    case .failed(.log, let number, let failure): batchFailed(number, failure, &effects)
+    case .failed(.log, let number, let failure): batchFailed(number, failure)
     case .done(.side, let number, let reads): sideDone(number, reads, now, &effects)
     case .failed(.side, let number, let failure): sideFailed(number, failure, now, &effects)
     case .deadline(let timer): due(timer, now, &effects)
@@ -218,7 +209,7 @@ package struct LogWriter {
     case .space(let bytes): available = bytes
     case .fetch(let shard, let snapshot, let request): fetch(shard, snapshot, request, &effects)
     }
-    if !isFailed { goOn(now, &effects) }
+    goOn(now, &effects)
   }
 
   /// Snapshots of a shard that can be looked at, by rising number.
@@ -240,6 +231,7 @@ package struct LogWriter {
     prepareSegment(now, &effects)
     goOnWithSnapshots(now, &effects)
     goOnAside(now, &effects)
+    tellFailure(&effects)
     judgeAdmission(&effects)
   }
 
@@ -253,9 +245,10 @@ package struct LogWriter {
       scrubOn()
       endScrubIfDone(&effects)
     case .tick:
-      // The disk may have room again.
+      // The disk may work again.
       isPreparingRefused = false
       isBatchRefused = false
+      if !undeleted.isEmpty { sideQueue.append(.delete(exchange(&undeleted, with: []))) }
       wantAgedSnapshots(now)
       freeSegments(now, &effects)
       if now.monotonic >= nextPrune { pruneAll(now) }
@@ -269,41 +262,24 @@ package struct LogWriter {
     effects.deadlines.append(Deadline(at: at, timer: Timer(kind: kind.rawValue, token: token)))
   }
 
-  mutating func fail(_ file: String, code: Int32, _ effects: inout LogEffects) {
-    isFailed = true
-    queue.removeAll()
-    open = nil
-    tokens.removeAll()
-    maker = nil
-    installs.removeAll()
-    effects.events.append(.failed(file: file, code: code))
-    for request in [fetching].compactMap({ $0 }) { effects.fetched.append((request.request, .failure(.storeFailed))) }
-    fetches.forEach { effects.fetched.append(($0.request, .failure(.storeFailed))) }
-    fetching = nil
-    fetches.removeAll()
-    judgeAdmission(&effects)
+  private var isOverflowing: Bool { waiting > settings.waitingLimit }
+
+  private mutating func tellFailure(_ effects: inout LogEffects) {
+    let error: WriteFaults.Fault? = faults.error
+    guard isFailing != (error != nil || isOverflowing) else { return }
+    isFailing.toggle()
+    effects.events.append(
+      isFailing
+        ? .failed(file: error?.file.name ?? "the log", code: error?.failure.code ?? LogWriter.overflow) : .mended)
   }
 
-  mutating func judgeAdmission(_ effects: inout LogEffects) {
-    let judged: LogAdmission =
-      if isFailed { .failed } else if isRefused || isRetrying || isNearlyFull {
-        .full
-      } else if waiting
-        > settings.waitingSlow
-      { .slow } else { .open }
+  private mutating func judgeAdmission(_ effects: inout LogEffects) {
+    let refusal: LogAdmission? =
+      isOverflowing ? .failed : faults.admission(hasSegment: current != nil, isInstalling: !installs.isEmpty)
+    let judged: LogAdmission = refusal ?? (isNearlyFull ? .full : waiting > settings.waitingSlow ? .slow : .open)
     guard judged != admission else { return }
     admission = judged
     effects.events.append(.admission(judged))
-  }
-
-  /// The disk had no room for the next segment, for a batch, or for a state that all later tokens wait for.
-  private var isRefused: Bool {
-    isPreparingRefused || isBatchRefused || (makerRetry != nil && !installs.isEmpty)
-  }
-
-  /// Whether there is space again is not known yet.
-  private var isRetrying: Bool {
-    admission == .full && (isPreparing || batchJob?.isRetry == true || maker?.isInstall == true)
   }
 
   private var isNearlyFull: Bool {

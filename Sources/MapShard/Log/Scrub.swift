@@ -183,7 +183,11 @@ extension LogWriter {
     paceScrub(bytes.count, now, &effects)
   }
 
-  mutating func scrubFailed(_ now: Now, _ effects: inout LogEffects) {
+  mutating func scrubFailed(_ failure: DiskFailure, _ now: Now, _ effects: inout LogEffects) {
+    if failure.sparesContent {
+      (scrub, nextScrub) = (nil, now.monotonic &+ settings.scrubPeriod / 24)
+      return
+    }
     guard var scrub, case .read(let file, let offset, _) = scrub.reading else { return }
     scrub.reading = nil
     if let item = scrub.current, isThere(item) {

@@ -62,6 +62,7 @@ final class Services: ShellServices {
       maintenance.tellBridge()
     }
     let site = SiteService(shell, orders: orders, mapServers: mapServers, machine: machine, tree: tree)
+    let (health, backups) = (HealthService(shell), BackupService(shell, shared: shared))
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
     all = [
@@ -74,12 +75,11 @@ final class Services: ShellServices {
       ClientService(shell, bridge: bridge), RenewalService(shell), try DatabaseService(shell, rollback: rollback), sql,
       ShopUploader(shell), ShopPublisher(shell), saves, TablePublisher(shell),
       TableFollower(shell, mapServers: mapServers),
-      HealthService(
-        shell, sources: [sql, mapServers, firewall, crashes, home, saves, rollback, site, limits, scripts]),
+      health, InterfaceService(shell),
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
-      BackupService(shell, shared: shared), BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
+      backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
       HomeEnrolment(shell, home: home),
     ]
     routes = ControlDesk.Routes(
@@ -94,6 +94,12 @@ final class Services: ShellServices {
     (self.mapServers, self.orders, self.reporter, self.machine) = (mapServers, orders, reporter, machine)
     self.home = home
     routes.status.home = { home.status }
+    // Other hosts find these services' warnings themselves.
+    let common: [any Service] = [voters, maintenance, backups, callSites, extensions]
+    health.ownWarnings = { [unowned self] in
+      routes.status.ownWarnings(now: SystemClock.now)
+        + all.filter { service in !common.contains { $0 === service } }.flatMap(\.warnings)
+    }
     home.roleChanged = { [unowned self] before in for service in all { service.homeRoleChanged(from: before) } }
   }
 

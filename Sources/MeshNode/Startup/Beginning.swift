@@ -59,11 +59,7 @@ extension Shell {
   }
 
   /// The address that is listened on, when it is one.
-  private var listening: Endpoint? {
-    let endpoint = ports.endpoint
-    let isWildcard = endpoint.high == 0 && (endpoint.low == 0 || (endpoint.isIPv4 && endpoint.ipv4 == 0))
-    return isWildcard ? nil : endpoint
-  }
+  private var listening: Endpoint? { ports.isOnAllAddresses ? nil : ports.endpoint }
 
   /// One block that says what runs here, with what, and where its files are.
   private func announceStart() {

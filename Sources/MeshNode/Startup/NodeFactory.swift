@@ -56,8 +56,7 @@ enum NodeFactory {
   /// Where this node may be asked to send: the kinds of addresses that it listens on or is certified for.
   private static func reaches(_ certificate: Certificate, _ settings: Settings, _ ports: Ports) -> ReachSet {
     var addresses = certificate.addresses.map(\.endpoint)
-    let isWildcard = ports.endpoint.high == 0 && (ports.endpoint.low == 0 || ports.endpoint.ipv4 == 0)
-    addresses += isWildcard ? HostAddresses.all() : [ports.endpoint]
+    addresses += ports.isOnAllAddresses ? HostAddresses.all() : [ports.endpoint]
     if let advertised = settings.network.advertised,
       let endpoint = Endpoint(address: advertised.host, port: advertised.port ?? ports.endpoint.port)
     {

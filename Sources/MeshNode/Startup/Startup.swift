@@ -39,14 +39,23 @@ package enum Startup {
     }
     do throws(Fault) {
       let outcome = try run(settings, options, log, begin: begin)
-      guard case .restarting = outcome else { return outcome.exitCode }
-      // The process stays the same, so a service manager notices nothing.
-      execv(ProgramFolder.path + "/mesh-node", CommandLine.unsafeArgv)
-      throw Fault(.programFailed, ["program": "mesh-node", "reason": "cannot restart: \(Errno.last)"])
+      if case .left = outcome { return .ok }
+      if case .failed(let fault) = outcome { throw fault }
     } catch {
-      tell(GameFolder(options.nodeDirectory).addressing(error), settings.node.logFormat, log)
-      return error.nodeExitCode
+      let fault: Fault = GameFolder(options.nodeDirectory).addressing(error)
+      guard StartWait.mayPass(fault), !options.runsOnce else {
+        tell(fault, settings.node.logFormat, log)
+        return fault.nodeExitCode
+      }
+      let wait: StartWait = StartWait(for: fault)
+      tell(wait.fault, settings.node.logFormat, log)
+      guard wait.run(answeringAt: settings.node.controlSocketPath) else { return .ok }
     }
+    // The process stays the same, so a service manager notices nothing.
+    execv(ProgramFolder.path + "/mesh-node", CommandLine.unsafeArgv)
+    let fault = Fault(.programFailed, ["program": "mesh-node", "reason": "cannot restart: \(Errno.last)"])
+    tell(fault, settings.node.logFormat, log)
+    return fault.nodeExitCode
   }
 
   private static func run(_ settings: Settings, _ options: RunOptions, _ log: Logger, begin: UInt64) throws(Fault) -> Outcome {
@@ -92,14 +101,13 @@ package enum Startup {
       shell.output.log.error(
         "the loop did not close cleanly", metadata: ["event": "node.stopped", "reason": "\(error)"])
     }
-    if case .failed(let fault) = outcome { tell(fault, parts.settings.node.logFormat, shell.output.log) }
     // After a restart, it is the next `mesh-home` that waits.
     if case .restarting = outcome { return outcome }
     home?.awaitEnd()
     return outcome
   }
 
-  /// Why the process ends: in the form that people read, or as one line of a log that machines read.
+  /// Why the process ends or waits: in the form that people read, or as one line of a log that machines read.
   private static func tell(_ fault: Fault, _ format: LogFormat, _ log: Logger) {
     if case .text = Telemetry.form(format, environment: ServiceNotice.environmentValue) {
       return say(FaultScreen.text(fault, for: .standardError))
@@ -208,9 +216,8 @@ package enum Startup {
       _ = try verify(certificate, roster, at: min(now, certificate.notAfter))
     } catch .notYetValid {
       throw Fault(
-        .fileDamaged,
-        ["file": files.folder.certificate, "reason": "it begins at \(Timestamp(seconds: certificate.notBefore))"],
-        at: files.folder.certificate, notes: ["this machine's clock says \(Timestamp(seconds: now)): is it right?"])
+        .clockBehind, ["now": "\(Timestamp(seconds: now))", "start": "\(Timestamp(seconds: certificate.notBefore))"],
+        at: files.folder.certificate)
     } catch {
       throw Fault(
         .fileDamaged, ["file": files.folder.certificate, "reason": "\(error)"], at: files.folder.certificate)

@@ -51,6 +51,8 @@ package struct StoreStart {
     }
     settings = LogSettings(store: id)
     recovered = LogRecovery.run(folder, settings: settings)
+    // Counted as damage, it would cost a voter its seat for good.
+    if let (file, error) = folder.obstacle { throw Fault.unreadable(file, error) }
   }
 
   private static func checkPlace(

@@ -50,6 +50,7 @@ package final class RathenaHost {
   private let charClientPort: UInt16?
   /// The file that has ordered a fresh start, until it is removed.
   private var freshStartFile: String?
+  private var hasRemovalFailed: Bool = false
   package var notes: BridgeNotes
   /// Connections turned away, as people were told last, and when that was.
   var told: (turnedAway: PlainSockets.TurnedAway, at: UInt64)?
@@ -141,13 +142,15 @@ package final class RathenaHost {
     }
   }
 
-  /// With the file left in place, the next start would erase the map state again.
+  /// With the file left in place, the next start would erase the map state again. Throws only the first failure.
   func endFreshStart() throws(Fault) {
-    guard let path = freshStartFile.take() else { return }
+    guard let path = freshStartFile else { return }
     do throws(UVError) {
-      try Files.remove(path)
+      do throws(UVError) { try Files.remove(path) } catch { guard error == .notFound else { throw error } }
       try Files.synchronizeDirectory(of: path)
+      freshStartFile = nil
     } catch {
+      if exchange(&hasRemovalFailed, with: true) { return }
       throw Fault(.cannotWrite, ["file": path, "reason": error.message], at: path)
     }
   }

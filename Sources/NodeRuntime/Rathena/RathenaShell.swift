@@ -70,7 +70,7 @@ extension Shell {
       tell(
         Announcement(
           name: .bridgeLimit, level: .error, health: .degraded, subject: identity.host,
-          text: "remove this file before the node restarts: \(error.sentence)", code: .stateNotWritten))
+          text: "do not restart the node until it could remove this file: \(error.sentence)", code: .stateNotWritten))
     }
     let turnedAway = rathena.sockets.turnedAway
     // A flood of connections must not become one of events.

@@ -41,6 +41,10 @@ package struct Ports {
     endpoint = datagrams.local
   }
 
+  package var isOnAllAddresses: Bool {
+    endpoint.high == 0 && (endpoint.low == 0 || endpoint.isIPv4 && endpoint.ipv4 == 0)
+  }
+
   package func close() {
     datagrams.close()
     listener.close()

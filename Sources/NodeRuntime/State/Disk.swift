@@ -22,6 +22,8 @@ package final class Disk {
     /// What waits to be written, and whose persists it includes.
     var content: [UInt8]?
     var waiting: [UInt64] = []
+    /// The content of the last write, if that has failed.
+    var unwritten: [UInt8]?
   }
 
   package private(set) var writes: UInt64 = 0
@@ -68,6 +70,14 @@ package final class Disk {
 
   /// Nothing waits for them: they count at once, and a restart finds what was written last.
   package func keep(_ content: [UInt8], in file: StateFile) { put(content, in: file, nil) }
+
+  /// Once a second.
+  package func repeatFailedWrites() {
+    for index in slots.indices where slots[index].content == nil {
+      slots[index].content = slots[index].unwritten.take()
+    }
+    writeNext()
+  }
 
   private func keepRevocation(_ revocation: [UInt8], _ token: UInt64) {
     if !revocations.contains(revocation) {
@@ -117,11 +127,14 @@ package final class Disk {
     let path = slots[index].path
     let bytes = slots[index].file.map { StateEnvelope.wrap($0, of: host, content) } ?? content
     slots[index].content = nil
+    slots[index].unwritten = nil
     slots[index].waiting = []
     isWriting = true
     let ending = Fault(.stateNotWritten, ["file": path, "reason": "the node is ending"])
     let hasBegun = lane.run({ Disk.write(path, bytes) }) { [weak self] outcome in
-      self?.ended(tokens, outcome ?? ending)
+      let fault: Fault? = outcome ?? ending
+      if fault != nil { self?.slots[index].unwritten = content }
+      self?.ended(tokens, fault)
     }
     if !hasBegun { ended(tokens, ending) }
   }

@@ -11,6 +11,9 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
   /// The segment that batches go to, kept open from job to job.
   private var segment: (file: StoreFile, handle: File)?
 
+  /// Of a read at the start that has failed although its file may be intact.
+  package private(set) var obstacle: (path: String, error: UVError)?
+
   /// - Parameter path: an existing folder that only this process writes to.
   package init(_ path: String) { self.path = path }
 
@@ -19,7 +22,7 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
   // MARK: Reading at the start
 
   package func files() -> [(name: String, size: Int)] {
-    ((try? Files.list(path)) ?? []).compactMap { name in
+    (attempt(path) { () throws(UVError) in try Files.list(path) } ?? []).compactMap { name in
       // One that cannot be looked at is not left out: reading it says so.
       guard let information = try? Files.information(place(name)) else { return (name, 0) }
       return information.isRegular ? (name, Int(clamping: information.size)) : nil
@@ -27,7 +30,18 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
   }
 
   package func read(_ file: StoreFile, at offset: Int, count: Int) -> [UInt8]? {
-    try? withFile(file, [.read]) { handle throws(UVError) in try read(handle, offset, count) }
+    attempt(place(file.name)) { () throws(UVError) in
+      try withFile(file, [.read]) { handle throws(UVError) in try read(handle, offset, count) }
+    }
+  }
+
+  private func attempt<Value>(_ path: String, _ read: () throws(UVError) -> Value) -> Value? {
+    do throws(UVError) {
+      return try read()
+    } catch {
+      if DiskFailure(error, step: 0).sparesContent { obstacle = (path, error) }
+      return nil
+    }
   }
 
   /// Syncs whatever an earlier life has left, and the folder itself.
@@ -36,7 +50,7 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
       // One that cannot be opened is not left out: reading it says so.
       guard let file = try? File.open(place(name), [.read]) else { continue }
       defer { file.close() }
-      try file.synchronizeData()
+      try StoreFolder.synchronize(file)
     }
     try Files.synchronizeDirectory(of: path + "/.")
   }
@@ -50,7 +64,9 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
       do throws(UVError) {
         try perform(step, isLog: job.lane == .log, &reads)
       } catch {
-        return .failure(DiskFailure(step: index, code: error.code == .min ? EIO : abs(error.code)))
+        // The disk may be mounted anew before the next attempt.
+        if job.lane == .log { segment.take()?.handle.close() }
+        return .failure(DiskFailure(error, step: index))
       }
     }
     return .success(reads)
@@ -68,7 +84,7 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
       try with(file, isLog) { handle throws(UVError) in
         try handle.write([UInt8](repeating: 0, count: count), at: UInt64(offset))
       }
-    case .sync(let file): try with(file, isLog) { handle throws(UVError) in try handle.synchronizeData() }
+    case .sync(let file): try with(file, isLog) { handle throws(UVError) in try StoreFolder.synchronize(handle) }
     case .rename(let file, let target): try Files.rename(place(file.name), to: place(target.name))
     case .syncFolder: try Files.synchronizeDirectory(of: path + "/.")
     case .truncate(let file, let size):
@@ -83,6 +99,16 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
   package func availableSpace() -> UInt64? { try? DiskSpace(of: path).free }
 
   private func place(_ name: String) -> String { "\(path)/\(name)" }
+
+  /// Linux keeps pages that it could not write, and calls them clean. A restart must not read them.
+  private static func synchronize(_ handle: File) throws(UVError) {
+    do throws(UVError) {
+      try handle.synchronizeData()
+    } catch {
+      posix_fadvise(handle.descriptor, 0, 0, POSIX_FADV_DONTNEED)
+      throw error
+    }
+  }
 
   /// The blocks belong to the file before anything is written to it: a full disk is met here.
   private static func reserve(_ handle: File, _ size: Int) throws(UVError) {
@@ -117,5 +143,11 @@ package final class StoreFolder: StoreReading, @unchecked Sendable {
     let handle = try File.open(place(file.name), options)
     defer { handle.close() }
     return try body(handle)
+  }
+}
+
+extension DiskFailure {
+  fileprivate init(_ error: UVError, step: Int) {
+    self.init(step: step, code: error.code == .min ? EIO : abs(error.code))
   }
 }

@@ -50,6 +50,7 @@ extension Shell {
       }
     case .log(.failed(let file, let code)):
       seen.store = Fault(.storeHasFailed, ["reason": "\(storeDisk.path)/\(file): \(Errno(rawValue: code))"])
+    case .log(.mended): seen.store = nil
     case .membership(let event): joining.follow(event, own: identity.host)
     case .channel(.identityConflict(let host, _, _)): seen.keyIsCopied(of: host, at: loop.now.monotonic)
     default: break
@@ -115,18 +116,20 @@ package struct Sightings {
 package struct SeenFaults {
   /// The last failed write of the host's own state; over when the file was written.
   package var state: Fault?
-  /// The store of the shards has failed: it stays so for this life.
+  /// The store of the shards cannot write; over when it has made up for that.
   package var store: Fault?
-  /// The last failed write of a world; over when one succeeds.
-  package var world: Fault?
+  /// The last failed write of a world, and its time; over when one succeeds, or none is tried any more.
+  package var world: (fault: Fault, at: UInt64)?
+  /// While the process can open no further file.
+  package var descriptors: Fault?
   /// When the key of a host was last seen at two places, `Now.monotonic`.
   private var conflicts: [HostID: UInt64] = [:]
   /// While both processes live, the channel sees it again after seconds.
   private static let conflictMemory: UInt64 = 600_000_000_000
+  /// Longer than the pause before a world's write is repeated.
+  private static let worldMemory: UInt64 = Nanoseconds.seconds(60)
 
   package init() {}
-
-  package mutating func stateIsWritten() { state = nil }
 
   package mutating func keyIsCopied(of host: HostID, at monotonic: UInt64) { conflicts[host] = monotonic }
 
@@ -136,5 +139,8 @@ package struct SeenFaults {
     return conflicts.keys.sorted()
   }
 
-  package var ofDisk: [Fault] { [store, state, world].compactMap { $0 } }
+  package func lasting(at monotonic: UInt64) -> [Fault] {
+    let world: Fault? = world.flatMap { monotonic &- $0.at < SeenFaults.worldMemory ? $0.fault : nil }
+    return [descriptors, store, state, world].compactMap { $0 }
+  }
 }

@@ -49,6 +49,22 @@ package final class ControlClient {
 
   deinit { close(descriptor) }
 
+  /// The process that listens at the socket. Nil if it runs in another PID namespace.
+  package var nodeProcess: Int32? {
+    // `struct ucred`, which Glibc's module leaves out: process, user and group.
+    var credentials: [Int32] = [0, 0, 0]
+    var size: socklen_t = 12
+    guard getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &size) == 0 else { return nil }
+    return credentials[0] > 0 ? credentials[0] : nil
+  }
+
+  /// A node without descriptors cannot say so itself: it closes each connection, or leaves it waiting.
+  private func explained(_ silence: Fault) -> Fault { nodeProcess.flatMap(DescriptorShortage.of) ?? silence }
+
+  private var closedEarly: Fault {
+    explained(Fault(.badReply, ["socket": path, "reason": "the node closed the connection"]))
+  }
+
   private static func fault(connecting failure: Int32, path: String, timeout: Duration) -> Fault {
     switch failure {
     case ENOENT, ENOTDIR, ECONNREFUSED, ENOTSOCK:
@@ -65,9 +81,7 @@ package final class ControlClient {
     -> Answer
   {
     try send(request)
-    guard let answer = try next(type, within: timeout) else {
-      throw Fault(.badReply, ["socket": path, "reason": "the node closed the connection"])
-    }
+    guard let answer = try next(type, within: timeout) else { throw closedEarly }
     return answer
   }
 
@@ -84,6 +98,8 @@ package final class ControlClient {
         sent += count
       } else if errno == EAGAIN {
         try wait(for: Int16(POLLOUT), until: deadline)
+      } else if errno == EPIPE || errno == ECONNRESET {
+        throw closedEarly
       } else if errno != EINTR {
         throw Fault(.badReply, ["socket": path, "reason": "\(Errno.last)"])
       }
@@ -141,7 +157,7 @@ package final class ControlClient {
     var entry = pollfd(fd: descriptor, events: events, revents: 0)
     while true {
       let left = deadline.map { $0 - ContinuousClock.now }
-      if let left, left <= .zero { throw Fault(.noAnswer, ["socket": path, "time": timeout.shown]) }
+      if let left, left <= .zero { throw explained(Fault(.noAnswer, ["socket": path, "time": timeout.shown])) }
       let milliseconds = left.map { $0 / .milliseconds(1) + 1 } ?? 60_000
       let step = onSlow == nil || deadline == nil ? milliseconds : min(milliseconds, 500)
       let ready = poll(&entry, 1, Int32(min(step, 60_000)))

@@ -41,7 +41,10 @@ package struct NodeService {
   }
 
   package var status: StatusReply? { try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status) }
-  private var process: RunningProcess? { status.map { RunningProcess(identifier: Int32(clamping: $0.own.processId)) } }
+  /// Also of a node that waits to start.
+  private var process: RunningProcess? {
+    (try? ControlClient(socket: socket, timeout: .seconds(5)))?.nodeProcess.map { RunningProcess(identifier: $0) }
+  }
 
   /// Gives the package's folder and unit to the user who owns the rAthena tree, and acts as that user from now on.
   package func assign(to account: Account) throws(Fault) {
@@ -100,12 +103,37 @@ package struct NodeService {
   /// Starts the node, or restarts it if one of `files` has changed since its start.
   package func start(afterChangesTo files: [String]) throws(Fault) {
     if usesSystemd { try systemctl("enable", "--quiet", unit) }
-    if process?.isOlder(thanAnyOf: files) == false { return }
+    if status != nil, process?.isOlder(thanAnyOf: files) == false { return }
     try stop()
-    if usesSystemd { return try startUnit() }
+    if usesSystemd {
+      try startUnit()
+      return try refuseWaitingNode()
+    }
     let node = try Subprocess([ProgramFolder.path + "/mesh-node"] + options, output: .log(log), isDetached: true)
-    let hasAnswered = Polling.wait(upTo: NodeService.startTime) { node.status != nil || status != nil }
+    let hasAnswered = Polling.wait(upTo: NodeService.startTime) { node.status != nil || process != nil }
     guard hasAnswered, node.status == nil else { throw node.failure(hasAnswered ? nil : "does not answer") }
+    try refuseWaitingNode()
+  }
+
+  /// Whoever starts a node by a command wants the reason now, and no node that starts later by itself.
+  private func refuseWaitingNode() throws(Fault) {
+    var cause: Fault?
+    // A waiting node has no socket during an attempt.
+    let hasAnswered: Bool = Polling.wait(upTo: NodeService.startTime) {
+      do throws(Fault) {
+        let _: StatusReply = try ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
+        cause = nil
+        return true
+      } catch {
+        cause = error
+        return error.code == ErrorCode.startWaits.rawValue
+      }
+    }
+    guard let cause else { return }
+    try stop()
+    throw Fault(
+      .programFailed, ["program": "mesh-node", "reason": hasAnswered ? "does not start" : "does not answer"], at: log,
+      evidence: [cause.sentence] + cause.evidence, notes: cause.notes)
   }
 
   package func stop() throws(Fault) {
@@ -141,8 +169,6 @@ package struct NodeService {
   }
 
   private func startUnit() throws(Fault) {
-    // After several failed starts, systemd refuses more for two minutes. A unit that is not loaded has no such record.
-    try? systemctl("reset-failed", "--quiet", unit)
     let began = time(nil)
     do throws(Fault) {
       try systemctl("start", "--quiet", unit)

@@ -15,6 +15,8 @@ struct MeshNodeCommand: ParsableCommand {
         mesh-ctl network create izlude && mesh-node
         mesh-node --dir /var/lib/mesh --set network.profile=wan
 
+      While a wrong clock, a port or the disk prevents its start, the node waits, except with --run-once.
+
       Exit codes: 0 stopped normally, 1 failed, 5 identity already in use, 69 no peer answered within \
       --join-timeout, 73 cannot write data, 77 unsafe key file permissions, 78 invalid configuration.
       """,

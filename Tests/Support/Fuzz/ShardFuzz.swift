@@ -103,7 +103,8 @@ enum FuzzShards {
       .look, .closeDoor, .clearance(.init(moving: 3, staying: 1)),
       .sight(sight),
       .echo(isAnswer: true), .pulse(HostPulse(play: PlayReport(shards: [shard: PlayReport.Shard(served: 2)]))),
-      .health(GameHealth(troubles: [.noDoor, .shard(shard), .warning(158, at: follower.host)])),
+      .health(GameHealth(troubles: [.noDoor, .shard(shard)])),
+      .troubles(TroubleReport([HostTrouble(158, at: follower.host)])),
       .queries(QueryReport(roundTrip: 40_000_000, rates: [shard: 9])),
       .games(GameReport(extensionState: .mismatch(version: 2))),
       .play(PlayReport(shards: [shard: PlayReport.Shard(server: .serving, users: 3, served: 2, waiting: 1)])),
@@ -164,6 +165,8 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .echo?: break
   case .pulse(let pulse)?: precondition(StewardMessage.pulse(pulse).encoded()?.count == bytes.count, "one size")
   case .health(let report)?: precondition(StewardMessage.health(report).encoded() != nil, "it fits its limit")
+  case .troubles(let report)?:
+    precondition(StewardMessage.troubles(report).encoded()?.count == bytes.count, "one size")
   case .queries(let report)?: keep(report.busy.count)
   case .games(let report)?: keep(report.extensionState == .active ? 1 : 0)
   case .play(let report)?: precondition(StewardMessage.play(report).encoded()?.count == bytes.count, "one size")

@@ -17,7 +17,6 @@ package struct GameHealth: Hashable, Sendable {
     case stalled(players: UInt16)
     case shard(ShardID)
     case silentDoor(HostID)
-    case warning(UInt16, at: HostID)
   }
 
   /// Of troubles and of doors in a message. The totals cover all doors.
@@ -54,7 +53,9 @@ package struct GameHealth: Hashable, Sendable {
     troubles = []
     (online, waiting) = try (Int(reader.u32()), Int(reader.u32()))
     (frozen, unreportedDoors) = try (Int(reader.u32()), Int(reader.u32()))
-    for _ in try GameHealth.indices(&reader) { troubles.append(try Trouble(&reader)) }
+    for _ in try GameHealth.indices(&reader) {
+      if let trouble = try Trouble(&reader) { troubles.append(trouble) }
+    }
     for _ in try GameHealth.indices(&reader) {
       let host = try reader.hostID()
       doors[host] = Int(try reader.u32())
@@ -80,14 +81,14 @@ extension GameHealth.Trouble {
       case .stalled(let players): (5, 0, players)
       case .shard(let shard): (6, shard.rawValue, 0)
       case .silentDoor(let host): (7, host.rawValue, 0)
-      case .warning(let code, let host): (8, host.rawValue, code)
       }
     writer.u8(kind)
     writer.u64(subject)
     writer.u16(detail)
   }
 
-  fileprivate init(_ reader: inout Reader) throws(WireError) {
+  /// Nil for kind 8, a host's warning from a bridge of 0.4.0.
+  fileprivate init?(_ reader: inout Reader) throws(WireError) {
     let (kind, subject, detail) = try (reader.u8(), reader.u64(), reader.u16())
     switch kind {
     case 0: self = .noBridge
@@ -100,7 +101,7 @@ extension GameHealth.Trouble {
     case 5: self = .stalled(players: detail)
     case 6: self = .shard(ShardID(rawValue: subject))
     case 7: self = .silentDoor(HostID(rawValue: subject))
-    case 8: self = .warning(detail, at: HostID(rawValue: subject))
+    case 8: return nil
     default: throw .invalid
     }
   }

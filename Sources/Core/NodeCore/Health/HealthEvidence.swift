@@ -35,9 +35,6 @@ package struct HealthEvidence {
     if stalled > 0 { health.troubles.append(.stalled(players: UInt16(clamping: stalled))) }
     health.troubles += down.sorted().map { .shard($0) }
     health.troubles += doors.filter(isSilent).sorted().map { .silentDoor($0) }
-    for (host, pulse) in pulses.sorted(by: { $0.key < $1.key }) where pulse.warning != 0 {
-      health.troubles.append(.warning(pulse.warning, at: host))
-    }
     health.troubles = Array(health.troubles.prefix(GameHealth.listLimit))
     return health
   }

@@ -8,8 +8,7 @@ struct HealthExchange {
   private static let lateness: UInt64 = Nanoseconds.milliseconds(1500)
 
   var meter: PulseMeter = PulseMeter()
-  /// For `HostPulse.warning`.
-  var ownWarning: UInt16 = 0
+  var troubles: HostTroubles = HostTroubles()
   /// See `Node.watchBridge`.
   var secondsWithoutBridge: Int = 0
   private var pulses: [HostID: (pulse: HostPulse, at: UInt64)] = [:]

@@ -2,7 +2,7 @@ import Wire
 
 /// What a door or map host tells the serving bridge every second.
 ///
-/// Layout: {kind 170, overdue 2, cut off 2, warning 2, `PlayReport` with its kind}.
+/// Layout: {kind 170, overdue 2, cut off 2, unused 2, `PlayReport` with its kind}.
 package struct HostPulse: Hashable, Sendable {
   /// Without the players who are cut off. A map-server that does not answer counts as frozen.
   package var play: PlayReport
@@ -10,8 +10,6 @@ package struct HostPulse: Hashable, Sendable {
   package var overdue: UInt16 = 0
   /// Players whose map-server's host does not answer this door.
   package var cutOff: UInt16 = 0
-  /// The number of an error code that concerns players and that only this host can see, or 0.
-  package var warning: UInt16 = 0
 
   package init(play: PlayReport) { self.play = play }
 
@@ -19,13 +17,13 @@ package struct HostPulse: Hashable, Sendable {
 
   func write(into writer: inout Writer) {
     writer.u8(StewardMessage.Kind.pulse.rawValue)
-    for number in [overdue, cutOff, warning] { writer.u16(number) }
+    for number in [overdue, cutOff, 0] { writer.u16(number) }
     play.write(into: &writer)
   }
 
   /// After the kind.
   init(_ reader: inout Reader) throws(WireError) {
-    (overdue, cutOff, warning) = try (reader.u16(), reader.u16(), reader.u16())
+    (overdue, cutOff, _) = try (reader.u16(), reader.u16(), reader.u16())
     guard try reader.u8() == StewardMessage.Kind.play.rawValue else { throw .invalid }
     play = try PlayReport(&reader)
   }

@@ -21,6 +21,7 @@ package enum StewardMessage: Sendable {
     case pulse = 170
     case health = 171
     case echo = 172
+    case troubles = 180
   }
 
   case report(HostReport)
@@ -43,6 +44,7 @@ package enum StewardMessage: Sendable {
   case queries(QueryReport)
   case pulse(HostPulse)
   case health(GameHealth)
+  case troubles(TroubleReport)
   /// {kind 172, is answer 1}: a door tests its link to a host that serves some of its players.
   case echo(isAnswer: Bool)
 
@@ -79,6 +81,7 @@ package enum StewardMessage: Sendable {
     case .queries: self = .queries(try QueryReport(&reader))
     case .pulse: self = .pulse(try HostPulse(&reader))
     case .health: self = .health(try GameHealth(&reader))
+    case .troubles: self = .troubles(try TroubleReport(&reader))
     case .echo: self = .echo(isAnswer: try reader.u8() != 0)
     case .closeDoor: self = .closeDoor
     case .clearance: self = try .clearance(DoorClearance(moving: Int(reader.u16()), staying: Int(reader.u16())))
@@ -104,6 +107,7 @@ package enum StewardMessage: Sendable {
       case .queries(let report): report.size
       case .pulse(let pulse): pulse.size
       case .health(let report): report.size
+      case .troubles(let report): report.size
       case .echo: 2
       }
     let body = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
@@ -122,6 +126,7 @@ package enum StewardMessage: Sendable {
       case .queries(let report): report.write(into: &writer)
       case .pulse(let pulse): pulse.write(into: &writer)
       case .health(let report): report.write(into: &writer)
+      case .troubles(let report): report.write(into: &writer)
       case .echo(let isAnswer): writer.append([Kind.echo.rawValue, isAnswer ? 1 : 0])
       case .closeDoor: writer.u8(Kind.closeDoor.rawValue)
       case .clearance(let clearance):

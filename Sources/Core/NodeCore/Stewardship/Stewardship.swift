@@ -154,6 +154,8 @@ package enum StewardCommand: Sendable {
   case games(GameReport)
   /// As often: statements per second that each shard of this host runs in the operator's database.
   case queryRates([ShardID: Double])
+  /// Every second: the codes of this host's own warnings, the worst first. See `HostTrouble`.
+  case troubles([UInt16])
   /// Whether this host's rAthena tree differs from the world's.
   case otherTree(Bool)
   /// The standbys that have the newest files. Only these are reported, because a deploy hands players to them.
@@ -200,6 +202,7 @@ extension Node {
       stewardship.currentStandbys = shards
       if stewardship.world != nil { announcePlay(now: now, into: &effects) }
     case .games(let report): announce(report, now: now, into: &effects)
+    case .troubles(let codes): announce(troubles: codes, now: now, into: &effects)
     case .queryRates(let rates): announce(queryRates: rates, now: now, into: &effects)
     case .order(let orders):
       stewardship.orders = orders
@@ -428,6 +431,8 @@ extension Node {
     case .queries(let report): stewardship.note(report, from: sender.host, now: now)
     case .pulse(let pulse): note(pulse, from: sender.host, now: now)
     case .health(let report): note(report, from: sender.host, now: now)
+    case .troubles(let report):
+      health.troubles.note(report, from: sender.host, isVoter: stewardship.voters.contains(sender.host), now: now)
     case .echo(isAnswer: false): send(.echo(isAnswer: true), to: sender.host, now: now, into: &effects)
     case .echo(isAnswer: true): health.meter.noteEcho(from: sender.host)
     case .closeDoor: closeDoor(orderedBy: sender.host, now: now, into: &effects)

@@ -3,6 +3,7 @@ import Logging
 import MapShard
 import NodeCore
 import NodeRuntime
+import SystemPackage
 import Wire
 import WorldData
 
@@ -18,6 +19,7 @@ extension EventName {
   static let shardDiffers = EventName(rawValue: "shard.differs")
   static let shardRefused = EventName(rawValue: "shard.proposal.refused")
   static let storeFailed = EventName(rawValue: "store.failed")
+  static let storeMended: EventName = EventName(rawValue: "store.mended")
   static let storeAdmission = EventName(rawValue: "store.admission")
   static let storeDamaged = EventName(rawValue: "store.damaged")
   static let worldLearned = EventName(rawValue: "world.learned")
@@ -80,8 +82,9 @@ struct ShardAnnouncer {
     case .failed(let file, let code):
       Announcement(
         name: .storeFailed, level: .critical, health: .unhealthy, subject: own,
-        text: "the store has failed at \(file) (error \(code)): nothing more is kept here, its shards are given away",
+        text: "the store cannot write \(file) (\(Errno(rawValue: code))): its shards are given away until it can",
         code: .storeHasFailed)
+    case .mended: Announcement(name: .storeMended, level: .notice, subject: own, text: "the store works again")
     case .admission(.open):
       Announcement(name: .storeAdmission, level: .notice, subject: own, text: "the store takes writes again")
     case .admission(.full):

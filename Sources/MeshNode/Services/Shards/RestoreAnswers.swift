@@ -86,7 +86,6 @@ final class RestoreService: Service {
         .snapshotMissing, ["shard": shard, "which": "of this number that is whole: \(fault.file) is damaged"])
     case .failure(.busy):
       throw Fault(.shardBusy, ["shard": shard, "why": "too many old states are being read on this host"])
-    case .failure(.storeFailed): throw Fault(.storeHasFailed, ["reason": "its shards are being given away"])
     }
   }
 

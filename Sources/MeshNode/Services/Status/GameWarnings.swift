@@ -5,19 +5,13 @@ package import Wire
 
 extension GameHealth {
   /// The troubles in words, except those that one of this host's `known` warnings already describes better.
-  package func warnings(
-    at own: HostID, besides known: [Warning], hosts: (HostID) -> HostName, shards: (ShardID) -> String
-  ) -> [Warning] {
-    func isKnown(_ code: ErrorCode?, of host: HostID? = nil) -> Bool {
-      known.contains {
-        $0.code == code?.rawValue && (host == nil || $0.subject == nil || $0.subject?.id == host?.description)
-      }
-    }
+  package func warnings(besides known: [Warning], hosts: (HostID) -> HostName, shards: (ShardID) -> String) -> [Warning]
+  {
     var down: [String] = []
     var warnings = troubles.compactMap { trouble -> Warning? in
       switch trouble {
       case .noBridge: return Warning(.bridgeSilent)
-      case .home(let outage): return outage == .database && isKnown(.databaseUnwritable) ? nil : outage.warning
+      case .home(let outage): return outage == .database && known.has(.databaseUnwritable) ? nil : outage.warning
       case .noDoor: return Warning(.doorsClosed)
       case .noShard: return Warning(.nothingServed)
       case .mapsLeftOut(let count): return Warning(.mapsLeftOut, ["maps": Plural.of(Int(count), "map")])
@@ -27,21 +21,32 @@ extension GameHealth {
         down.append(shards(shard))
         return nil
       case .silentDoor(let host):
-        if isKnown(.hostDead, of: host) { return nil }
+        if known.has(.hostDead, of: host) { return nil }
         return Warning(.doorSilent, ["host": hosts(host).inSentence], subject: hosts(host))
-      case .warning(let number, let host):
-        let code = ErrorCode.allCases.first { UInt16($0.rawValue.dropFirst()) == number }
-        if host == own || isKnown(code, of: host) { return nil }
-        let problem = code.map { "\($0.rawValue), \($0.text.title)" } ?? "M\(number)"
-        var warning = Warning(.hostWarns, ["host": hosts(host).inSentence, "problem": problem], subject: hosts(host))
-        warning.reportedCode = code?.rawValue
-        return warning
       }
     }
     if let first = down.min() {
       warnings.append(Warning(.shardDown, ["shards": Plural.named(down.sorted()) { $0 }, "shard": first]))
     }
     return warnings
+  }
+}
+
+extension HostTrouble {
+  /// Nil if one of this host's `known` warnings already describes it better.
+  package func warning(besides known: [Warning], hosts: (HostID) -> HostName) -> Warning? {
+    let error: ErrorCode? = ErrorCode.allCases.first { UInt16($0.rawValue.dropFirst()) == code }
+    if let error, known.has(error, of: host) { return nil }
+    let problem: String = error.map { "\($0.rawValue), \($0.text.title)" } ?? "M\(code)"
+    var warning = Warning(.hostWarns, ["host": hosts(host).inSentence, "problem": problem], subject: hosts(host))
+    warning.reportedCode = error?.rawValue
+    return warning
+  }
+}
+
+extension [Warning] {
+  fileprivate func has(_ code: ErrorCode, of host: HostID? = nil) -> Bool {
+    contains { $0.code == code.rawValue && (host == nil || $0.subject == nil || $0.subject?.id == host?.description) }
   }
 }
 

@@ -2,20 +2,21 @@ import Control
 import NodeCore
 import NodeRuntime
 
-/// Drives the checks behind `GameHealth`, and passes on warnings that belong in every host's verdict.
+/// Drives the checks behind `GameHealth`, and passes on this host's warnings for every other host's verdict.
 final class HealthService: Service {
   unowned let shell: Shell
-  private let sources: [any Service]
+  /// Those that other hosts cannot work out themselves.
+  var ownWarnings: () -> [Warning] = { [] }
 
-  /// - Parameter sources: services whose warnings concern players.
-  init(_ shell: Shell, sources: [any Service]) {
-    self.shell = shell
-    self.sources = sources
-  }
+  init(_ shell: Shell) { self.shell = shell }
 
   func tick(_ count: UInt64) {
-    guard shell.rathena != nil, shell.ending.phase != .closing else { return }
-    let worst = sources.flatMap(\.warnings).filter { $0.health > .ok }.max { $0.health < $1.health }
-    gather(.rathena(.checkHealth(warning: worst.flatMap { UInt16($0.code.dropFirst()) } ?? 0)))
+    guard shell.ending.phase != .closing else { return }
+    var codes: [UInt16] = []
+    for warning in ownWarnings().filter({ $0.health > .ok }).sorted(by: { $0.health > $1.health }) {
+      if let code = UInt16(warning.code.dropFirst()), !codes.contains(code) { codes.append(code) }
+    }
+    gather(.command(.steward(.troubles(codes))))
+    if shell.rathena != nil { gather(.rathena(.checkHealth)) }
   }
 }

@@ -54,7 +54,8 @@ final class StatusService: Service {
     let play = players.playTally(reports, health)
     let risks: [Warning] = (play?.warnings ?? []) + worlds.worldWarnings(views, reports, now: now)
     let known = warnings(views, agreement, now: now) + (shards?.warnings ?? []) + sources.flatMap(\.warnings) + risks
-    let all = known + (health?.warnings(at: identity.host, besides: known, hosts: hostName, shards: name(of:)) ?? [])
+    var all = known + (health?.warnings(besides: known, hosts: hostName, shards: name(of:)) ?? [])
+    all += shell.troublesElsewhere.compactMap { $0.warning(besides: all, hosts: hostName) }
     let home = home()
     let situation = Situation(shell, views: views, home: home, health: health, warnings: all)
     var reply = StatusReply(
@@ -147,7 +148,7 @@ final class StatusService: Service {
     return warnings
   }
 
-  private func ownWarnings(now: Now) -> [Warning] {
+  func ownWarnings(now: Now) -> [Warning] {
     var warnings: [Warning] = []
     let own = hostName(identity.host)
     switch shell.joining.state {
@@ -176,7 +177,7 @@ final class StatusService: Service {
       warnings.append(
         Warning(.stateNotWritten, ["file": shell.storeDisk.path, "reason": "no space is left"], subject: own))
     }
-    warnings += shell.seen.ofDisk.map { Warning($0, subject: own) }
+    warnings += shell.seen.lasting(at: now.monotonic).map { Warning($0, subject: own) }
     for (shard, why) in shell.shards.stoppedShards.prefix(StatusService.warningsOfAKind) {
       warnings.append(Warning(.shardStopped, ["shard": name(of: shard), "why": why], subject: own))
     }

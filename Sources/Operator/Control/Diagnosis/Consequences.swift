@@ -5,11 +5,12 @@ enum Consequences {
 
   /// Faults other than a lost host. Each comes before those that it can cause.
   static let causes: [ErrorCode] =
-    [.gameStopped, .pathCut] + ErrorCode.homeOutages + [.nothingServed, .shardDown, .homeHostUnfit]
+    [.gameStopped, .descriptorsShort, .pathCut] + ErrorCode.homeOutages + [.nothingServed, .shardDown, .homeHostUnfit]
 
   static func of(_ code: ErrorCode) -> Set<ErrorCode> {
     switch code {
     case .gameStopped: of(.mapsUnowned).union([.standbyMissing, .doorsClosed])
+    case .descriptorsShort: [.storeHasFailed]
     case .pathCut: of(.mapsUnowned).union([.bridgeSilent, .doorSilent, .worldMissing, .copiesShort, .standbyMissing])
     case .noHome: of(.homeWithoutReplica).union([.bridgeSilent, .homeWithoutReplica])
     case .homeWithoutReplica, .databaseRolledBack: of(.databaseUnwritable).union([.databaseUnwritable])

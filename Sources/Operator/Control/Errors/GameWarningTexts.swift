@@ -68,7 +68,7 @@ extension ErrorCode {
   package static let hostWarns: ErrorCode = ErrorCode(
     "M407", "problem on another host", "{host} reports {problem}", help: "mesh-ctl status  # on {host}",
     """
-    That host has a problem with its map-servers, their SQL or the firewall. Its own status has the details and the cure.
+    That host has a problem that only it can see. Its own status or log has the details and the cure.
     """)
 
   package static let mapsLeftOut: ErrorCode = ErrorCode(

@@ -2,7 +2,7 @@
 extension ErrorCode {
   static let nodeErrors: [ErrorCode] = [
     .noNode, .socketNotPermitted, .noAnswer, .controlVersion, .badReply, .socketPathTooLong, .badRequest,
-    .tooManyClients, .requestNotPermitted,
+    .tooManyClients, .requestNotPermitted, .descriptorsShort, .startWaits, .clockBehind,
   ]
 
   package static let noNode = ErrorCode(
@@ -76,5 +76,30 @@ extension ErrorCode {
     """
     Requests that change something need root, the user that the node runs as, or a member of that user's group. \
     Such requests and their refusals are written to the audit log.
+    """)
+
+  package static let descriptorsShort: ErrorCode = ErrorCode(
+    "M550", "out of file descriptors", "the node can open no further file or connection: {reason}",
+    help: "systemctl edit mesh-node  # raise LimitNOFILE", severity: .unhealthy,
+    """
+    The node has reached its limit on open files (ulimit -n), or the machine has reached fs.file-max. Open connections \
+    go on, but new ones are refused, also those of mesh-ctl. The node recovers when descriptors are free. \
+    `prlimit --pid PID --nofile=65536` raises the limit without a restart.
+    """)
+
+  package static let startWaits: ErrorCode = ErrorCode(
+    "M551", "the node waits to start", "the node waits to start: {cause}", help: "mesh-ctl status", exit: .noNode,
+    severity: .unhealthy,
+    """
+    A wrong clock, a missing address, a busy port or a file that cannot be read or written prevents the start. The \
+    node reads its configuration and tries again every 3 seconds, so it needs no restart once the cause is gone.
+    """)
+
+  package static let clockBehind: ErrorCode = ErrorCode(
+    "M552", "clock is behind", "this machine's clock says {now}, but its certificate begins at {start}",
+    help: "systemctl restart systemd-timesyncd  # or: timedatectl set-ntp true", severity: .unhealthy,
+    """
+    A machine without a working clock battery boots in the past. The node starts when the clock has been set. If this \
+    clock is right, that of the host which signed the certificate was ahead.
     """)
 }

@@ -102,8 +102,8 @@ extension ErrorCode {
     "M109", "the store has failed", "this host cannot keep data any more: {reason}", help: "mesh-ctl doctor disk",
     exit: .cannotWrite, severity: .unhealthy,
     """
-    A disk write or sync failed. The node has stopped writing and its shards move to other hosts. Fix the disk and \
-    restart the node; it keeps the intact data and fetches the rest from peers.
+    The store cannot write a file, so this host's shards and replicas move to other hosts. The node keeps trying, and \
+    takes them again when the cause is gone. It needs no restart.
     """)
 
   package static let moveNotMade = ErrorCode(

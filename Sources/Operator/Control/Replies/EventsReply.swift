@@ -51,6 +51,7 @@ package struct EventName: RawRepresentable, Codable, Hashable, Sendable {
   package static let nodeSynchronized = EventName(rawValue: "node.synchronized")
   package static let nodeLeaving = EventName(rawValue: "node.leaving")
   package static let nodeRefuted = EventName(rawValue: "node.refuted")
+  package static let nodeDescriptors: EventName = EventName(rawValue: "node.descriptors")
   package static let nodeStalled = EventName(rawValue: "node.stalled")
   package static let nodeAddressObserved = EventName(rawValue: "node.address.observed")
   package static let nodeIdentityConflict = EventName(rawValue: "node.identity.conflict")

@@ -24,8 +24,7 @@ package enum ServiceUnit {
       Description=athena-mesh node
       Wants=network-online.target
       After=network-online.target mariadb.service mysql.service
-      StartLimitIntervalSec=120
-      StartLimitBurst=6
+      StartLimitIntervalSec=0
 
       [Service]
       Type=notify
@@ -39,8 +38,9 @@ package enum ServiceUnit {
       OOMPolicy=continue
       TimeoutStopSec=120
       Restart=on-failure
-      # 5: its key is in use elsewhere. 77: others may read its keys. 78: its configuration has errors.
-      RestartPreventExitStatus=5 77 78
+      RestartSec=1
+      # 5: its key is in use elsewhere, or its folder is a copy. Each further start could harm the original.
+      RestartPreventExitStatus=5
       WatchdogSec=30
       LimitNOFILE=65536
       LimitMEMLOCK=64M

@@ -98,7 +98,9 @@ extension ControlClient {
 
 extension Fault {
   var isAboutConnection: Bool {
-    [.noNode, .socketNotPermitted, .noAnswer, .controlVersion, .badReply, .socketPathTooLong, .tooManyClients]
-      .contains(ErrorCode(rawValue: code))
+    [
+      .noNode, .socketNotPermitted, .noAnswer, .controlVersion, .badReply, .socketPathTooLong, .tooManyClients,
+      .startWaits, .descriptorsShort,
+    ].contains(ErrorCode(rawValue: code))
   }
 }

@@ -212,7 +212,7 @@ extension Simulation {
       var site = DoorSite()
       if whole?.draining.contains(machine) == true { site.drained = [directory.identities[machine].host] }
       handle(.rathena(.site(site)), on: machine, process)
-      handle(.rathena(.checkHealth(warning: 0)), on: machine, process)
+      handle(.rathena(.checkHealth), on: machine, process)
       for address in process.node.doorsToProbe(now: clock(of: machine)) {
         let door = machineAt[Endpoint(ipv4: address.ipv4, port: address.port &- 1)]
         let isOpen = door.map { machines[$0].process != nil && !network.isCutOff($0) } ?? false

@@ -63,13 +63,10 @@ extension Simulation {
     }
   }
 
-  /// A disk that works again. A process whose store has failed is started anew, as a supervisor does.
+  /// A disk that works again. Its node must notice that by itself.
   private func mend(_ machine: Int, _ whole: WholeMesh) {
     whole.stores[machine].set(.well)
     whole.stores[machine].latency = HostStore.quick
-    guard machines[machine].process?.node.store.admission == .failed else { return }
-    crash(machine)
-    start(machine, through: seeds(for: machine))
   }
 
   func healWhole() {

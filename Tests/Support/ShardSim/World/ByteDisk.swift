@@ -37,6 +37,8 @@ package final class ByteDisk: StoreReading {
   package var space = Int.max
   /// Syncs fail from now on.
   package var refusesSync = false
+  /// The error of a step that fails without any effect.
+  package var refusal: (DiskStep) -> Int32? = { _ in nil }
   package var refusesReads: Set<String> = []
   package private(set) var syncs = 0
 
@@ -61,7 +63,7 @@ package final class ByteDisk: StoreReading {
     var reads: [[UInt8]] = []
     for (index, step) in job.steps.enumerated() {
       if index >= limit { return .failure(DiskFailure(step: index, code: 5)) }
-      if let code = perform(step, &reads) { return .failure(DiskFailure(step: index, code: code)) }
+      if let code = refusal(step) ?? perform(step, &reads) { return .failure(DiskFailure(step: index, code: code)) }
     }
     return .success(reads)
   }

@@ -77,10 +77,7 @@ extension ShardWorld {
     case .slowDisk(let machine, let span): machines[machine].disk.latency = span / 2...span
     case .failDisk(let machine): machines[machine].disk.health = .failing
     case .fullDisk(let machine): machines[machine].disk.health = .full
-    case .mendDisk(let machine):
-      let wasWell = machines[machine].disk.health == .well
-      machines[machine].disk.repair()
-      if !wasWell { apply(.bounce(machine)) }
+    case .mendDisk(let machine): mendDisk(of: machine)
     case .rot(let machine, let shard):
       guard !machines[machine].isRunning, !isSeated(machine) else { return }
       machines[machine].disk.damage(shard.index)
@@ -94,6 +91,12 @@ extension ShardWorld {
     }
   }
 
+  /// The log tries again once a second.
+  private mutating func mendDisk(of machine: Int) {
+    machines[machine].disk.repair()
+    if machines[machine].disk.hasFailed { wantSync(machine, within: Nanoseconds.seconds(1)) }
+  }
+
   /// Whether a host has a seat anywhere: its disk may be the last copy then.
   func isSeated(_ machine: Int) -> Bool {
     ledger.shards.contains { $0.newest?.members.contains { $0.host == hosts[machine] } == true }
@@ -102,18 +105,12 @@ extension ShardWorld {
   private mutating func healAll() {
     wires.heal()
     for machine in machines.indices {
-      let wasWell = machines[machine].disk.health == .well
-      machines[machine].disk.repair()
+      mendDisk(of: machine)
       if machines[machine].isPaused(at: time) {
         machines[machine].pausedUntil = time
         post(.resume(Int32(machine)), after: 0)
       }
-      if !machines[machine].isRunning {
-        start(machine)
-      } else if !wasWell {
-        // A store that failed has failed for the process: a supervisor starts it again.
-        apply(.bounce(machine))
-      }
+      if !machines[machine].isRunning { start(machine) }
     }
     for first in machines.indices {
       for second in machines.indices where second > first { pumpLanes(first, second) }

@@ -13,6 +13,8 @@ struct SimulatedDisk: Sendable {
   /// So many of them will be durable when the sync in flight ends.
   private(set) var syncing: Int?
   var health = Health.well
+  /// The last sync of this process has failed. Its records are still pending.
+  private(set) var hasFailed: Bool = false
   /// Time a sync takes, in nanoseconds.
   var latency = SimulatedDisk.quick
   /// What the durable records of each shard add up to, and what all that were written do.
@@ -46,7 +48,7 @@ struct SimulatedDisk: Sendable {
   /// The token up to which everything is durable now, and whether state of the register was among it.
   mutating func endSync() -> (token: UInt64, votes: Bool)? {
     guard let count = syncing, count > 0 else { return nil }
-    syncing = nil
+    (syncing, hasFailed) = (nil, false)
     let token = pending[count - 1].token
     let votes = pending[..<count].contains { $0.record.isOfTheRegister }
     settle(count)
@@ -56,7 +58,7 @@ struct SimulatedDisk: Sendable {
   var hasUnsyncedVotes: Bool { pending.contains { $0.record.isOfTheRegister } }
 
   /// The sync in flight failed.
-  mutating func abandonSync() { syncing = nil }
+  mutating func abandonSync() { (syncing, hasFailed) = (nil, true) }
 
   /// What a crash leaves of the records that were not durable.
   mutating func crash(_ chance: inout Chance) {
@@ -67,7 +69,7 @@ struct SimulatedDisk: Sendable {
     while kept < pending.count, chance.happens(likelihood) { kept += 1 }
     settle(kept)
     pending = []
-    syncing = nil
+    (syncing, hasFailed) = (nil, false)
     written = durable
   }
 

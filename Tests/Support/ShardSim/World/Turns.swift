@@ -121,7 +121,7 @@ extension ShardWorld {
     wantSync(machine, within: append.urgency == .urgent ? 0 : Nanoseconds.milliseconds(50))
   }
 
-  private mutating func wantSync(_ machine: Int, within span: UInt64) {
+  mutating func wantSync(_ machine: Int, within span: UInt64) {
     guard machines[machine].disk.syncing == nil else { return }
     let at = time + span
     guard at < machines[machine].syncAt else { return }
@@ -144,14 +144,16 @@ extension ShardWorld {
     guard machines[machine].disk.health == .well else {
       machines[machine].disk.abandonSync()
       trace.note(.storeFailed, host: machine, at: time, 0, 0, "\(machines[machine].disk.health)")
-      feed(.storeFailed, to: machine)
+      feed(.admission(.failed), to: machine)
       return
     }
+    let hadFailed: Bool = machines[machine].disk.hasFailed
     guard let (token, votes) = machines[machine].disk.endSync() else { return }
     trace.note(.durable, host: machine, at: time, token, 0, "up to \(token)")
     if machines[machine].disk.hasUnsynced { wantSync(machine, within: 0) }
     if votes { noteVotes(of: machine) }
     feed(.durable(token: token), to: machine)
+    if hadFailed { feed(.admission(.open), to: machine) }
     if votes { occasion(.votes, machine, peer: (machine + 1) % machines.count) }
   }
 
