@@ -147,6 +147,7 @@ extension ChannelCommand {
     case .adopt(let certificate): "adopt \(certificate.serial)"
     case .wantLink(let host, let wanted): "link \(host) \(wanted)"
     case .breakLink(let host): "break link \(host)"
+    case .reach(let kinds): "reach \(kinds.rawValue)"
     case .transfer(let purpose, let content, let host, let id): "transfer \(id) \(purpose) \(content.count) \(host)"
     case .linkFrame(let channel, let content, let host, _): "frame \(channel) \(content.count) \(host)"
     case .report(let host, let violation): "report \(host) \(violation)"

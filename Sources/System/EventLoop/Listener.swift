@@ -23,6 +23,8 @@ package final class Listener: Handle {
   package private(set) var refused: UInt64 = 0
 
   private var client: (any ListenerClient)?
+  /// The socket, while it is hidden from libuv.
+  private var hidden: Int32?
 
   fileprivate init(_ loop: Loop, _ transport: Stream.Transport, limit: Int) throws(UVError) {
     self.transport = transport
@@ -59,7 +61,10 @@ package final class Listener: Handle {
   private func connectionWaits(_ status: Int32) {
     loop.wakeUp()
     guard let client else { return }
-    if status < 0 { return client.acceptFailed(UVError(code: status), by: self) }
+    if status < 0 {
+      interruptAccepting()
+      return client.acceptFailed(UVError(code: status), by: self)
+    }
     let stream: Stream
     do throws(UVError) {
       stream = try Stream(loop, transport)
@@ -81,6 +86,20 @@ package final class Listener: Handle {
     openStreams += 1
     stream.setClient(streamClient, from: self)
   }
+
+  /// libuv before 1.45 repeats a failing `accept` for as long as the handle has a socket, and so would stop the whole loop
+  /// during a lack of descriptors. It has no call to pause a listener.
+  private func interruptAccepting() {
+    hidden = exchange(&pointer(as: uv_stream_t.self).pointee.io_watcher.fd, with: -1)
+    loop.interruptedListeners.append(self)
+  }
+
+  /// Before the loop waits again.
+  func resumeAccepting() {
+    if let socket = hidden.take() { pointer(as: uv_stream_t.self).pointee.io_watcher.fd = socket }
+  }
+
+  override func willClose() { resumeAccepting() }
 
   func streamClosed() { openStreams -= 1 }
 

@@ -69,6 +69,7 @@ package final class Loop {
   private enum State { case idle, running, closing, closed, abandoned }
 
   package private(set) var counters = Counters()
+  var interruptedListeners: [Listener] = []
   let uv: UnsafeMutablePointer<uv_loop_t>
   let readSlab = UnsafeMutableRawBufferPointer.allocate(byteCount: Loop.readSlabSize, alignment: 16)
   var sockets: [Datagrams] = []
@@ -189,6 +190,7 @@ package final class Loop {
   }
 
   private func turn() {
+    while let listener = interruptedListeners.popLast() { listener.resumeAccepting() }
     guard let client else { return }
     isInTurn = true
     counters.turns &+= 1
