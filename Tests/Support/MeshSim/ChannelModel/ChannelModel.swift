@@ -155,7 +155,7 @@ package struct ChannelModel: PeerChannel {
       beginTransfer(purpose, content, to: host, id: id, now: now, into: &effects)
     case .report:
       counters.violations &+= 1
-    case .adopt, .wantLink, .breakLink, .linkFrame, .linkCredit, .survey:
+    case .adopt, .wantLink, .breakLink, .linkFrame, .linkCredit, .survey, .reach:
       break  // certificates, links and surveys are the real channel's
     }
   }

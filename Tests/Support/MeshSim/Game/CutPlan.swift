@@ -1,5 +1,6 @@
 import MapShard
 import NodeCore
+import RathenaMapHost
 import RathenaProtocol
 import SimKernel
 import Wire
