@@ -1,4 +1,5 @@
 import Control
+import GameFiles
 import SystemPackage
 
 /// Checks a program that was built on another machine, without running it.
