@@ -66,14 +66,14 @@ extension ShellTests {
       }
     }
 
-    @Test("78: a char door at an address that is none of this machine, with the setting that says so")
+    @Test("a char door at an address that this machine lacks: the node waits, and names the setting")
     func foreignDoor() async throws {
       try await onOwnThread {
         let scratch = ScratchFolder()
         // An address for documentation: no machine has it.
         let process = try bridge(in: scratch, port: StartupTests.freePort(), "bridge.char_door=192.0.2.5:6121")
         defer { process.kill() }
-        #expect(process.waitForEnding(within: 20) == .exited(78))
+        #expect(LabClock.wait(upTo: 20) { process.logTail(lines: 20).contains(ErrorCode.startWaits.rawValue) })
         let words = process.logTail(lines: 20)
         #expect(words.contains("M034") && words.contains("mesh-ctl explain bridge.char_door"), "\(words)")
       }

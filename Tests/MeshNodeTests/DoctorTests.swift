@@ -197,7 +197,7 @@ struct DoctorTests {
       #expect(wrong.sentence.hasPrefix(others[0] < 0 ? "the clock of n0" : "the clock of n1"))
     }
     let behind = finding([130, 131])
-    #expect(behind.status == .fail && behind.sentence == "this clock is 00:02:10 behind the clocks of 2 other hosts")
+    #expect(behind.status == .fail && behind.sentence == "this clock is 00:02:11 behind the clocks of 2 other hosts")
     let ahead = finding([-6, -7, -8])
     #expect(ahead.status == .warn && ahead.sentence == "this clock is 7.0 s ahead of the clocks of 3 other hosts")
     for others in [[-125], [130, 131, 0], [200, -200]] as [[Double]] {

@@ -1,6 +1,5 @@
 import Gossip
 import MapShard
-import RathenaProtocol
 import SecureChannel
 import Wire
 
@@ -13,8 +12,6 @@ extension Node {
   /// sooner. Seconds in which nobody hears it count negatively, because hosts find a returning bridge one by one.
   private static var bridgePatience: ClosedRange<Int> { -10...3 }
 
-  func hearsBridge(now: Now) -> Bool { rathena.isActive || health.recentReport(now: now) != nil }
-
   /// Once a second.
   mutating func watchBridge(now: Now, into effects: inout NodeEffects) {
     guard !hearsBridge(now: now) else {
@@ -24,8 +21,8 @@ extension Node {
     let (witnesses, patience) = (hostsWithBridge(now: now), Self.bridgePatience)
     let seconds = health.secondsWithoutBridge + (witnesses.isEmpty ? -1 : 1)
     health.secondsWithoutBridge = min(max(seconds, patience.lowerBound), patience.upperBound)
-    guard seconds >= patience.upperBound, rathena.bridge.flatMap(channel.pathFault) == .cut else { return }
-    for entry in stewardship.directory.all where entry.shard != .bridge {
+    guard seconds >= patience.upperBound, bridgeHost.flatMap(channel.pathFault) == .cut else { return }
+    for entry in stewardship.directory.all where entry.shard != RathenaRoles.bridgeShard {
       guard let record = shards.newestRecord(of: entry.shard), record.owner == shards.me,
         record.members.contains(where: { witnesses.contains($0.host) })
       else { continue }
@@ -43,7 +40,7 @@ extension Node {
   private func hostsWithBridge(now: Now) -> [HostID] {
     guard protocolLevel >= .sharedBook else { return [] }
     return linkQueues.hosts.filter { host in
-      host != rathena.bridge && channel.pathFault(to: host) != .cut
+      host != bridgeHost && channel.pathFault(to: host) != .cut
         && stewardship.play.current(of: host, now: now)?.lacksBridge == false
     }
   }

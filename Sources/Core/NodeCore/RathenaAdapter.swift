@@ -90,6 +90,9 @@ extension Node {
     return evidence.health
   }
 
+  var bridgeHost: HostID? { rathena.bridge }
+  func hearsBridge(now: Now) -> Bool { rathena.isActive || health.recentReport(now: now) != nil }
+
   /// Doors exist in meshes without a game too. A host without a duty keeps links only to the voters.
   private var expectsHealthReports: Bool {
     let keepsLink = rathena.duties.isDoor || rathena.bridge.map(stewardship.voters.contains) ?? true

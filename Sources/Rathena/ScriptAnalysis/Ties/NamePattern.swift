@@ -87,7 +87,7 @@ struct NameIndex {
 
   /// Each byte becomes a character.
   private static func key(_ bytes: some Sequence<UInt8>) -> String {
-    String(decoding: bytes.map { UInt16($0) }, as: UTF16.self)
+    String(bytes.map { Character(Unicode.Scalar($0)) })
   }
 
   private static func range<Row>(of prefix: String, in rows: [Row], by key: (Row) -> String) -> Range<Int> {
