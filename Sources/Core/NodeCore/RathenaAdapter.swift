@@ -338,7 +338,8 @@ extension Node {
     let costs = TakeoverCosts(
       players: stewardship.play.playersByServedShard(now: now), loaded: loaded,
       canServeMaps: rathena.duties.runsMapServers && stewardship.own?.resources.cores != 0,
-      lacksBridge: health.secondsWithoutBridge > 0, isBridge: rathena.duties.bridge != nil, bridges: withRoles(now) { $1.hosts(withRole: .bridge).count })
+      lacksBridge: health.secondsWithoutBridge > 0, isBridge: rathena.duties.bridge != nil,
+      bridges: withRoles(now) { $1.hosts(withRole: .bridge).count })
     shards.handle(.command(.delays(costs.delays)), now: now, into: &effects.shards)
   }
 

@@ -26,11 +26,12 @@ extension ShardHost {
     wanted.sort()
     let old = replicas[index].others
     replicas[index].others = wanted.map { member in
-      var progress =
-        old.first { $0.member == member }
-        ?? Progress(member: member, sent: replicas[index].batched, now: now)
       let isRecorded = recorded.contains(member)
       let isMember = maximal.contains(member)
+      // A member that has resigned begins anew as a learner. It answers only when its store works again.
+      var progress =
+        old.first { $0.member == member && (isMember || !$0.hasResigned) }
+        ?? Progress(member: member, sent: replicas[index].batched, now: now)
       if isMember != progress.isMember { progress.memberSince = now }
       progress.isMember = isMember
       progress.countsForAcks = settings.breaks(.recordedSetForAcks) ? isRecorded : progress.isMember

@@ -127,6 +127,7 @@ extension ShardHost {
       replicas[index].releasedBy = epoch
     } else if isOwner(index), let place = replicas[index].others.firstIndex(where: { $0.member == from }) {
       replicas[index].others[place].hasResigned = true
+      replicas[index].isSetStale = true
     }
     touch(index)
   }
