@@ -60,7 +60,7 @@ import Wire
     let outcome = expectClean(scenario)
     #expect(outcome.reentries.isEmpty && outcome.disconnects > 0, "seed \(seed)")
     #expect(outcome.redirects > scenario.players && outcome.mapChanges > outcome.redirects, "seed \(seed)")
-    #expect(outcome.bridge.keptAway > 0 && outcome.bridge.setOffline > 0, "seed \(seed)")
+    #expect(outcome.bridge.keptAway > 0, "seed \(seed)")
   }
 
   @Test func repeatedFailoversDisconnectNoPlayer() {
@@ -80,7 +80,8 @@ import Wire
     var scenario = GameScenario(seed: 1, rounds: [])
     scenario.doorKnowsClient = doorKnowsClient
     scenario.endsInLimbo = true
-    #expect(expectClean(scenario).bridge.setOffline > 0)
+    // Their shards log them out, with their logout events. Only as a last resort does the bridge set a player offline.
+    #expect(expectClean(scenario).bridge.setOffline == 0)
   }
 
   @Test(arguments: seeds) func stoppingOrDrainingEachDoorDisconnectsNobody(seed: UInt64) {
