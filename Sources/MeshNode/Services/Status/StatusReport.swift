@@ -144,7 +144,7 @@ final class StatusService: Service {
         subject: hostName(host))
     }
     warnings += ownWarnings(now: now) + certificateWarnings(views, now: now) + doorWarnings(views)
-    warnings += releaseWarnings + bridgeWarnings + pathWarnings(views).prefix(StatusService.warningsOfAKind)
+    warnings += releaseWarnings + bridgeWarnings
     return warnings
   }
 
@@ -184,17 +184,18 @@ final class StatusService: Service {
     if !identity.arena.isLocked {
       warnings.append(Warning(.memoryNotLocked, ["reason": SecretArena.lockRefusal], subject: own))
     }
-    return warnings
+    return warnings + pathWarnings.prefix(StatusService.warningsOfAKind)
   }
 
-  private func pathWarnings(_ views: [MemberView]) -> [Warning] {
-    views.filter { $0.status == .alive }.compactMap { view in
-      let (own, host) = (name(of: identity.host), name(of: view.host))
-      return switch shell.channel.pathFault(to: view.host) {
-      case .cut: Warning(.pathCut, ["own": own, "host": host], subject: hostName(view.host))
+  private var pathWarnings: [Warning] {
+    let (channel, membership) = (shell.channel, shell.membership)
+    return identity.roster.hosts.compactMap { peer in
+      guard let fault = channel.pathFault(to: peer), membership.status(of: peer) == .alive else { return nil }
+      let (own, host) = (name(of: identity.host), name(of: peer))
+      return switch fault {
+      case .cut: Warning(.pathCut, ["own": own, "host": host], subject: hostName(peer))
       case .detour(let relay):
-        Warning(.pathRelayed, ["own": own, "host": host, "relay": name(of: relay)], subject: hostName(view.host))
-      case nil: nil
+        Warning(.pathRelayed, ["own": own, "host": host, "relay": name(of: relay)], subject: hostName(peer))
       }
     }
   }

@@ -189,12 +189,16 @@ struct HomeSetup: SetupPlan {
   /// Returns the operator key, unless a repeated command may not need it.
   private func prepare() throws(Fault) -> OperatorSigner? {
     let (keyring, options) = (node.keyring, wishes.operatorOptions)
-    let key: Founding.Key? =
-      keyring.files.hasNetwork
-      ? nil : try Founding.key(passphraseFile: options.passphraseFile, command: "setup", keyring, console)
+    let isNew: Bool = !keyring.files.hasNetwork
+    // The passphrase file may belong to the tree's owner.
+    let key: Founding.Key? = try account.run { () throws(Fault) in
+      isNew ? try Founding.key(passphraseFile: options.passphraseFile, command: "setup", keyring, console) : nil
+    }
     var signer: OperatorSigner? = key?.signer ?? wishes.predecessor?.signer
     let isAtHand: Bool = options.passphraseFile != nil && (options.operatorKey != nil || keyring.files.hasOperatorKey)
-    if signer == nil, isAtHand || wishes.shards != nil || extensionBuild != nil { signer = try unlock() }
+    if signer == nil, account == .current, isAtHand || wishes.shards != nil || extensionBuild != nil {
+      signer = try unlock()
+    }
     try chores.grant()
     try node.service.assign(to: account)
     let founding = Founding(network: wishes.network, host: wishes.name, address: addresses.mesh, days: nil)
