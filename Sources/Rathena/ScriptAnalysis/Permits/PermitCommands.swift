@@ -52,6 +52,29 @@ enum PermitCommands {
     }
   }
 
+  /// Whether class 0 ends a script that a volunteer has left when it comes to this command: its effect can be neither
+  /// counted against the volunteer nor held to its rights. `volunteer_commands.hpp` enforces the same set.
+  static func endsOnClassZero(_ name: String, argumentCount: Int) -> Bool {
+    if unchargeable.contains(name) || name.hasSuffix(computed) { return true }
+    if name == "instance_enter" { return argumentCount > 3 }
+    if name.hasPrefix("makeitem") || ["removespecialeffect", "classchange"].contains(name) { return false }
+    return (rows[name] ?? []).contains { row in
+      // Scripts give the commands for units the ids of their own monsters.
+      guard row.method == .trusted, row.reach == .forwarded, row.operand != .unit else { return false }
+      // These name a player only in their last argument, of which there are two forms.
+      if name == "save" || name == "savepoint" { return row.argument + 1 == argumentCount }
+      return row.operand == .world || row.argument < argumentCount
+    }
+  }
+
+  /// Follows the name of a command with which forged variables could choose code or a shared variable.
+  static let computed: String = " with a computed name"
+
+  private static let unchargeable: Set<String> = [
+    "query_sql_async", "query_logsql_async", "atcommand", "charcommand", "useatcmd", "attachrid", "addrid", "mail",
+    "makepet", "marriage", "party_addmember", "bg_join",
+  ]
+
   /// False for the many statements that concern only the attached player.
   static func matters(_ name: String, argumentCount: Int) -> Bool {
     let namesOther = rows[name]?.contains {
