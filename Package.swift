@@ -212,7 +212,7 @@ let package = Package(
     bulk(
       "MeshNode",
       [
-        "NodeRuntime", "SharedBook", "Backups",
+        "NodeRuntime", "SharedBook", "Backups", "Summary", "Database",
         "GameLogs", "GameSQL", "GameFiles", "HostReports", "HomeFailover", "HomeHost", "HostSetup",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -268,11 +268,11 @@ let package = Package(
         "Wire",
         deque, system,
       ], isBulk: true),
-    program("mesh-logs", ["GameLogs", "Database", "RathenaTree", "Control", "Wire", system], isBulk: true),
+    program("mesh-logs", ["GameLogs", "Summary", "Database", "RathenaTree", "Control", "Wire", system], isBulk: true),
     program(
       "mesh-sql", ["GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire", system, deque], isBulk: true),
     program("mesh-dashboard", ["Dashboard", "HookDelivery", "Monitoring", "Control", "KeyStore", "Wire", system]),
-    program("mesh-summary", ["Summary", "Database", "Control"]),
+    program("mesh-summary", ["Summary", "Database", "Control", "Configuration", "RathenaTree"]),
     program("mesh-sim", ["MeshSim", "ShardSim", "RathenaBridge", "Wire"]),
     shell(
       "Fuzz",
@@ -335,10 +335,11 @@ let package = Package(
       ]),
     tests("ConfigurationTests", ["Configuration"]),
     tests(
-      "ControlTests", ["Control", "Configuration", "SecureChannel", "WorldData", "MapShard", "Hashing", "Wire"],
+      "ControlTests",
+      ["Control", "Configuration", "SecureChannel", "WorldData", "MapShard", "Hashing", "Wire", "RathenaTree"],
       exclude: ["Golden"]
     ),
-    tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control"]),
+    tests("RathenaTreeTests", ["RathenaTree", "MeshLab", "WorldData", "Configuration", "Control", "Database"]),
     tests(
       "GameFilesTests",
       ["GameFiles", "RathenaTree", "WorldData", "Configuration", "Control", "MeshLab", "Hashing", "Wire"]),

@@ -66,14 +66,16 @@ private let allowedImports: [String: Set<String>] = [
     "ArgumentParser", "GameSQL", "Database", "RathenaTree", "Control", "EventLoop", "Wire", "Glibc", "Synchronization",
     "SystemPackage", "DequeModule",
   ],
-  "mesh-logs": ["ArgumentParser", "GameLogs", "Database", "RathenaTree", "Control", "Wire", "Glibc", "SystemPackage"],
+  "mesh-logs": [
+    "ArgumentParser", "GameLogs", "Summary", "Database", "RathenaTree", "Control", "Wire", "Glibc", "SystemPackage",
+  ],
   "NodeRuntime": [
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "SharedBook",
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "Glibc", "Synchronization", "SystemPackage",
   ],
   "MeshNode": [
-    "NodeRuntime", "SharedBook", "Backups",
+    "NodeRuntime", "SharedBook", "Backups", "Summary", "Database",
     "GameLogs", "GameSQL", "GameFiles", "HostReports", "HomeFailover", "HomeHost", "HostSetup",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -93,7 +95,7 @@ private let allowedImports: [String: Set<String>] = [
   "mesh-dashboard": [
     "ArgumentParser", "Dashboard", "HookDelivery", "Monitoring", "Control", "KeyStore", "Wire", "Glibc", "SystemPackage",
   ],
-  "mesh-summary": ["ArgumentParser", "Summary", "Database", "Control", "Glibc"],
+  "mesh-summary": ["ArgumentParser", "Summary", "Database", "Control", "Configuration", "RathenaTree", "Glibc"],
   "MeshSim": [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "NodeCore", "ShardSim",

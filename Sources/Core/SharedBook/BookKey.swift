@@ -10,6 +10,10 @@ package enum BookKey {
   package static let drill: String = "drill"
   /// Followed by the id of a host whose file `orders` has been taken over.
   package static let imports: String = "imported/"
+  /// Followed by the id of a host whose player-hours have been taken over from its SQLite file.
+  package static let importedHours: String = "imported/hours/"
+  /// Player-hours that the game's database may lack, as JSON.
+  package static let hours: String = "hours/"
   /// Followed by a setting's path. The value is in the configuration's syntax.
   package static let settings: String = "setting/"
   /// Followed by a path in the keys folder.
@@ -26,7 +30,7 @@ package enum BookKey {
 extension Book {
   /// For a game that is restored on a new home. The rest concerns hosts and disks that it does not have.
   package func restored(from oldHome: HostID, on newHome: HostID) -> Book {
-    let kept: [String] = [BookKey.pins, BookKey.drill, BookKey.settings, BookKey.backupSchedule]
+    let kept: [String] = [BookKey.pins, BookKey.drill, BookKey.settings, BookKey.backupSchedule, BookKey.hours]
     let (old, new): ([UInt8], [UInt8]) = (Array(oldHome.description.utf8), Array(newHome.description.utf8))
     return Book(
       kept.flatMap(entries(under:)).map { Entry(key: $0.key, stamp: $0.stamp, value: $0.value == old ? new : $0.value) }

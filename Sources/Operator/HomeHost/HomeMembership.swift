@@ -16,9 +16,13 @@ package enum HomeMembership {
 
   /// Home's settings that the other two hosts need, for a charter.
   package static func sharedSettings(_ settings: Settings) -> [String] {
-    Schema.settings.compactMap { setting in
+    // Status tables in the game's database need no password on those hosts, because the tree has an account.
+    let followsGame: Bool = (try? GameDatabase.login(for: settings.bridge.database, in: settings.operatorTree)) != nil
+    let common: [String] = followsGame ? ["bridge.database", "bridge.database_user"] : []
+    return Schema.settings.compactMap { setting in
       let (key, value) = (String(setting.path.trimmingPrefix("p2p_settings.")), setting.text(in: settings))
-      guard HomeCharter.sections.contains(where: key.hasPrefix), !ownKeys.contains(where: key.hasPrefix),
+      guard HomeCharter.sections.contains(where: key.hasPrefix),
+        common.contains(key) || !ownKeys.contains(where: key.hasPrefix),
         value != setting.text(in: Settings()), !settings.sharedPaths.contains(setting.path)
       else { return nil }
       // Another machine does not have this address.

@@ -15,7 +15,7 @@ struct AccountCheck {
   let inter: ServerConfiguration
 
   func finding() throws(Fault) -> Finding {
-    let readOnly = try StaticTables(of: check.root, inter: inter).names + ["p2p_hosts", "p2p_maps"]
+    let readOnly = try StaticTables(of: check.root, inter: inter).names + ["p2p_hosts", "p2p_maps", "p2p_player_hours"]
     let logs = try LogDatabase(of: check.root, interConfiguration: check.settings.supervisor.interConfiguration)
     do throws(DatabaseFailure) {
       let database = try MariaDBConnection(inter)
@@ -31,7 +31,7 @@ struct AccountCheck {
       let logNames = Set(MapServerDatabases.logTables.map { logs?.tableName($0) ?? $1 })
       let logTables = usesLogs ? try existingTables(of: "log_db").filter(logNames.contains) : []
       let writable = Set(
-        AccountCheck.mapTables.map { inter[$0]?.value ?? $1 } + ShopTables(inter).all)
+        AccountCheck.mapTables.map { inter[$0]?.value ?? $1 } + ShopTables(inter).all + ["p2p_hours_paid"])
       var lines = [
         "Scripts can run any SQL as this user. As a database administrator, create a narrow one:",
         "CREATE USER \(user) IDENTIFIED BY 'PASSWORD';",

@@ -1,3 +1,4 @@
+package import Configuration
 package import Control
 package import Database
 import KeyStore
@@ -74,6 +75,18 @@ package struct GameDatabase {
   package var name: String { server.database }
   package var servesOnlyLogins: Bool { GameDatabase.loginPrefixes.isSuperset(of: users) }
   package var isOnThisMachine: Bool { Reachability.isHere(server.host) }
+
+  /// The map-servers' present login, if `bridge.database` names their database where it is without failover of home.
+  package static func login(for setting: SummaryDatabase, in root: String) throws(Fault) -> Login? {
+    guard case .mariadb(let address, let name) = setting else { return nil }
+    func find(withoutFailover: Bool) throws(Fault) -> Login? {
+      try all(of: root, withoutFailover: withoutFailover).flatMap(\.clients).first { $0.prefix == "map_server" }?.login
+    }
+    guard let own = try find(withoutFailover: true)?.server, own.database == name, own.port == address.port,
+      own.host == address.host || [own.host, address.host].allSatisfy(Reachability.isHere)
+    else { return nil }
+    return try find(withoutFailover: false)
+  }
 
   /// - Parameter withoutFailover: passes over the addresses that point the tree to the replicated database.
   package static func all(of root: String, withoutFailover: Bool = false) throws(Fault) -> [GameDatabase] {

@@ -1,4 +1,4 @@
-/// How good a host is, by what the node that answers has measured. No host rates itself.
+/// How good a host is, by what another one has measured. No host rates itself.
 package struct HostRating: Codable, Hashable, Sendable {
   package enum Topic: String, Codable, Sendable, CaseIterable { case uptime, latency, failures, violations }
 
@@ -31,4 +31,6 @@ package struct HostRating: Codable, Hashable, Sendable {
     reasons.filter { $0.points > 0 }.sorted { $0.points > $1.points }.map { "\($0.text) (-\($0.points))" }
       .joined(separator: "; ")
   }
+
+  var text: String { "\(score) of 100" + (score < 100 ? ": " + summary.printable(limit: 400) : "") }
 }

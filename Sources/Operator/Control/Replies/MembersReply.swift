@@ -5,6 +5,8 @@ package struct MembersReply: Reply, Hashable {
   package var network: NetworkName
   /// By host id.
   package var members: [MemberReport]
+  /// The host that has measured the ratings: home, or this host until home has told them.
+  package var ratedBy: HostName?
 
   package init(at: Timestamp, network: NetworkName, members: [MemberReport]) {
     self.at = at
@@ -61,8 +63,10 @@ package struct MemberReport: Codable, Hashable, Sendable {
   package var uplinkBitsPerSecond: UInt64?
   /// Sent and received on the open links between that host and this one; `nil` if hosts share its IP address.
   package var linkBytes: UInt64?
-  /// `nil` for the host that answers, and for a revoked one.
+  /// `nil` for the host that has measured the ratings, and for a revoked one. A volunteer is told only its own.
   package var rating: HostRating?
+  /// `nil` until home has told them. A volunteer is told only its own.
+  package var hours: HostHours?
   /// Filled only when something is unusual, a few words: `no ack from 3 of 3`, `1 core < 4 (p2p.conf:6)`.
   package var why: String?
 

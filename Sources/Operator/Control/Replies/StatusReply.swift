@@ -170,6 +170,9 @@ package struct OwnHost: Codable, Hashable, Sendable {
   package var trustClass: Int
   /// Account of the person whose machine it is; 0 is the operator.
   package var contributor: UInt32
+  /// These two are as in `members`.
+  package var rating: HostRating?
+  package var hours: HostHours?
   package var generation: UInt64
   package var refutation: UInt64
   package var profile: String

@@ -11,9 +11,8 @@ package enum HostExplanation {
       "roles     \(member.roles.isEmpty ? "none known" : member.roles.joined(separator: " ").printable(limit: 80))",
     ]
     if let trustClass = member.trustClass { lines.append("class     \(trustClass)") }
-    if let rating = member.rating {
-      lines.append("rating    \(rating.score) of 100" + (rating.score < 100 ? ": " + rating.summary.printable(limit: 400) : ""))
-    }
+    if let rating = member.rating { lines.append("rating    " + rating.text) }
+    if let hours = member.hours { lines.append("served    " + hours.parts.joined(separator: ", ")) }
     if let ring {
       lines.append("maps      \(owned(part))")
       lines.append("replicas  \(part.map { "holds \($0.copies)" } ?? "holds none")")

@@ -17,6 +17,10 @@ package enum StatusScreen {
         own.observedAddress.map { "seen as \($0.printable(limit: 64))" } ?? "", "host id \(own.id)",
         "class \(own.trustClass)", own.contributor == 0 ? "the operator's" : "contributor \(own.contributor)",
       ])
+    if own.trustClass > 0 {
+      if let hours = own.hours { text += terminal.field("served", hours.parts) }
+      if let rating = own.rating { text += terminal.field("rating", [rating.text]) }
+    }
     text += terminal.field("up", [Figures.long(own.uptimeSeconds), certificatePart(own, at: reply.at)])
     if terminal.wide {
       text += terminal.field(
@@ -65,7 +69,10 @@ package enum StatusScreen {
     let ownExtension = reply.extensions?.first { $0.host.id == own.id }.map { [("extension", $0.state.rawValue)] }
     let home = reply.home.map { [("home", $0.primary?.shown ?? "-")] }
     let added: [(String, String)] = (ownExtension ?? []) + (reply.play?.plain ?? []) + (home ?? [])
-    return (pairs + (shards ?? []) + added).map { "\($0)\t\($1.printable())\n" }.joined() + warnings.joined()
+    let standing: [(String, String)?] = [
+      own.rating.map { ("rating", "\($0.score)") }, own.hours.map { ("player_seconds", "\($0.playerSeconds)") },
+    ]
+    return (pairs + (shards ?? []) + added + standing.compactMap(\.self)).map { "\($0)\t\($1.printable())\n" }.joined() + warnings.joined()
   }
 
   private static func hostsLine(_ hosts: HostCounts, _ terminal: Terminal) -> String {

@@ -2,7 +2,7 @@
 package struct ServiceContract: Sendable {
   package static let all: [ServiceContract] = [
     .deploy, .callSites, .gameLogs, .drills, .calls, .clients, .firewall, .database, .crashes, .backups,
-    .overload, .home, .keptSaves, .settings, .maintenance,
+    .overload, .home, .keptSaves, .settings, .maintenance, .rewards,
   ]
 
   package var requests: [any ServiceRequest.Type] = []

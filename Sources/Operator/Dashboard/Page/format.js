@@ -22,6 +22,7 @@ export const count = known(value => wholeNumbers.format(value));
 export const percent = known(value => `${(value * 100).toFixed(0)}%`);
 export const finePercent = known(value => `${(value * 100).toFixed(1)}%`);
 export const cores = known(value => `${value.toFixed(1)} cores`);
+export const hours = known(seconds => (Math.floor(seconds / 36) / 100).toFixed(2));
 export const bytes = known(scaled(["B", "kB", "MB", "GB", "TB"]));
 export const bitRate = known(scaled(["bit/s", "kbit/s", "Mbit/s", "Gbit/s"]));
 export const traffic = known(value => bitRate(value * 8));

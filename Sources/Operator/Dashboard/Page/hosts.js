@@ -34,7 +34,10 @@ function trend(host, figure, top) {
 const table = new PagedTable("hosts", [
   {
     title: "Host",
-    cell: host => [html("button", { class: "link", "data-host": host.id }, host.name), host.note && muted(host.note)],
+    cell: host => [
+      html("button", { class: "link", "data-host": host.id }, host.name),
+      host.is_volunteer && muted("volunteer"), host.note && muted(host.note),
+    ],
   },
   { title: "State", cell: host => [state(LEVELS[host.state], host.state)] },
   { title: "Maps", class: "number optional", cell: host => [format.count(host.maps)] },
@@ -44,7 +47,9 @@ const table = new PagedTable("hosts", [
   { title: "Round trip", class: "number optional", cell: host => [host.is_self ? "this host" : format.duration(host.load.rtt)] },
   { title: "Loss", class: "number optional", cell: host => [format.percent(host.loss_ratio)] },
   { title: "Rating", class: "number optional", cell: host => [format.count(host.rating)] },
-], host => [host.name, host.state, host.address, ...host.roles].join(" "), "No hosts are known.");
+  { title: "Player-hours", class: "number optional", cell: host => [format.hours(host.hours && host.hours.player_seconds)] },
+], host => [host.name, host.state, host.address, ...host.roles, host.is_volunteer ? "volunteer" : ""].join(" "),
+"No hosts are known.");
 
 /** @param {HostRow[]} byName */
 function showRing(byName) {
@@ -111,6 +116,8 @@ async function showDetail() {
     host.address, host.roles.join(", "), host.cores && format.plural(host.cores, "core"),
     host.memory_bytes && format.bytes(host.memory_bytes),
     host.uplink_bits_per_second && `uplink ${format.bitRate(host.uplink_bits_per_second)}`,
+    host.contributor && `contributor ${host.contributor}`,
+    host.contributor && host.hours && `${format.hours(host.hours.contributor_seconds)} player-hours on all its hosts`,
     host.rating_reasons && `rating ${host.rating}: ${host.rating_reasons}`,
   ];
   return show("host-detail",

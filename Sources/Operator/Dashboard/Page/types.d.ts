@@ -36,7 +36,8 @@ interface HostRow {
   id: string; name: string; state: "alive" | "suspect" | "dead" | "left" | "revoked"; is_self: boolean;
   address?: string; roles: string[]; cores?: number; memory_bytes?: number; uplink_bits_per_second?: number;
   maps: number; fair_share?: number; load: HostLoad; loss_ratio?: number; note?: string;
-  rating?: number; rating_reasons?: string;
+  rating?: number; rating_reasons?: string; is_volunteer: boolean; contributor?: number;
+  hours?: { player_seconds: number; contributor_seconds: number };
 }
 
 interface ShardRow {

@@ -19,6 +19,9 @@ package struct HostRow: Encodable, Hashable, Sendable {
   package let rating: Int?
   /// Why the rating is below 100.
   package let ratingReasons: String?
+  package let isVolunteer: Bool
+  package let contributor: UInt32?
+  package let hours: HostHours?
   package let note: String?
 
   static func rows(of observation: Observation, ring: RingReply?, recent: RecentLoad) -> [HostRow] {
@@ -31,6 +34,7 @@ package struct HostRow: Encodable, Hashable, Sendable {
         uplinkBitsPerSecond: member.uplinkBitsPerSecond, maps: member.maps ?? 0, fairShare: placed[member.id]?.share,
         load: HostLoad(member, traffic: recent.traffic(of: member.id)), lossRatio: member.lossRatio,
         rating: member.rating?.score, ratingReasons: member.rating?.summary,
+        isVolunteer: member.trustClass ?? 0 > 0, contributor: member.contributor, hours: member.hours,
         note: member.why ?? (isDraining ? "draining" : member.impaired ? "impaired" : nil))
     }
   }
