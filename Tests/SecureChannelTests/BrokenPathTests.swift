@@ -62,6 +62,8 @@ struct BrokenPathTests {
       #expect(talk(seconds: 1))
     }
     #expect(two.gossip.last == Array("ping 5".utf8) && one.gossip.last == Array("pong 5".utf8))
+    let faults = [one.channel.pathFault(to: two.host), two.channel.pathFault(to: one.host)]
+    #expect(Set(faults).subtracting([nil]) == [.datagramDetour])
     #expect(talk(seconds: 60) && one.linkDowns == 0 && two.linkDowns == 0)
   }
 

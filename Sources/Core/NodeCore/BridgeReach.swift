@@ -31,14 +31,18 @@ extension Node {
   }
 
   /// For the steward. While it hears no bridge itself, the fault may be the bridge's.
-  func lacksBridge(_ host: HostID, now: Now) -> Bool {
-    guard hearsBridge(now: now), host != membership.host, protocolLevel >= .sharedBook else { return false }
-    return stewardship.play.current(of: host, now: now)?.lacksBridge == true || channel.pathFault(to: host) == .cut
+  func markLackOfBridge(in hosts: inout [PlacementHost], now: Now) {
+    guard hearsBridge(now: now), protocolLevel >= .bridgeReach else { return }
+    for index in hosts.indices where hosts[index].id != membership.host {
+      let host: HostID = hosts[index].id
+      hosts[index].lacksBridge =
+        stewardship.play.current(of: host, now: now)?.lacksBridge == true || channel.pathFault(to: host) == .cut
+    }
   }
 
   /// Hosts of the previous release report an open link, which a bridge without power leaves too.
   private func hostsWithBridge(now: Now) -> [HostID] {
-    guard protocolLevel >= .sharedBook else { return [] }
+    guard protocolLevel >= .bridgeReach else { return [] }
     return linkQueues.hosts.filter { host in
       host != bridgeHost && channel.pathFault(to: host) != .cut
         && stewardship.play.current(of: host, now: now)?.lacksBridge == false

@@ -57,7 +57,7 @@ extension Node {
       channel.handle(.command(.drop(host)), now: now, into: &effects.channel)
     case .endpointChanged(let host, let endpoint):
       channel.handle(.command(.locate(host, at: endpoint)), now: now, into: &effects.channel)
-    case .alive(let host, _): locateForLink(host, now: now, &effects)
+    case .alive(let host, _): if linkNeeds.wants(host) { locate(host, now: now, &effects) }
     case .badRecord(let host, let forged):
       let violation: Violation = forged ? .forgedRecord : .badRecord
       channel.handle(.command(.report(host, violation)), now: now, into: &effects.channel)

@@ -29,13 +29,13 @@ extension Node {
     _ host: HostID, _ isWanted: Bool, by part: LinkNeeds.Part, now: Now, _ effects: inout NodeEffects
   ) {
     guard let wanted = linkNeeds.set(host, isWanted, by: part) else { return }
-    locateForLink(host, now: now, &effects)
+    if wanted { locate(host, now: now, &effects) }
     channel.handle(.command(.wantLink(host, wanted)), now: now, into: &effects.channel)
   }
 
   /// Otherwise the channel learns the address only when gossip first speaks to the host, which takes minutes in a large mesh.
-  mutating func locateForLink(_ host: HostID, now: Now, _ effects: inout NodeEffects) {
-    guard linkNeeds.wants(host), let endpoint = membership.member(host)?.endpoint else { return }
+  mutating func locate(_ host: HostID, now: Now, _ effects: inout NodeEffects) {
+    guard let endpoint = membership.member(host)?.endpoint else { return }
     channel.handle(.command(.locate(host, at: endpoint)), now: now, into: &effects.channel)
   }
 }

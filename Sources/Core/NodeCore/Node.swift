@@ -135,9 +135,7 @@ package struct Node<Channel: PeerChannel> {
     case .revoke(let revocation):
       membership.handle(.command(.revoke(revocation)), now: now, into: &effects.membership)
     case .survey(let host):
-      if let endpoint = membership.member(host)?.endpoint {
-        channel.handle(.command(.locate(host, at: endpoint)), now: now, into: &effects.channel)
-      }
+      locate(host, now: now, &effects)
       channel.handle(.command(.survey(host)), now: now, into: &effects.channel)
     case .testSpeed(let host):
       testSpeed(to: host, now: now, into: &effects)

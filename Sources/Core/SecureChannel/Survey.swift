@@ -53,8 +53,6 @@ extension Channel {
 
   package func contact(with host: HostID) -> Contact { peers.slot(of: host).map { peers[$0].contact } ?? Contact() }
 
-  package func isRelayed(_ host: HostID) -> Bool { peers.slot(of: host).flatMap { peers[$0].path?.isRelayed } ?? false }
-
   mutating func survey(_ host: HostID, now: Now, into effects: inout ChannelEffects) {
     guard let peer = peers.slot(of: host),
       peers[peer].survey.map({ now.monotonic &- $0.sentAt >= Channel.surveyInterval }) ?? true

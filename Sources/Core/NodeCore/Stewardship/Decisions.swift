@@ -43,6 +43,7 @@ extension Node {
       else { continue }
       hosts.append(placementHost(host, certificate, received, now: now))
     }
+    markLackOfBridge(in: &hosts, now: now)
     countOnThoseWhoJustCameBack(&hosts, for: world.rules.replicationFactor)
     var placed = world.shards.map { placementShard($0, now: now) }
     var rules = world.rules
@@ -88,7 +89,6 @@ extension Node {
     placed.hasActiveWorld = stewardship.world.map { received.hasWorld($0.version, at: now) } ?? false
     placed.isImpaired = stewardship.impaired.contains(host)
     placed.doorDistance = stewardship.play.current(of: host, now: now)?.doorDistance ?? .none
-    placed.lacksBridge = lacksBridge(host, now: now)
     placed.grade = stewardship.grades[host] ?? .good
     // A volunteer could claim any distance.
     placed.isNearDatabase = certificate.trustClass == 0 && stewardship.queries.isNear(host)

@@ -4,6 +4,8 @@ package import Wire
 package enum PathFault: Hashable, Sendable {
   /// The link goes through this relay, although no NAT requires that.
   case detour(HostID)
+  /// Only datagrams go through a relay, although no NAT requires that. No player waits for those.
+  case datagramDetour
   /// Handshakes get no answer, or a broken link cannot be replaced, not even through relays. The peer may be down.
   case cut
 }
@@ -35,9 +37,10 @@ extension Channel {
     guard let peer = peers.slot(of: host) else { return nil }
     if peers[peer].attempt.tries >= Channel.triesOfCut, peers[peer].attempt.phase == .asking { return .cut }
     if peers[peer].hasLostPath, peers[peer].wantsLink { return .cut }
-    guard let connection = peers[peer].link?.connection, let tunnel = tunnels.key(of: connection), !needsRelay(to: host)
-    else { return nil }
-    return .detour(peers[tunnel.relay].host)
+    if let connection = peers[peer].link?.connection, let tunnel = tunnels.key(of: connection), !needsRelay(to: host) {
+      return .detour(peers[tunnel.relay].host)
+    }
+    return peers[peer].path?.isRelayed == true && isReachable(host) && isReachable(self.host) ? .datagramDetour : nil
   }
 
   /// Whether the peer's link is silent, and no handshake has shown since that the peer runs.

@@ -129,8 +129,7 @@ final class DoctorService: Service {
       var (found, member) = (survey.evidence, shell.membership.member(survey.host))
       found.isHeard = member?.silence ?? .max < loop.now.monotonic &- run.startedAt
       found.isAlive = member?.status == .alive
-      found.isDetoured =
-        shell.channel.isRelayed(survey.host) && [survey.host, identity.host].allSatisfy(shell.channel.isReachable)
+      found.isDetoured = shell.channel.pathFault(to: survey.host).map { $0 != .cut } ?? false
       found.sendError = failures.first { $0.to == found.endpoint }?.error
       return found
     }

@@ -63,7 +63,7 @@ extension GameLogService: LogForwardingNode {
 
   var bridgeTakesLogFiles: Bool {
     guard let bridge = shell.roles.bridge else { return false }
-    return bridge == identity.host || shell.signer.release(of: bridge)?.level ?? .oldest >= .sharedBook
+    return bridge == identity.host || shell.signer.release(of: bridge)?.level ?? .oldest >= .logFiles
   }
 
   func sendLogReceipt(_ bytes: [UInt8], to host: HostID) {

@@ -194,6 +194,7 @@ final class StatusService: Service {
       let (own, host) = (name(of: identity.host), name(of: peer))
       return switch fault {
       case .cut: Warning(.pathCut, ["own": own, "host": host], subject: hostName(peer))
+      case .datagramDetour: nil
       case .detour(let relay):
         Warning(.pathRelayed, ["own": own, "host": host, "relay": name(of: relay)], subject: hostName(peer))
       }
