@@ -1,8 +1,8 @@
-import Control
-import EventLoop
+package import Control
+package import EventLoop
 
 /// Keeps a small value across restarts, as JSON.
-final class BookFile<Book: Codable & Sendable> {
+package final class BookFile<Book: Codable & Sendable> {
   private(set) var fault: Fault?
   private let path: String
   private let unwritten: ErrorCode
@@ -10,22 +10,21 @@ final class BookFile<Book: Codable & Sendable> {
   private var waiting: Book?
 
   /// - Parameter unwritten: the code of `fault`.
-  init(_ loop: Loop, path: String, unwritten: ErrorCode) {
+  package init(_ loop: Loop, path: String, unwritten: ErrorCode) {
     (self.path, self.unwritten, writing) = (path, unwritten, loop.lane(atOnce: 1, waiting: 0))
   }
 
-  /// Nil without a file. An unreadable file is set aside.
-  func load() throws(Fault) -> Book? {
-    var reason = "it is damaged"
+  /// Nil without a file. A damaged file is set aside.
+  package func load() throws(Fault) -> Book? {
     do throws(UVError) {
       if let book = JSONLine.decode(Book.self, from: try Files.read(path, atMost: 64 << 20)) { return book }
     } catch .notFound {
       return nil
     } catch {
-      reason = error.message
+      guard error == .fileTooLarge else { throw Fault(.cannotRead, ["file": path, "reason": error.message]) }
     }
     try? Files.rename(path, to: path + ".damaged")
-    throw Fault(.cannotRead, ["file": path, "reason": reason])
+    throw Fault(.cannotRead, ["file": path, "reason": "it is damaged"])
   }
 
   func store(_ book: Book) {
