@@ -401,11 +401,7 @@ extension StockMapServer {
     }
     for (account, var player) in overdue.sorted(by: { $0.key < $1.key }) {
       switch player.state {
-      case .crossing:
-        meshExtension.sessions.end(account)
-        meshExtension.noteChange(of: [], now: now)
-        fallthrough
-      case .entering, .playing:
+      case .entering, .playing, .crossing:
         player.connection = nil
         failEntry(of: player, code: nil, into: &effects)
       case .saving:

@@ -328,6 +328,11 @@ extension StockMapServer {
 
   private mutating func crossed(_ answer: ChangeServerFrame, _ now: UInt64, into effects: inout PartEffects) {
     let account = answer.player.account
+    if players[account] == nil, answer.loginID1 != 0 {
+      // The extension has kept the session of a crossing that stock has given up.
+      meshExtension.sessions.end(account)
+      meshExtension.noteChange(of: [], now: now)
+    }
     guard let player = players[account], case .crossing(let place, _) = player.state else { return }
     players[account] = nil
     meshExtension.sessions.end(account)

@@ -17,6 +17,7 @@ enum : std::uint16_t {
   return_to_selection = 0x2b02,
   maps_of_another_server = 0x2b04,
   change_map_server = 0x2b05,
+  change_map_server_answer = 0x2b06,
   save_statuses = 0x2b1c,
   statuses = 0x2b1d,
   keepalive_answer = 0x2b24,

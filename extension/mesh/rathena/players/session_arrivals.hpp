@@ -72,10 +72,15 @@ class SessionArrivals {
     return arrival;
   }
 
-  /// After an entry that has failed.
+  /// After an entry that has failed, or a crossing that rAthena has given up.
   void give_back(const Key& key, Arrival arrival) {
     arrival.deadline = gettick() + longest_absence;
     restored_.emplace(key, std::move(arrival));
+  }
+
+  /// The player's session has reached the bridge.
+  void release(const Key& key) {
+    if (restored_.erase(key) > 0) context.records.erase(key);
   }
 
   void expire() {

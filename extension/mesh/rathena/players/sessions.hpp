@@ -78,6 +78,8 @@ class Sessions : public Module {
       // The node gives an entry a last map that does not exist.
       entry_silence_.emplace();
       begin_entry(frame);
+    } else if (frame.command() == command::change_map_server_answer) {
+      end_crossing(frame);
     } else if (frame.command() == command::variables) {
       begin_variables(frame.u32(4));
     } else if (frame.command() == command::statuses) {
@@ -168,6 +170,8 @@ class Sessions : public Module {
     /// The guild with which a continued login has arrived.
     std::optional<int32> carried_guild;
     std::optional<Departure> departure;
+    /// What the player carries, until the bridge has answered the crossing.
+    std::optional<std::string> crossing;
     /// Until the player is on the map.
     std::optional<Arrival> arrival;
     bool is_on_map = false;
@@ -212,7 +216,9 @@ class Sessions : public Module {
     Departure departure = *std::exchange(session.departure, std::nullopt);
     if (!departure.player && !session.arrival) departure.session += SessionState::encode_after_warp(sd);
     // If this map-server ends before the bridge has granted the crossing, the player re-enters here.
-    if (!session.arrival) SessionArrivals::put(session.key, departure.session, SessionSource::record);
+    if (!session.arrival) {
+      SessionArrivals::put(session.key, session.crossing.emplace(departure.session), SessionSource::record);
+    }
     Writer value;
     value.element(carry_field::session, departure.session);
     const bool is_own = !session.arrival || is_believed(session.arrival->state.source());
@@ -232,6 +238,13 @@ class Sessions : public Module {
     const std::size_t room = RelayMessage::longest_body - std::min(value.size() + 8, RelayMessage::longest_body);
     value.text(carry_field::output, output_.take(sd, carried_output(session), room).bytes());
     context.relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
+  }
+
+  /// The node also passes on an answer that comes after rAthena has given up. A refusal has no login id.
+  void end_crossing(const Frame& answer) {
+    const std::uint32_t account = answer.u32(2), login_id1 = answer.u32(6);
+    if (const auto entry = present_.find(account); entry != present_.end()) entry->second.crossing.reset();
+    if (login_id1 != 0) arrivals_.release(SessionArrivals::key_of(account, answer.u32(14), login_id1));
   }
 
   static Packets carried_output(const Session& session) {
@@ -422,10 +435,15 @@ class Sessions : public Module {
     }
   }
 
-  /// An entry that failed leaves its session for the door's next attempt.
+  /// An entry that failed leaves its session for the door's next attempt. So does a crossing that rAthena has given up,
+  /// because its `carry` message is only in the node's memory.
   Present::iterator forget(Present::iterator entry) {
     Session& session = entry->second;
     login_effects_.forget(entry->first);
+    if (session.crossing) {
+      try_or_report("Lost the session of a player who waits to cross",
+                    [&] { session.arrival = Arrival{{*session.crossing, SessionSource::record}, {}, 0}; });
+    }
     if (session.arrival) {
       arrivals_.give_back(session.key, std::move(*session.arrival));
     } else {
