@@ -15,8 +15,10 @@ private final class FileBench {
   var receipt: LogReceipt?
   var dailyLimit: Int = 1_000_000
   var now: Int = 1_800_000_000
-  /// Of the serving bridge.
+  /// Of the bridge that gets the uploads.
   var tree: String = "home"
+  /// `nil` while that bridge serves.
+  var standing: LogTurn.Standing?
 
   init(_ settings: String = "log_gm_db: log/gm.log\nlog_pick_db: picklog\n") throws {
     folder = try Lab.scratchFolder()
@@ -44,7 +46,9 @@ private final class FileBench {
 
   func upload() throws -> LogUpload {
     var upload = LogUpload(.off)
-    source.add(to: &upload, after: receipt, now: now)
+    let bridge = tree == "home" ? FileBench.home : HostID(rawValue: 3)
+    let turn = LogTurn(bridge, standing ?? (receipt?.files == nil ? .serving : .answering), after: receipt)
+    source.add(to: &upload, in: try LogTurn(turn.bytes), now: now)
     return try LogUpload(upload.bytes)
   }
 
@@ -103,7 +107,7 @@ struct LogFileTests {
     for round in 0..<16 {
       try bench.log(lines(12_000 + 10 * round..<12_010 + 10 * round))
       let upload = try bench.upload()
-      #expect(upload.chunks?.values.allSatisfy { $0.bytes.last == 0x0a } == true)
+      #expect(upload.chunks?.values.allSatisfy { $0.bytes.last ?? 0x0a == 0x0a } == true)
       bench.receipt = try bench.store(upload)
       switch (round + shift) % 7 {
       case 0: bench.receipt = nil
@@ -117,13 +121,40 @@ struct LogFileTests {
     #expect(bench.receipt?.files?[.game(.atcommandlog)]?.stored == 12_160)
   }
 
-  @Test func anotherBridgeContinues() throws {
+  @Test(
+    "each line is on one primary, whatever a takeover interrupts", arguments: 0..<4,
+    [(true, true), (true, false), (false, true), (false, false)])
+  func takeover(afterRounds rounds: Int, fault: (isStored: Bool, hostRestarts: Bool)) throws {
     let bench = try FileBench()
     try bench.log(lines(0..<9_000))
-    try bench.forward(rounds: 1)
+    try bench.forward(rounds: rounds)
+    let unanswered = try bench.upload()
+    if fault.isStored { _ = try bench.store(unanswered) }
+    bench.receipt = nil
+    if fault.hostRestarts { bench.source = LogFileSource(bench.spool) }
+    // The host does not know of the failure yet.
+    try bench.log(lines(9_000..<9_010))
+    for _ in 0..<2 { _ = try bench.upload() }
     bench.tree = "second"
+    try bench.drain(leaving: rounds == 0 ? 0 : 1)
+    let second = bench.text("second/log/gm.log")
+    #expect(second == lines((rounds == 0 ? 0 : 9_000)..<9_010))
+    #expect(try bench.upload().awaited == (rounds == 0 ? nil : FileBench.home))
+    (bench.tree, bench.standing, bench.receipt) = ("home", .standby, nil)
+    try bench.log("later\n")
+    try bench.drain(leaving: 1)
+    #expect(bench.text("home/log/gm.log") + second == lines(0..<9_010) && bench.spooled == ["atcommandlog"])
+  }
+
+  @Test func theLinesOfARetiredBridgeGoToTheNext() throws {
+    let bench = try FileBench()
+    try bench.log(lines(0..<9_000))
+    try bench.forward(rounds: 2)
+    bench.standing = .retired
+    #expect(try bench.upload().chunks == [:])
+    (bench.tree, bench.standing, bench.receipt) = ("second", nil, nil)
     try bench.drain()
-    #expect(!bench.text("second/log/gm.log").isEmpty)
+    #expect(!bench.text("home/log/gm.log").isEmpty && !bench.text("second/log/gm.log").isEmpty)
     #expect(bench.text("home/log/gm.log") + bench.text("second/log/gm.log") == lines(0..<9_000))
   }
 
@@ -132,7 +163,7 @@ struct LogFileTests {
     let bench = try FileBench("log_gm_db: gm.log\n")
     try FileManager.default.createSymbolicLink(atPath: bench.folder + "/home/gm.log", withDestinationPath: "/dev/full")
     try bench.log("first\n")
-    try bench.forward(rounds: 1)
+    try bench.forward(rounds: 2)
     #expect(bench.receipt?.reason.contains("No space left") == true)
     try FileManager.default.removeItem(atPath: bench.folder + "/home/gm.log")
     try bench.append(written, to: "home/gm.log")

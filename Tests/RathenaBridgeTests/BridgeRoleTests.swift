@@ -284,6 +284,18 @@ struct BridgeRig {
     #expect(senders == [BridgeRig.owner] && rig.missingRoles == [.host])
   }
 
+  @Test func aStandbyTakesOnlyItsOwnTopicFromHosts() {
+    var rig = BridgeRig(serves: false, doors)
+    for topic in [1, CharLinkMessage.standbyTopic] {
+      [UInt8(5)].withUnsafeBytes {
+        rig.receive(.request(topic: topic, $0), from: BridgeRig.owner)
+        rig.receive(.request(topic: topic, $0), from: HostID(rawValue: 3))
+      }
+    }
+    let topics = rig.bridge.events.compactMap { if case .request(let topic, _, _) = $0 { topic } else { nil } }
+    #expect(topics == [CharLinkMessage.standbyTopic] && rig.missingRoles == [.host])
+  }
+
   @Test func onlyBridgesReportChoices() {
     var rig = BridgeRig()
     rig.receive(.chosen(players[0], Made.map("map2"), isExposed: false))

@@ -97,6 +97,8 @@ package enum RathenaInput {
   /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,
   /// and lost with a link, so the sender repeats it until a reply comes.
   case request(topic: UInt8, [UInt8])
+  /// The same for one bridge, which takes only `CharLinkMessage.standbyTopic` unless it serves.
+  case toBridge(HostID, topic: UInt8, [UInt8])
   case reply(topic: UInt8, to: HostID, [UInt8])
 }
 

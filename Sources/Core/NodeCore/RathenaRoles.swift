@@ -201,6 +201,13 @@ package struct RathenaRoles {
     case .request(let topic, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       if canSendRequest(mesh) { body.withUnsafeBytes { effects.sendToBridge(.request(topic: topic, $0)) } }
+    case .toBridge(let host, let topic, let body):
+      precondition(body.count <= CharLinkMessage.requestLimit)
+      if !mesh.reaches(host) {
+        effects.commands.append(.wantLink(host, true, forPlayers: false))
+      } else if !mesh.isCongested(host) {
+        body.withUnsafeBytes { effects.send(.request(topic: topic, $0), toPeer: host) }
+      }
     case .reply(let topic, let host, let body):
       precondition(body.count <= CharLinkMessage.requestLimit)
       body.withUnsafeBytes { effects.send(.reply(topic: topic, $0), to: host) }
@@ -519,6 +526,9 @@ package struct RathenaRoles {
       }
       introduced = reign
       return findBridge(mesh, &effects)
+    }
+    if case .reply(CharLinkMessage.standbyTopic, let body) = message, mesh.host(host).roles.contains(.bridge) {
+      return events.append(.reply(topic: CharLinkMessage.standbyTopic, [UInt8](body)))
     }
     guard host == bridge else { return }
     switch message {

@@ -68,6 +68,8 @@ package struct LogUpload: Hashable, Sendable {
   package var rows: [LogTable: [LogRow]] = [:]
   /// `nil` if the host writes no log files. A bridge of 0.4.0 refuses any other value.
   package var chunks: [LogFile: LogChunk]?
+  /// With `chunks`: one of the other bridges for which lines wait.
+  package var awaited: HostID?
 
   package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
 
@@ -97,7 +99,9 @@ package struct LogUpload: Hashable, Sendable {
           upload.rows[table, default: []].append(row)
         }
       }
-      if reader.remaining > 0 { upload.chunks = try reader.logFiles(LogChunk.init) }
+      if reader.remaining > 0 {
+        (upload.chunks, upload.awaited) = try (reader.logFiles(LogChunk.init), reader.optionalHost())
+      }
       return upload
     }
   }
@@ -123,7 +127,9 @@ package struct LogUpload: Hashable, Sendable {
           for value in row.exact.values { writer.sizedBytes(value) }
         }
       }
-      if let chunks { writer.logFiles(chunks) { $0.write(into: &$1) } }
+      guard let chunks else { return }
+      writer.logFiles(chunks) { $0.write(into: &$1) }
+      writer.optionalHost(awaited)
     }
   }
 }

@@ -152,9 +152,9 @@ struct MeshLogsCommand: ParsableCommand {
       let source = LogSource { () throws(DatabaseFailure) in try connect(isCollector: false) }
       let files = dataDir.map { LogFileSource(LogSpool(in: $0 + "/map-servers")) }
       return try serve { message in
-        let receipt: LogReceipt? = message.isEmpty ? nil : try LogReceipt(message)
-        var upload: LogUpload = source.upload(after: receipt, now: now)
-        files?.add(to: &upload, after: receipt, now: time(nil))
+        let turn: LogTurn = try LogTurn(message)
+        var upload: LogUpload = turn.takesRows ? source.upload(after: turn.receipt, now: now) : LogUpload(.forwarding)
+        files?.add(to: &upload, in: turn, now: time(nil))
         return upload.bytes
       }
     }
@@ -172,7 +172,8 @@ struct MeshLogsCommand: ParsableCommand {
       do throws(WireError) {
         let upload = try LogUpload(delivery.upload)
         var receipt: LogReceipt =
-          collect == 0 ? .notCollected : sink.store(upload, from: delivery.host, named: delivery.name, now: now)
+          collect == 0 || delivery.isForStandby
+          ? .notCollected : sink.store(upload, from: delivery.host, named: delivery.name, now: now)
         files?.store(upload, from: delivery.host, into: &receipt, now: time(nil))
         return receipt.bytes
       } catch {

@@ -374,14 +374,15 @@ package struct Bridge {
       doors.directory.note(offer, of: id)
       return vacate(mesh.host(id), mesh, &effects)
     }
+    if case .request(let topic, let body) = message, isActive || topic == CharLinkMessage.standbyTopic {
+      guard isAllowed(message, from: mesh.host(id), mesh, &effects) else { return }
+      return events.append(.request(topic: topic, from: id, [UInt8](body)))
+    }
     // A standby could not act on the message. Hosts repeat everything for a bridge that begins to serve.
     guard isActive else { return }
     let host = mesh.host(id)
     guard isAllowed(message, from: host, mesh, &effects) else { return }
     if case .clients(let report) = message { return clients.note(report, of: host, now: mesh.now) }
-    if case .request(let topic, let body) = message {
-      return events.append(.request(topic: topic, from: id, [UInt8](body)))
-    }
     // The door that asks for this map may be on a host whose waiting messages are applied first.
     if case .chosen = message { return apply(message, from: host, mesh, &effects) }
     if case .begin = message { admission.removeDeferred(of: id) }

@@ -10,13 +10,14 @@ enum GameLogsFuzz {
       let values = table.columns.map { $0.defaultValue.isEmpty ? "'" : "-1" }
       upload.rows[table] = [LogRow(id: 7, localTime: "2026-01-02 03:04:05", unixTime: 1_767_323_045, values: values)]
     }
-    let delivery = LogDelivery(host: HostID(rawValue: 1), name: "a", upload: upload.bytes)
+    let delivery = LogDelivery(host: HostID(rawValue: 1), name: "a", upload: upload.bytes, isForStandby: false)
     let bucket: [UInt8] = [1, 3] + Array("$a$".utf8) + [3, 9, 3] + Array("é'".utf8)
     let answer = VariableAnswer(.failed, problem: "é")
     var (newer, receipt, report, changes) = (upload, LogReceipt(.collecting), ShopReport(), ShopChanges(step: 1))
     newer.rows[.chatlog]?[0].exact["message"] = [0xb0, 0xa1]
     receipt.positions[.cashlog, default: LogReceipt.Position()].extras = ["itemid"]
     newer.chunks = [.console: LogChunk(segment: 7, offset: 3, bytes: [0x61, 0x0a])]
+    newer.awaited = delivery.host
     receipt.files = [.game(.picklog): LogFilePosition()]
     let shop: [UInt8] = [3, 0x67, 0x62, 0x6b, 1, 1, 0x78, 1, 2, 0x31, 1, 1, 0x79, 2, 0, 1]
     changes.shops[Shop.Key(.buying, account: 1, character: 2)] = shop
@@ -28,7 +29,7 @@ enum GameLogsFuzz {
     return [
       tables.bytes, TableRequest(having: [], problem: "é").bytes,
       newer.bytes, receipt.bytes, shop, report.bytes, ShopReceipt(continues: [ShardID(rawValue: 1): true]).bytes,
-      MapregChanges(rows).bytes, LogLedger().bytes,
+      MapregChanges(rows).bytes, LogLedger().bytes, LogTurn(delivery.host, .standby, after: receipt).bytes,
       upload.bytes, LogReceipt(.collecting).bytes, SizedFrames.framed(delivery.bytes), bucket,
       answer.bytes, StampRecord(StampReading()).bytes, StampRequest.resetTables(["a": ["b"]]).bytes,
     ]
@@ -43,6 +44,7 @@ enum GameLogsFuzz {
     if let answer = try? StampAnswer(message) { precondition((try? StampAnswer(answer.bytes)) == answer) }
     if let record = try? StampRecord(message) { precondition((try? StampRecord(record.bytes)) == record) }
     if let ledger = try? LogLedger(message) { precondition((try? LogLedger(ledger.bytes)) == ledger) }
+    if let turn = try? LogTurn(message) { precondition((try? LogTurn(turn.bytes)) == turn) }
     if let shop = try? Shop(message), let again = shop.bytes { precondition((try? Shop(again)) == shop) }
     if let report = try? ShopReport(message) { precondition((try? ShopReport(report.bytes)) == report) }
     if let receipt = try? ShopReceipt(message) { precondition((try? ShopReceipt(receipt.bytes)) == receipt) }

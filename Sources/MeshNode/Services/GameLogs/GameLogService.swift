@@ -1,15 +1,19 @@
 import Control
 import EventLoop
+import GameLogs
 import MapShard
 import NodeCore
 import NodeRuntime
 import RathenaBridge
+import RathenaProtocol
+import SecureChannel
 import Wire
 import WorldData
 
 /// Carries log forwarding over the links between hosts and the bridge.
 final class GameLogService: Service {
   private static let topic: UInt8 = 1
+  private static let topics: [UInt8] = [topic, CharLinkMessage.standbyTopic]
 
   unowned let shell: Shell
   private let placement: PlacementService
@@ -32,9 +36,10 @@ final class GameLogService: Service {
 
   func follow(_ event: NodeEvent) {
     switch event {
-    case .rathena(.bridge(.request(GameLogService.topic, let host, let bytes))):
-      forwarding?.receivedUpload(bytes, from: host)
-    case .rathena(.reply(GameLogService.topic, let bytes)): forwarding?.receivedReceipt(bytes)
+    case .rathena(.bridge(.request(let topic, let host, let bytes))) where GameLogService.topics.contains(topic):
+      forwarding?.receivedUpload(bytes, from: host, asStandby: topic != GameLogService.topic)
+    case .rathena(.reply(let topic, let bytes)) where GameLogService.topics.contains(topic):
+      forwarding?.receivedReceipt(bytes, fromStandby: topic != GameLogService.topic)
     default: break
     }
   }
@@ -55,18 +60,28 @@ final class GameLogService: Service {
 }
 
 extension GameLogService: LogForwardingNode {
-  func sendLogUpload(_ bytes: [UInt8]) -> Bool {
-    guard shell.canSendRequest else { return false }
-    gather(.rathena(.request(topic: GameLogService.topic, bytes)))
+  var servingBridge: HostID? { shell.roles.bridge }
+
+  func takesLogFiles(_ bridge: HostID) -> Bool {
+    bridge == identity.host || shell.signer.release(of: bridge)?.level ?? .oldest >= .logFiles
+  }
+
+  func isRetired(_ bridge: HostID) -> Bool {
+    identity.roster.isRevoked(bridge) || identity.roster.certificate(of: bridge)?.roles.contains(.bridge) == false
+  }
+
+  func sendLogUpload(_ bytes: [UInt8], to bridge: HostID) -> Bool {
+    guard bridge == servingBridge, shell.canSendRequest else { return false }
+    gather(.rathena(.toBridge(bridge, topic: GameLogService.topic, bytes)))
     return true
   }
 
-  var bridgeTakesLogFiles: Bool {
-    guard let bridge = shell.roles.bridge else { return false }
-    return bridge == identity.host || shell.signer.release(of: bridge)?.level ?? .oldest >= .logFiles
+  func sendLogUpload(_ bytes: [UInt8], toStandby bridge: HostID) {
+    gather(.rathena(.toBridge(bridge, topic: CharLinkMessage.standbyTopic, bytes)))
   }
 
-  func sendLogReceipt(_ bytes: [UInt8], to host: HostID) {
-    gather(.rathena(.reply(topic: GameLogService.topic, to: host, bytes)))
+  func sendLogReceipt(_ bytes: [UInt8], for delivery: LogDelivery) {
+    let topic: UInt8 = delivery.isForStandby ? CharLinkMessage.standbyTopic : GameLogService.topic
+    gather(.rathena(.reply(topic: topic, to: delivery.host, bytes)))
   }
 }

@@ -16,32 +16,33 @@ final class LogCollector {
   private let own: HostID
   private let helper: LogHelper?
   private let refusal: LogReceipt
-  private let reply: (HostID, [UInt8]) -> Void
+  private let reply: (LogDelivery, [UInt8]) -> Void
   private var queue: [LogDelivery] = []
   private var acceptedAt: [HostID: UInt64] = [:]
 
   /// - Parameter refusal: the answer to every upload if there is no helper.
-  init(_ loop: Loop, own: HostID, _ helper: LogHelper?, refusal: LogReceipt, reply: @escaping (HostID, [UInt8]) -> Void)
-  {
+  init(
+    _ loop: Loop, own: HostID, _ helper: LogHelper?, refusal: LogReceipt,
+    reply: @escaping (LogDelivery, [UInt8]) -> Void
+  ) {
     (self.loop, self.own, self.helper, self.refusal, self.reply) = (loop, own, helper, refusal, reply)
   }
 
-  /// - Parameter host: a member, as authenticated by the link.
-  func received(_ bytes: [UInt8], from host: HostID, named name: String) {
-    let now = loop.now
+  func received(_ delivery: LogDelivery) {
+    let (now, host) = (loop.now, delivery.host)
     guard acceptedAt[host].map({ now.monotonic &- $0 >= LogCollector.shortestInterval }) ?? true,
       queue.count < LogCollector.queueLimit, !queue.contains(where: { $0.host == host })
     else { return refusedUploads &+= 1 }
     acceptedAt[host] = now.monotonic
     // Only `mesh-logs` decodes the rows.
-    guard let upload = try? LogUpload(bytes, readsRows: false) else {
+    guard let upload = try? LogUpload(delivery.upload, readsRows: false) else {
       refusedUploads &+= 1
-      return reply(host, LogReceipt(.failed, reason: "the bridge cannot decode this host's uploads").bytes)
+      return reply(delivery, LogReceipt(.failed, reason: "the bridge cannot decode this host's uploads").bytes)
     }
-    progress[host, default: LogProgress()].note(upload, at: now.wall)
+    if !delivery.isForStandby { progress[host, default: LogProgress()].note(upload, at: now.wall) }
     guard upload.state != .off else { return }
-    guard helper != nil else { return answer(host, refusal) }
-    queue.append(LogDelivery(host: host, name: name, upload: bytes))
+    guard helper != nil else { return answer(delivery, refusal) }
+    queue.append(delivery)
     deliverNext()
   }
 
@@ -60,20 +61,20 @@ final class LogCollector {
       queue.removeFirst()
       switch result {
       case .success(let bytes):
-        answer(delivery.host, (try? LogReceipt(bytes)) ?? LogReceipt(.failed, reason: "malformed receipt"))
-      case .failure(let failure): answer(delivery.host, LogReceipt(.failed, reason: failure.reason))
+        answer(delivery, (try? LogReceipt(bytes)) ?? LogReceipt(.failed, reason: "malformed receipt"))
+      case .failure(let failure): answer(delivery, LogReceipt(.failed, reason: failure.reason))
       }
       deliverNext()
     }
   }
 
-  private func answer(_ host: HostID, _ receipt: LogReceipt) {
-    progress[host]?.note(receipt)
+  private func answer(_ delivery: LogDelivery, _ receipt: LogReceipt) {
+    if !delivery.isForStandby { progress[delivery.host]?.note(receipt) }
     // A database error names the operator's server and user.
     var shown = receipt
-    if host != own, receipt.state != .off, !receipt.reason.isEmpty {
+    if delivery.host != own, receipt.state != .off, !receipt.reason.isEmpty {
       shown.reason = "the bridge cannot store log rows at present"
     }
-    reply(host, shown.bytes)
+    reply(delivery, shown.bytes)
   }
 }

@@ -8,10 +8,14 @@ import Wire
 
 /// What log forwarding needs from its node.
 protocol LogForwardingNode: AnyObject {
-  /// Returns false if no bridge that knows such messages is connected.
-  func sendLogUpload(_ bytes: [UInt8]) -> Bool
-  var bridgeTakesLogFiles: Bool { get }
-  func sendLogReceipt(_ bytes: [UInt8], to host: HostID)
+  var servingBridge: HostID? { get }
+  func takesLogFiles(_ bridge: HostID) -> Bool
+  /// Whether the host is revoked, or no longer has the role `bridge`.
+  func isRetired(_ bridge: HostID) -> Bool
+  /// Returns false unless that bridge serves and is connected.
+  func sendLogUpload(_ bytes: [UInt8], to bridge: HostID) -> Bool
+  func sendLogUpload(_ bytes: [UInt8], toStandby bridge: HostID)
+  func sendLogReceipt(_ bytes: [UInt8], for delivery: LogDelivery)
   func hostName(_ host: HostID) -> HostName
   func tell(_ announcement: Announcement)
 }
@@ -37,13 +41,7 @@ final class LogForwarding {
     let source = LogHelper(
       loop, tree: supervisor.rathenaDirectory, inter: supervisor.interConfiguration,
       [data] + (supervisor.databasePort == 0 ? [] : ["--adapt"]))
-    uploader =
-      runsMapServers
-      ? LogUploader(loop, source) { [unowned node] upload in
-        var known: LogUpload = upload
-        if !node.bridgeTakesLogFiles { known.chunks = nil }
-        return node.sendLogUpload(known.bytes)
-      } : nil
+    uploader = runsMapServers ? LogUploader(loop, source, node: node) : nil
     let options: [String] = [data, "--own-host=\(own)", "--collect=\(bridge.logRowsPerDay)"]
     let collects = !(tree.isEmpty && bridge.logConfiguration.isEmpty)
     let refusal =
@@ -55,14 +53,17 @@ final class LogForwarding {
       ? LogCollector(
         loop, own: own, collects ? LogHelper(loop, tree: tree, inter: bridge.logConfiguration, options) : nil,
         refusal: refusal
-      ) { [unowned node] in node.sendLogReceipt($1, to: $0) } : nil
+      ) { [unowned node] in node.sendLogReceipt($1, for: $0) } : nil
   }
 
-  func receivedUpload(_ bytes: [UInt8], from host: HostID) {
-    if !hasStopped { collector?.received(bytes, from: host, named: node.hostName(host).name ?? "") }
+  func receivedUpload(_ bytes: [UInt8], from host: HostID, asStandby: Bool) {
+    let name: String = node.hostName(host).name ?? ""
+    if !hasStopped { collector?.received(LogDelivery(host: host, name: name, upload: bytes, isForStandby: asStandby)) }
   }
 
-  func receivedReceipt(_ bytes: [UInt8]) { uploader?.received(bytes) }
+  func receivedReceipt(_ bytes: [UInt8], fromStandby: Bool) {
+    if fromStandby { uploader?.receivedFromStandby(bytes) } else { uploader?.received(bytes) }
+  }
 
   /// Once a second. Without a world there is no bridge to send to.
   func tick(hasWorld: Bool) {

@@ -12,14 +12,16 @@ final class LogUploader {
   private(set) var progress: LogProgress = LogProgress()
   private let loop: Loop
   private let helper: LogHelper
-  private let send: (LogUpload) -> Bool
+  private unowned let node: any LogForwardingNode
   private var nextAt: UInt64 = 0
   private var unanswered: LogUpload?
   private var receipt: LogReceipt?
+  /// The receiver of the last upload.
+  private var bridge: HostID?
+  private var standbyReceipt: LogReceipt?
 
-  /// - Parameter send: returns false if there is no bridge that accepts uploads.
-  init(_ loop: Loop, _ helper: LogHelper, send: @escaping (LogUpload) -> Bool) {
-    (self.loop, self.helper, self.send) = (loop, helper, send)
+  init(_ loop: Loop, _ helper: LogHelper, node: any LogForwardingNode) {
+    (self.loop, self.helper, self.node) = (loop, helper, node)
   }
 
   /// Once a second.
@@ -27,9 +29,10 @@ final class LogUploader {
     helper.tick()
     guard !helper.isBusy, loop.now.monotonic >= nextAt else { return }
     if unanswered != nil { progress.note(LogReceipt(.failed, reason: "the bridge does not answer")) }
-    let message = receipt?.bytes ?? []
-    (unanswered, receipt) = (nil, nil)
-    helper.ask(message) { [weak self] answer in
+    let isAnswering: Bool = receipt?.files != nil && bridge == node.servingBridge
+    (unanswered, bridge) = (nil, node.servingBridge)
+    helper.ask(LogTurn(bridge, isAnswering ? .answering : .serving, after: receipt.take()).bytes) {
+      [weak self] answer in
       switch answer {
       case .success(let bytes):
         self?.forward((try? LogUpload(bytes)) ?? LogUpload(.failed, reason: "mesh-logs has sent a malformed upload"))
@@ -54,6 +57,8 @@ final class LogUploader {
     }
   }
 
+  func receivedFromStandby(_ bytes: [UInt8]) { standbyReceipt = try? LogReceipt(bytes) }
+
   func stop() { helper.stop() }
 
   private func forward(_ upload: LogUpload) {
@@ -63,12 +68,29 @@ final class LogUploader {
       _ = send(upload)
       return pause(LogUploader.longestPauseSeconds)
     }
+    if let awaited = upload.awaited, bridge != nil { settle(with: awaited) }
     unanswered = upload
     pause(LogUploader.receiptLimitSeconds)
     guard !send(upload) else { return }
     unanswered = nil
     progress.note(LogReceipt(.failed, reason: "the bridge is unreachable or busy"))
     pause(LogUploader.idlePauseSeconds)
+  }
+
+  private func send(_ upload: LogUpload) -> Bool {
+    guard let bridge else { return false }
+    var known: LogUpload = upload
+    if !node.takesLogFiles(bridge) { known.chunks = nil }
+    return node.sendLogUpload(known.bytes, to: bridge)
+  }
+
+  /// Nothing waits for a standby's answer. The lines are offered again after each upload until it comes.
+  private func settle(with earlier: HostID) {
+    let turn: LogTurn = LogTurn(earlier, node.isRetired(earlier) ? .retired : .standby, after: standbyReceipt.take())
+    helper.ask(turn.bytes) { [weak self] answer in
+      guard let bytes = try? answer.get(), (try? LogUpload(bytes))?.chunks?.isEmpty == false else { return }
+      self?.node.sendLogUpload(bytes, toStandby: earlier)
+    }
   }
 
   private func pause(_ seconds: UInt64) { nextAt = loop.now.monotonic &+ seconds * 1_000_000_000 }

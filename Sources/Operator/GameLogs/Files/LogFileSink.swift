@@ -62,7 +62,7 @@ package struct LogFileSink {
     return ledger
   }
 
-  /// A chunk may begin anywhere in its segment, because another bridge may have stored what comes before.
+  /// A chunk may begin anywhere in its segment, because a retired bridge may have stored what comes before.
   private func take(_ chunk: LogChunk, of file: LogFile, from host: HostID, _ ledger: inout LogLedger) throws(Fault) {
     var position: LogFilePosition = ledger.positions[host]?[file] ?? LogFilePosition()
     let known: UInt64 = position.segment == chunk.segment ? position.offset - min(position.offset, chunk.offset) : 0

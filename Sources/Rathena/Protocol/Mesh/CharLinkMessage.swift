@@ -89,6 +89,8 @@ package enum CharLinkMessage {
   fileprivate static let revision: UInt16 = 16
   /// The largest body of a request or reply.
   package static let requestLimit: Int = 256 << 10
+  /// The only topic of requests that a standby takes and answers: lines of log files from the time when it served.
+  package static let standbyTopic: UInt8 = 201
 
   fileprivate enum Kind: UInt8 {
     case open = 1
