@@ -19,6 +19,16 @@ import Wire
     return placement
   }
 
+  @Test(arguments: [0, 1] as [UInt8]) func onlyPossibleOwnersHoldTheBridgesState(ownersTrustClass: UInt8) throws {
+    var view = view(1)
+    view.rules.ownersTrustClass = ownersTrustClass
+    view.hosts[0].roles.insert(.bridge)
+    view.shards[0].kind = .bridge
+    view.shards[0].databaseNeed = .unused
+    let replicas: [HostID] = try #require(checked(view).shard(view.shards[0].id)).replicas
+    #expect(Set(replicas).isSubset(of: view.hosts.prefix(2).map(\.id)) == (ownersTrustClass == 0))
+  }
+
   @Test(arguments: UInt64(1)...5) func restrictedShardsWaitRatherThanLeaveClassZero(seed: UInt64) {
     var view = view(seed)
     let homes = view.hosts.prefix(2).map(\.id)

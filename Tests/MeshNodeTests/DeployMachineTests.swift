@@ -14,6 +14,14 @@ import Testing
     #expect(machine.isTreeReady, "a later deploy must not take the host's shards away")
   }
 
+  @Test func aHostThatWasExcludedIsReadyOnlyWithTheNewestFiles() {
+    var machine = DeployMachine(receivesFiles: true, isComplete: true)
+    #expect(machine.handle(.excluded) == [])
+    #expect(machine.handle(.compared(world: 3, .otherFiles, hasAllFiles: true)) == [.fetch(treeDiffers: true)])
+    #expect(!machine.isTreeReady)
+    #expect(machine.handle(.compared(world: 3, .matching, hasAllFiles: true)).last == .announceReady)
+  }
+
   @Test func aHostWithItsOwnTreeReadsItOncePerWorld() {
     var machine = DeployMachine(receivesFiles: false, isComplete: false)
     #expect(machine.isTreeReady)

@@ -139,7 +139,20 @@ extension ShellTests {
       #expect(LabClock.wait(upTo: 30) { access("/proc/\(child)/exe", F_OK) != 0 })
     }
 
-    @Test("the supervisor confines by default; without a sandbox it warns and serves, unless one is required")
+    @Test func aVolunteerWithoutASandboxStartsNoMapServer() async throws {
+      try await onOwnThread {
+        let folder = ScratchFolder()
+        try SupervisorBench.makeTree(in: folder)
+        let bench = try SupervisorBench(folder, launcher: "/nonexistent/mesh-sandbox")
+        bench.supervisor.wish([SupervisorBench.wish()], of: nil)
+        bench.run { !bench.started.isEmpty || bench.supervisor.reports.first?.refusal != nil }
+        #expect(bench.started.isEmpty && bench.supervisor.reports.first?.refusal?.sentence.contains("sandbox") == true)
+        #expect(bench.supervisor.sandboxFinding.evidence.first?.contains("only replicas") == true)
+        try bench.close()
+      }
+    }
+
+    @Test("the supervisor confines by default; without a sandbox, class 0 warns and serves, unless one is required")
     func policies() async throws {
       try await onOwnThread {
         let cases: [(launcher: String?, policy: SandboxPolicy, status: Finding.Status)] = [
@@ -151,7 +164,7 @@ extension ShellTests {
           try SupervisorBench.makeTree(in: folder)
           folder.write("secret", "the secret\n")
           folder.write("ra/map-server", "#!/bin/sh\ncat ../secret 2>&1\necho end\nexec sleep 600\n", mode: 0o755)
-          let bench = try SupervisorBench(folder, launcher: launcher, sandbox: policy)
+          let bench = try SupervisorBench(folder, isOperators: true, launcher: launcher, sandbox: policy)
           bench.supervisor.wish([SupervisorBench.wish()], of: nil)
           bench.run {
             bench.text("map-servers/shard-1/output").contains("end") || bench.supervisor.reports.first?.refusal != nil

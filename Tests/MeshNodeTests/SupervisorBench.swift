@@ -58,7 +58,8 @@ final class SupervisorBench: LoopClient, SupervisorClient {
     listener = try charLinks.map { try loop.listen(on: .loopback(port: 0), limit: 4, client: $0) }
     var settings = Settings()
     settings.supervisor.rathenaDirectory = rathena ?? folder.path + "/ra"
-    settings.supervisor.sandbox = sandbox
+    // A volunteer would start nothing on a kernel without Landlock.
+    settings.supervisor.sandbox = SandboxBench.kernelVersion == 0 && !isOperators ? .off : sandbox
     // Benches run in parallel, and one occupies its port. Map-servers begin 10,002 above the first port of the range.
     let firstPort = try Lab.freePorts(1)[0] - 10_002
     settings.network.ports = PortRange(first: firstPort, last: firstPort + 99)
@@ -169,7 +170,7 @@ final class SupervisorBench: LoopClient, SupervisorClient {
   }
 
   /// What closing handles tell comes behind the end of a turn; the next one would be a second away.
-  private func wake() {
+  func wake() {
     loop.schedule(Deadline(at: 0, timer: Wire.Timer(room: SupervisorBench.hangRoom, kind: 1)))
   }
 

@@ -6,7 +6,7 @@ import Testing
 extension NodeTests {
   @Suite("Containers and old kernels", .serialized)
   struct OtherSystemsTests {
-    private static let hasLandlock: Bool = {
+    static let hasLandlock: Bool = {
       guard let programs = try? binaries(), let folder = try? Lab.scratchFolder() else { return false }
       defer { Lab.removeScratch(folder) }
       return (try? LabCommand.demand([programs + "/mesh-sandbox", "--probe"], folder: folder)) != nil

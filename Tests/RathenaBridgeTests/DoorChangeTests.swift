@@ -138,6 +138,50 @@ private struct DoorsRig {
 }
 
 @Suite struct DoorChangeTests {
+  /// The orders among the messages before the first route.
+  private func aliasOrders(_ doors: inout DoorsRig) throws -> [AliasOrder] {
+    var orders: [AliasOrder] = []
+    let route: [UInt8]? = doors.rig.effects.takeToHosts().first { message in
+      message.withUnsafeBytes {
+        switch try? CharLinkMessage.FromBridge($0) {
+        case .reply(AliasOrder.topic, let body)?: if let order = try? AliasOrder(body) { orders.append(order) }
+        case .verdict(_, .route)?: return true
+        default: break
+        }
+        return false
+      }
+    }
+    try #require(route != nil)
+    return orders
+  }
+
+  @Test(arguments: [3, 4] as [UInt64])
+  func onlyAVolunteersDoorIsToldTheAliasThatTheCharDoorSaw(host: UInt64) throws {
+    var doors = DoorsRig()
+    let (player, map) = (DoorsRig.player, DoorsRig.place.map)
+    let alias = AddressAlias(of: Endpoint(ipv4: 0xcb00_7101, port: 1), key: [1])
+    _ = doors.rig.bridge.chooseDoor(
+      for: player.key, on: map, from: .unknown, source: alias, in: doors.rig.mesh, into: &doors.rig.effects)
+    doors.rig.receive(.chosen(player.key, map, isExposed: false), from: doors.rig.mesh.ownHost)
+    doors.rig.receive(.door(number: 7, .enter(player)), from: HostID(rawValue: host))
+    #expect(try aliasOrders(&doors) == (host == 4 ? [AliasOrder(session: 7, alias: alias)] : []))
+  }
+
+  @Test func aBridgeThatHasNotSeenTheSelectionTakesTheAliasFromTheStoredLogin() throws {
+    var doors = DoorsRig()
+    let (player, alias) = (DoorsRig.player, try #require(AddressAlias(ipv4: 0x7f01_0203)))
+    doors.report(.holds(player), from: 4)
+    var request: [UInt8] = Made.authRequest(player.key)
+    request.replaceSubrange(15..<19, with: [0x7f, 1, 2, 3])
+    doors.rig.up(request)
+    doors.rig.down(Made.authAccepted(player.key))
+    doors.rig.up(Made.save(player.key, final: true))
+    let report: DoorReport = .reenter(
+      player, from: BridgeRig.reign, place: DoorsRig.place, isDead: false, cause: .crossing)
+    doors.rig.receive(.door(number: 1, report), from: HostID(rawValue: 4))
+    #expect(try aliasOrders(&doors) == [AliasOrder(session: 1, alias: alias)])
+  }
+
   @Test func doorsShareACrowdByTheirUploadUntilTheyAreBusy() throws {
     var doors = DoorsRig()
     doors.offer(3, milliseconds: 1, upload: .init(megabits: 10, isBusy: false))

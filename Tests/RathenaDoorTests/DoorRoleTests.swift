@@ -65,6 +65,22 @@ private struct DoorRig {
     #expect(rig.door.guests.map(\.isServed) == [isSameHost])
   }
 
+  @Test func theBridgesAliasReplacesTheDoorsOwn() {
+    var (door, effects, mesh) = (Door(), RathenaEffects(), FakeMesh())
+    let aliases = [1, 2].map { AddressAlias(of: Endpoint(ipv4: 0xcb00_7101, port: 1), key: [$0]) }
+    door.settings.playerLimit = 1
+    door.handle(.bridgeOpened, in: mesh, into: &effects)
+    door.handle(.player(DoorRig.client, from: aliases[0]), in: mesh, into: &effects)
+    _ = MapDoorRig.first.withUnsafeBytes { door.handle(.received($0), on: DoorRig.client, in: mesh, into: &effects) }
+    door.handle(.alias(AliasOrder(session: DoorRig.number, alias: aliases[1])), in: mesh, into: &effects)
+    let route: DoorVerdict = .route(Made.reign(1, host: 2), map: Made.map("prontera"))
+    door.handle(.verdict(door: DoorRig.number, route), in: mesh, into: &effects)
+    let streams: [UInt64] = effects.takeToPlayerLinks().compactMap { message in
+      message.withUnsafeBytes { if case .open(let number, _, _)? = try? PlayerMessage($0) { number } else { nil } }
+    }
+    #expect(streams.map(AddressAlias.init(stream:)) == [aliases[1]])
+  }
+
   @Test func anIntentIsReportedWhenItsPacketIsForwarded() {
     var rig = DoorRig()
     rig.client(MapDoorRig.askTick + characterSelect.prefix(2))

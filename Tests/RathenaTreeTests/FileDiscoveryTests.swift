@@ -44,6 +44,28 @@ struct FileDiscoveryTests {
     return texts
   }
 
+  @Test(arguments: [
+    "db/ragnarok.sql", "db/accounts (2).SQL.gz", "npc/stock.zip", "conf/start.sh", "conf/my passwords.txt",
+    "npc/old/inter_athena.conf", "db/old/inter_conf.txt", "conf/id_ed25519",
+  ])
+  func aStrayFileStaysAtHomeAndMayBeDeleted(path: String) throws {
+    try tree.write(path, "root hunter2\n")
+    try record()
+    #expect(try exported()[path] == nil && exported()["npc/stock.txt"] != nil)
+    try FileManager.default.removeItem(atPath: "\(tree.root)/\(path)")
+    #expect(try FileDiscovery(of: tree.root, interConfiguration: "").warnings == [])
+  }
+
+  @Test func aFileThatOnlyLooksStrayIsDistributed() throws {
+    let paths: [String] = ["npc/password.txt", "db/secrets.yml", "db/maps.zip"]
+    for path in paths { try tree.write(path, "// content\n") }
+    try tree.write("npc/re/scripts_main.conf", "npc: npc/password.txt\n")
+    try compile("npc/re/scripts_main.conf", "db/secrets.yml")
+    try tree.write(FileManifest.path, "file: db/maps.zip\n")
+    try record()
+    #expect(try Set(exported().keys).isSuperset(of: paths))
+  }
+
   @Test func aLogFileIsNoDataOfTheGame() throws {
     try tree.write("conf/log_athena.conf", "log_chat_db: records/chat.txt\nlog_words: records/words.txt\n")
     for name in ["chat", "words"] { try tree.write("records/\(name).txt", "hello\n") }

@@ -49,6 +49,19 @@ private struct Hosts {
 }
 
 @Suite struct BookTests {
+  @Test func theOldestAliasSecretOutlastsNewHostsLostDisksAndARestore() throws {
+    var hosts = Hosts(3, seed: 1)
+    for (host, time) in [(0, 20), (1, 10), (2, 30)] {
+      hosts.books[host].offer(aliasSecret: [UInt8(time)], drawnAt: UInt64(time))
+    }
+    for _ in 0..<3 { try hosts.second() }
+    hosts.restart(1, with: Book())
+    for host in 0..<3 { hosts.books[host].offer(aliasSecret: [40], drawnAt: 40) }
+    for _ in 0..<3 { try hosts.second() }
+    #expect(hosts.books.map(\.aliasSecret) == [[10], [10], [10]])
+    #expect(hosts.books[0].restored(from: hosts.id(0), on: hosts.id(5)).aliasSecret == [10])
+  }
+
   @Test(arguments: 1...40 as ClosedRange<UInt64>)
   func allCopiesAgreeAfterLossesAndRestartsAndThenFallSilent(seed: UInt64) throws {
     var hosts = Hosts(4, seed: seed)

@@ -72,6 +72,8 @@ package enum RathenaInput {
   case drill(Reign)
   case firewall(FirewallInput)
   case clientRules(ClientRules)
+  /// The key of `AddressAlias`. It comes before the first player.
+  case aliasSecret([UInt8])
   /// The operator's order to the serving bridge.
   case block(BlockOrder)
   case keptSaves(KeptSaveOrder)

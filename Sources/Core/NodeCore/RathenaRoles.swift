@@ -31,8 +31,7 @@ package struct RathenaRoles {
   private var ownBridge: Bridge?
   /// The latest bridge that has introduced itself.
   private var introduced: Reign?
-  /// The key of `AddressAlias`: the salt of the world.
-  private var aliasKey: [UInt8] = []
+  private var aliasSecret: [UInt8] = []
   private var events: [RathenaEvent] = []
   private var lostEntries: UInt64 = 0
   private var roleRefusals: UInt64 = 0
@@ -130,7 +129,7 @@ package struct RathenaRoles {
     case .begin(let duties): begin(duties, mesh, &effects)
     case .accepted(let id, let guest, let peer):
       guard admits(id, guest, from: peer, mesh, &effects) else { return }
-      let alias = peer.map { AddressAlias(of: $0, key: aliasKey) }
+      let alias = peer.map { AddressAlias(of: $0, key: aliasSecret) }
       switch guest {
       case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
       case .playLink(let shard, let process): tell(.playLink(id, shard, process), mesh, &effects)
@@ -157,6 +156,7 @@ package struct RathenaRoles {
     case .clientRules(let rules):
       clientRules = rules
       applyClientRules(mesh, &effects)
+    case .aliasSecret(let secret): aliasSecret = secret
     case .block(let order): tellBridge(.block(order), mesh, &effects)
     case .site(let site):
       self.site = site
@@ -365,7 +365,6 @@ package struct RathenaRoles {
     door.settings.packets = protocols.client
     isClientTableMeasured = protocols.isClientMeasured
     applyClientRules(mesh, &effects)
-    aliasKey = world?.salt ?? []
     tell(.clientPackets(protocols.client?.sent, fromClients: protocols.client?.received), mesh, &effects)
     tell(.dialect(protocols.link), mesh, &effects)
     tellBridge(.dialect(protocols.link), mesh, &effects)
@@ -544,6 +543,9 @@ package struct RathenaRoles {
     case .reply(GameClosure.topic, _):
       if !closure.isClosed { events.append(.gameClosed(by: host)) }
       changeClosure(&effects) { $0.note(from: host, now: mesh.now) }
+    case .reply(AliasOrder.topic, let body):
+      guard let order = try? AliasOrder(body) else { return effects.commands.append(.report(host)) }
+      door.handle(.alias(order), in: mesh, into: &effects)
     case .reply(let topic, let body): events.append(.reply(topic: topic, [UInt8](body)))
     default: tell(.bridge(message), mesh, &effects)
     }

@@ -19,6 +19,8 @@ package enum BookKey {
   /// Followed by a path in the keys folder.
   package static let files: String = "file/"
   package static let operatorKey: String = files + "operator"
+  /// See `Book.aliasSecret`.
+  package static let aliasSecret: String = "alias-secret"
   /// See `Maintenance`.
   package static let maintenance: String = "maintenance/"
   /// These three are JSON. The last is followed by the id of the host that has the copy.
@@ -30,7 +32,9 @@ package enum BookKey {
 extension Book {
   /// For a game that is restored on a new home. The rest concerns hosts and disks that it does not have.
   package func restored(from oldHome: HostID, on newHome: HostID) -> Book {
-    let kept: [String] = [BookKey.pins, BookKey.drill, BookKey.settings, BookKey.backupSchedule, BookKey.hours]
+    let kept: [String] = [
+      BookKey.pins, BookKey.drill, BookKey.settings, BookKey.backupSchedule, BookKey.hours, BookKey.aliasSecret,
+    ]
     let (old, new): ([UInt8], [UInt8]) = (Array(oldHome.description.utf8), Array(newHome.description.utf8))
     return Book(
       kept.flatMap(entries(under:)).map { Entry(key: $0.key, stamp: $0.stamp, value: $0.value == old ? new : $0.value) }

@@ -37,6 +37,8 @@ package final class LabPlay {
   /// For each town, and for the shard of all other maps.
   private var warmStandbys: Int { lab.options.keepsStandbys ? home.towns.count + 1 : 0 }
   package unowned let lab: Lab
+  /// The other hosts are volunteers, which would run no maps on a kernel without Landlock.
+  private let hasSandbox: Bool
   private var players: LabProcess?
   private var runs = 0
   private var playersCount = 0
@@ -48,6 +50,7 @@ package final class LabPlay {
   init(_ lab: Lab) throws(LabError) {
     self.lab = lab
     let (folder, binaries, port) = (lab.folder, lab.options.binaries, try lab.homePorts())
+    hasSandbox = (try? LabCommand.demand([binaries + "/mesh-sandbox", "--probe"], folder: folder)) != nil
     home =
       if let tree = lab.options.rathena {
         try LabRathena(
@@ -62,7 +65,7 @@ package final class LabPlay {
     let own = [
       "supervisor.rathena_dir=\(home.root)", "supervisor.warm_standby=\(warmStandbys)", "node.log_level=info",
     ]
-    guard member === lab.members[0] else { return own }
+    guard member === lab.members[0] else { return own + (hasSandbox ? [] : ["supervisor.sandbox=off"]) }
     // Round trips on one machine measure its load, so doors are not chosen by them.
     return own + home.bridgeSettings
       + ["bridge.enable=yes", "bridge.char_door=127.0.0.1:\(home.doorPort)", "bridge.door_choice=fixed"]

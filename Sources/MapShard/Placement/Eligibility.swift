@@ -93,7 +93,9 @@ struct Eligibility {
     switch kind {
     case .maps: toMaps.isDisjoint(with: .holdsNothing)
     case .bridge where rules.hasHomeFailover && !host.roles.contains(.bridge): false
-    case .bridge: toBridge.isEmpty || (host.trustClass <= 1 && toMaps.isDisjoint(with: .holdsNothing))
+    // It has the shared variables and every player's place, which only owners need to see.
+    case .bridge:
+      toBridge.isEmpty || (host.trustClass <= 1 && toMaps.isDisjoint(with: [.holdsNothing, .trustClass]))
     }
   }
 }

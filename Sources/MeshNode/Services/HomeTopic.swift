@@ -3,6 +3,7 @@ import NodeCore
 import NodeRuntime
 import SecureChannel
 import Wire
+import WorldData
 
 /// The first byte of a message between the nodes of class 0 hosts.
 enum HomeTopic: UInt8 {
@@ -36,6 +37,19 @@ extension Service {
   func sharesBook(_ host: HostID) -> Bool {
     isOperators && identity.roster.certificate(of: host)?.trustClass == 0
       && shell.signer.release(of: host)?.level ?? .oldest >= .sharedBook
+  }
+
+  /// By the newest world, because a host needs that world's files before it can activate it.
+  func mayOwnShards(_ host: HostID) -> Bool {
+    let certificate: Certificate? = host == identity.host ? identity.certificate : identity.roster.certificate(of: host)
+    return certificate.map { $0.trustClass <= shell.worlds.store.newestWhole?.world.settings.ownersTrustClass ?? 0 }
+      ?? false
+  }
+
+  /// Whether the host needs the rules for players' connections, which name addresses.
+  func needsClientRules(_ host: HostID) -> Bool {
+    identity.roster.certificate(of: host).map { $0.trustClass == 0 || !$0.roles.isDisjoint(with: [.door, .bridge]) }
+      ?? false
   }
 
   func requireOperatorsHost() throws(Fault) {

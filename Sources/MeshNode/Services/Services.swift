@@ -41,9 +41,10 @@ final class Services: ShellServices {
       shell, machine: machine, mapServers: mapServers, orders: orders, isNewHost: parts.isNewHost)
     reporter.queryRates = { sql.queryRates }
     mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
-    deploy.becameReady = { [unowned reporter] in reporter.reportToSteward() }
+    deploy.readinessChanged = { [unowned reporter] in reporter.reportToSteward() }
     let census = CensusService(shell)
     let placement = PlacementService(shell, orders: orders, controlWaits: waits, census: census)
+    placement.lacksSandbox = { mapServers.lacksSandbox }
     let drains = OrderService(shell, orders: orders, placement: placement, mapServers: mapServers)
     let shards = ShardService(shell, placement: placement, orders: drains)
     let rating = RatingService(shell, attendance: parts.attendance, records: parts.records)
@@ -57,7 +58,9 @@ final class Services: ShellServices {
     let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
     variables = VariableService(shell, mapServers: mapServers)
     let maintenance = MaintenanceService(shell, shared: shared, mapServers: mapServers, variables: variables)
-    shared.changed = { [unowned orders, unowned reporter, unowned maintenance] in
+    let aliases = AliasService(shell, shared: shared, entropy: parts.entropy)
+    shared.changed = { [unowned orders, unowned reporter, unowned maintenance, unowned aliases] in
+      aliases.tellDoor()
       if orders.review() { reporter.reportToSteward() }
       maintenance.tellBridge()
     }
@@ -79,7 +82,7 @@ final class Services: ShellServices {
       SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
-      backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
+      aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
       HomeEnrolment(shell, home: home),
     ]
     routes = ControlDesk.Routes(

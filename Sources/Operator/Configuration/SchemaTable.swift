@@ -263,7 +263,7 @@ extension Schema {
     ),
     Setting(
       "supervisor.sandbox", \.supervisor.sandbox, words(SandboxPolicy.self), .restart,
-      "Confines map-servers to the rAthena tree, away from the node's keys, data and control socket and the user's home. Needs Linux 5.13 or later with Landlock. wanted: without kernel support, warn and run them unconfined. required: start none without a complete sandbox. off: no sandbox."
+      "Confines map-servers to the rAthena tree, away from the node's keys, data and control socket and the user's home. Needs Linux 5.13 or later with Landlock. wanted: without kernel support, a class 0 host warns and runs them unconfined, and any other keeps only replicas. required: start none without a complete sandbox. off: no sandbox."
     ),
     Setting(
       "supervisor.sandbox_read", \.supervisor.sandboxReadable, .paths(atMost: 64), .restart,

@@ -532,6 +532,7 @@ package struct Bridge {
     for message in output.upstream { charServer.write(output.bytes(message)) }
     if output.closesUpstream { charServer.reset() }
     let exposed = outgoing.sendFrames(of: output, multiplexer, streams, doors, mesh, &effects)
+    doors.tellAliases(before: output.doors, multiplexer, mesh, &effects)
     outgoing.record(output, isActive: isActive, multiplexer, streams, mesh, &effects)
     for save in output.journal { events.append(.refusedSave(save)) }
     for request in output.succeeded { events.append(.requestSucceeded(request)) }

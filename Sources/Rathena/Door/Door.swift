@@ -118,6 +118,7 @@ package struct Door {
       guard !isFull, !isDismissing else { return effects.actions.append(.close(client)) }
       let number = openSession(client, ClientOrigin(alias: alias, address: address, side: side), mesh, &effects)
       connections[client] = settings.secret == nil ? .player(session: number) : .newcomer(session: number, matched: 0)
+    case .alias(let order): sessions[order.session]?.origin.alias = order.alias
     case .chosen(let client, let address):
       charDoors.run(.door(address), client, checks: &clients, now: mesh.now, &effects)
       noteRejections()

@@ -9,6 +9,7 @@ package enum DoorInput {
   case charServerReady
   /// Answers one of `takeEditQuestions`.
   case editAllowed(account: UInt32)
+  case alias(AliasOrder)
   /// `address` is the IPv4 address behind the alias.
   case player(PlainConnectionID, from: AddressAlias?, address: UInt32? = nil, side: PlayerSide = .unknown)
   /// Answers one of `questions`. Nil: there is no map door.

@@ -14,7 +14,7 @@ struct DoorSession {
 
   var door: MapDoor
   let client: PlainConnectionID
-  let origin: ClientOrigin
+  var origin: ClientOrigin
   var stream: Stream?
   var tunnel: TunnelSession?
 

@@ -12,6 +12,7 @@ func fuzzLinkMessage(_ bytes: UnsafeRawBufferPointer) {
   if let message = try? PlayerMessage(bytes) {
     precondition(message.encoded().elementsEqual(bytes), "a player's message has two encodings")
   }
+  if let order = try? AliasOrder(bytes) { precondition(order.bytes.elementsEqual(bytes), "an alias has two encodings") }
   if let frame = try? PlayFrame(bytes) {
     precondition(frame.encoded().elementsEqual(bytes), "a play frame has two encodings")
   }

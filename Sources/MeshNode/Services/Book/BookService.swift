@@ -10,7 +10,7 @@ import Wire
 
 /// Keeps this host's copy of the shared book, on disk and equal to those of the other class 0 hosts.
 ///
-/// A volunteer's copy has only its own orders, and the settings that `SharedSettingsService` gives it.
+/// A volunteer's copy has only its own orders and secret, and the settings that `SharedSettingsService` gives it.
 final class BookService: Service {
   private struct Outcome: Sendable {
     var hasNewSettings: Bool = false

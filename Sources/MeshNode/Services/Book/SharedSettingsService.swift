@@ -39,16 +39,20 @@ final class SharedSettingsService: Service {
 
   func tick(_ count: UInt64) {
     guard shell.isActiveBridge else { return }
-    let entries: [Book.Entry] =
-      shared.book.entries(under: BookKey.settings).filter {
-        Schema.setting(String($0.key.dropFirst(BookKey.settings.count)))?.concernsVolunteers == true
-      } + shared.book.entries(under: BookKey.maintenance)
+    let entries: [Book.Entry] = sharedEntries(\.concernsVolunteers)
     if entries != repeated { repeater.restart() }
     repeated = entries
     let volunteers: [HostID] = entries.isEmpty ? [] : shell.linkedHosts.filter { !sharesBook($0) }
     for host in repeater.due(among: volunteers, at: loop.now.monotonic) {
-      gather(.rathena(.reply(topic: SharedSettingsService.topic, to: host, Book(entries).bytes)))
+      let needed: [Book.Entry] = needsClientRules(host) ? entries : sharedEntries(\.isMeshWide)
+      gather(.rathena(.reply(topic: SharedSettingsService.topic, to: host, Book(needed).bytes)))
     }
+  }
+
+  private func sharedEntries(_ isIncluded: (Setting) -> Bool) -> [Book.Entry] {
+    shared.book.entries(under: BookKey.settings).filter {
+      Schema.setting(String($0.key.dropFirst(BookKey.settings.count))).map(isIncluded) == true
+    } + shared.book.entries(under: BookKey.maintenance)
   }
 
   func follow(_ event: NodeEvent) {

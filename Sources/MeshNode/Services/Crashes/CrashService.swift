@@ -109,7 +109,7 @@ final class CrashService: Service {
       witness.measures = list
       repeater.restart()
     }
-    let due = repeater.due(among: shell.linkedHosts, at: loop.now.monotonic)
+    let due = repeater.due(among: shell.linkedHosts.filter(mayOwnShards), at: loop.now.monotonic)
     guard !due.isEmpty else { return }
     let bytes = JSONLine.encode(list)
     for host in due { gather(.rathena(.reply(topic: Self.topic, to: host, bytes))) }

@@ -11,6 +11,8 @@ package struct DeployMachine {
     /// The files of this release are in the tree. `onlyScripts`: running map-servers can reload them.
     case installed(release: UInt64, onlyScripts: Bool)
     case active(world: UInt64)
+    /// The host may run no map-server, and misses the releases meanwhile.
+    case excluded
   }
 
   package enum Action: Equatable {
@@ -27,7 +29,7 @@ package struct DeployMachine {
   private enum Phase {
     /// The bridge sends the files, and the first ones are not complete yet.
     case awaitingFiles
-    /// The bridge sends the files. A later difference does not lead back.
+    /// The bridge sends the files. A later difference does not lead back, but an exclusion does.
     case receiving
     /// The operator brings the files. The tree was last read again for that world.
     case manual(readFor: UInt64)
@@ -57,6 +59,9 @@ package struct DeployMachine {
       return [.readTree]
     case (.installed(let release, let onlyScripts), _):
       if !onlyScripts { uncheckedRelease = release }
+      return []
+    case (.excluded, _):
+      if case .receiving = phase { phase = .awaitingFiles }
       return []
     case (.active(let world), _):
       guard let release = uncheckedRelease, world >= release else { return [] }

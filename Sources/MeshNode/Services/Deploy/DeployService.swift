@@ -16,11 +16,11 @@ final class DeployService: Service {
   private static let topic: UInt8 = 3
 
   unowned let shell: Shell
-  /// Called when this host can serve maps for the first time.
-  var becameReady: () -> Void = {}
+  /// Called when this host begins or ceases to be able to serve maps.
+  var readinessChanged: () -> Void = {}
   private let supervisor: Supervisor?
   private let store: ReleaseStore
-  private let sender: ReleaseSender
+  private lazy var sender: ReleaseSender = ReleaseSender(loop, store) { [unowned self] in mayOwnShards($0) }
   /// Unless `supervisor.receive` is `nothing`.
   private var receiver: ReleaseReceiver?
   /// Otherwise.
@@ -30,6 +30,8 @@ final class DeployService: Service {
   private var loadedVersion: UInt64?
   /// The last release that running map-servers can reload.
   private var scriptRelease: UInt64?
+  /// `exclusion` as the node was told last.
+  private var wasExcluded: Bool = false
 
   init(_ shell: Shell, supervisor: Supervisor?) {
     self.shell = shell
@@ -38,7 +40,6 @@ final class DeployService: Service {
     store = ReleaseStore(dataFolder: shell.settings.node.dataDirectory, network: network) { id, signature, body in
       keys.contains { $0.id == id && $0.verify(signature, domain: SignedRelease.domain, body) }
     }
-    sender = ReleaseSender(shell.loop, store)
     guard let supervisor else { return }
     guard settings.supervisor.receives != .nothing else {
       let own = settings.supervisor
@@ -104,6 +105,16 @@ final class DeployService: Service {
   /// Home is bringing its copy of the release up to date.
   var isCopying: Bool { copy?.isBusy == true }
 
+  /// Why this host keeps only replicas, and needs none of the game's files.
+  private var exclusion: String? {
+    guard supervisor != nil, !isOperators else { return nil }
+    if let world = shell.worlds.store.newestWhole?.world, !mayOwnShards(identity.host) {
+      return "it has class \(identity.certificate.trustClass), and only hosts up to class "
+        + "\(world.settings.ownersTrustClass) may own shards"
+    }
+    return supervisor?.missingSandbox?.sentence
+  }
+
   private var hasAllFiles: Bool {
     (settings.supervisor.receives == .rules || receiver?.installed ?? 0 > 0)
       && (settings.supervisor.databasePort == 0 || DatabaseFolder(settings).hasSchema)
@@ -111,6 +122,12 @@ final class DeployService: Service {
 
   private func advance() {
     guard let supervisor, !shell.ending.hasBegun else { return }
+    if wasExcluded != (exclusion != nil) {
+      wasExcluded.toggle()
+      treeWasRead()
+      readinessChanged()
+    }
+    guard !wasExcluded else { return handle(.excluded) }
     prepareTree(rereadsSettings: false)
     if let world = shell.worlds.store.newestWhole?.world, world.tree?.rules != nil, !isCopying {
       let mismatch = supervisor.mismatch(with: world)
@@ -128,7 +145,7 @@ final class DeployService: Service {
       case .fetch(let treeDiffers):
         guard let world = shell.worlds.store.newestWhole?.world, let rules = world.tree?.rules else { continue }
         receiver?.follow(world: world.version, rules: rules, treeDiffers: treeDiffers)
-      case .announceReady: becameReady()
+      case .announceReady: readinessChanged()
       case .readTree: supervisor?.readTree()
       case .checkProgram: supervisor?.lookAtOwnFiles()
       }
@@ -165,7 +182,7 @@ final class DeployService: Service {
     var progress = FileProgress(receives: receiver != nil)
     progress.world = worlds.state.active?.version ?? 0
     progress.outdatedServers = UInt16(clamping: (supervisor?.outdatedCount ?? 0) + shell.roles.awaitedJoins.count)
-    guard let receiver else { return progress }
+    guard let receiver, exclusion == nil else { return progress }
     progress.release = receiver.installed
     progress.fetchedBytes = UInt64(receiver.progress.fetched)
     progress.wantedBytes = UInt64(receiver.progress.wanted)
@@ -186,12 +203,14 @@ final class DeployService: Service {
     }
     let reports = sender.currentReports(now: loop.now.monotonic)
     let others = reports.filter { $0.key != identity.host && isIncluded($0.value) }
-    return [entry(identity.host, fileProgress)] + others.map(entry).sorted { $0.host.shown < $1.host.shown }
+    var own: GameFilesReply.Host = entry(identity.host, fileProgress)
+    own.exclusion = exclusion
+    return [own] + others.map(entry).sorted { $0.host.shown < $1.host.shown }
   }
 }
 
 extension DeployService: TreeKeeper {
-  var isTreeReady: Bool { machine.isTreeReady }
+  var isTreeReady: Bool { machine.isTreeReady && exclusion == nil }
 
   var awaitsFiles: Bool {
     let worlds = shell.worlds
@@ -207,7 +226,9 @@ extension DeployService: TreeKeeper {
   }
 
   /// A host that receives files needs an active world to find the bridge, so its first world ignores the tree.
+  /// So does every world on a host that gets no files.
   func treeWasRead() {
+    guard exclusion == nil else { return gather(.world(.tree(nil))) }
     guard let tree = supervisor?.toldTree, receiver == nil || shell.worlds.store.active != nil else { return }
     gather(.world(.tree(tree)))
   }

@@ -1,10 +1,10 @@
 import Control
-import EventLoop
-import GameFiles
-import Wire
+package import EventLoop
+package import GameFiles
+package import Wire
 
 /// Reads releases from the store, answers other hosts' questions about them, and keeps their progress reports.
-final class ReleaseSender {
+package final class ReleaseSender {
   /// Hosts repeat an unchanged report this often, and the bridge forgets one after three periods.
   private static let reportPeriod: UInt64 = Nanoseconds.seconds(5)
   /// Each host has one question at a time, and repeats a dropped one.
@@ -13,11 +13,13 @@ final class ReleaseSender {
   private let store: ReleaseStore
   private let source: ReleaseSource
   private let lane: Lane
+  private let mayOwnShards: (HostID) -> Bool
   private var reports: [HostID: (progress: FileProgress, at: UInt64)] = [:]
   private var sent: (progress: FileProgress, at: UInt64)?
 
-  init(_ loop: Loop, _ store: ReleaseStore) {
-    (self.store, source) = (store, ReleaseSource(store))
+  /// - Parameter mayOwnShards: other hosts get no answer, and their reports do not count.
+  package init(_ loop: Loop, _ store: ReleaseStore, mayOwnShards: @escaping (HostID) -> Bool) {
+    (self.store, source, self.mayOwnShards) = (store, ReleaseSource(store), mayOwnShards)
     lane = loop.lane(atOnce: 1, waiting: ReleaseSender.waitingQuestions)
   }
 
@@ -33,7 +35,9 @@ final class ReleaseSender {
   }
 
   /// At the serving bridge.
-  func received(_ message: FileMessage, from host: HostID, now: UInt64, reply: @escaping (FileMessage) -> Void) {
+  package func received(_ message: FileMessage, from host: HostID, now: UInt64, reply: @escaping (FileMessage) -> Void)
+  {
+    guard mayOwnShards(host) else { return }
     if case .progress(let progress) = message {
       reports[host] = (progress, now)
     } else {
@@ -41,8 +45,8 @@ final class ReleaseSender {
     }
   }
 
-  func currentReports(now: UInt64) -> [HostID: FileProgress] {
-    reports = reports.filter { now &- $0.value.at < 3 * ReleaseSender.reportPeriod }
+  package func currentReports(now: UInt64) -> [HostID: FileProgress] {
+    reports = reports.filter { mayOwnShards($0.key) && now &- $0.value.at < 3 * ReleaseSender.reportPeriod }
     return reports.mapValues(\.progress)
   }
 

@@ -51,7 +51,7 @@ final class TablePublisher: Service {
 
   func follow(_ event: NodeEvent) {
     guard case .rathena(.bridge(.request(TablePublisher.topic, let host, let bytes))) = event, !published.isEmpty,
-      hosts[host]?.heardAt != second, let request = try? TableRequest(bytes)
+      mayOwnShards(host), hosts[host]?.heardAt != second, let request = try? TableRequest(bytes)
     else { return }
     hosts[host] = (second, request.problem)
     if !request.has(published) { gather(.rathena(.reply(topic: TablePublisher.topic, to: host, published))) }

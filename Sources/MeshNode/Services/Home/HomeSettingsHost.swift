@@ -47,7 +47,7 @@ final class HomeSettingsHost {
   /// Once a second.
   ///
   /// - Parameter linked: empty unless this host is the serving bridge.
-  func tick(at now: UInt64, linked: [HostID], send: (HostID, [UInt8]) -> Void) {
+  func tick(at now: UInt64, linked: [HostID], send: (HostID, HomeSettings) -> Void) {
     if let reader, now >= nextRead {
       nextRead = now &+ HomeSettingsHost.readPeriod
       reading.run({ [current] in reader.read(after: current, resolvesNames: true) }) { [weak self] result in
@@ -59,8 +59,7 @@ final class HomeSettingsHost {
     }
     store()
     let due = repeater.due(among: current == nil ? [] : linked, at: now)
-    guard !due.isEmpty, let bytes = current?.bytes else { return }
-    for host in due { send(host, bytes) }
+    if let current { for host in due { send(host, current) } }
   }
 
   /// This host has become home.

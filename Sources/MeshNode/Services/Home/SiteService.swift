@@ -56,8 +56,9 @@ final class SiteService: Service {
     let now = loop.now
     if !shell.ending.hasBegun {
       let linked = shell.isActiveBridge ? shell.linkedHosts : []
-      home?.tick(at: now.monotonic, linked: linked) { host, bytes in
-        gather(.rathena(.reply(topic: HomeSettingsHost.topic, to: host, bytes)))
+      home?.tick(at: now.monotonic, linked: linked) { host, all in
+        let needed: HomeSettings = needsClientRules(host) ? all : all.withoutAddresses
+        gather(.rathena(.reply(topic: HomeSettingsHost.topic, to: host, needed.bytes)))
       }
       let isServed = shell.roles.isGameServed
       if let failure = rathena.stockPort?.keep(isServed: isServed, at: now.monotonic, rathena.sockets) {

@@ -16,7 +16,7 @@ import WorldData
 
 /// Whoever keeps the tree that map-servers start from.
 protocol TreeKeeper: AnyObject {
-  /// False until the tree has the game's files.
+  /// False until the tree has the game's files, and on a host that may run no map-server.
   var isTreeReady: Bool { get }
   /// A newer world or program is on its way, so this host's standbys may be about to restart.
   var awaitsFiles: Bool { get }
@@ -74,6 +74,7 @@ final class MapServerService: Service {
     if count % MapServerService.treePeriod == 0, shell.worlds.store.active?.world.tree != nil {
       supervisor?.checkTreeAndBuild()
     }
+    if count % MapServerService.treePeriod == 0, lacksSandbox { supervisor?.probeSandbox() }
     supervisor?.watchLoading()
     supervisor?.watchWaits()
     if supervisor?.outdatedCount ?? 0 > 0 {
@@ -161,7 +162,8 @@ final class MapServerService: Service {
     let failure = (ability.canStart ? nil : ability.failure).map {
       Fault(.cannotStart, ["host": name(of: identity.host), "shard": name(of: $0.shard), "reason": $0.reason])
     }
-    return (database?.fault ?? failure).map { [Warning($0, subject: hostName(identity.host))] } ?? []
+    let barred: Fault? = lacksSandbox ? Fault(.noSandbox, ["host": name(of: identity.host)]) : nil
+    return (database?.fault ?? barred ?? failure).map { [Warning($0, subject: hostName(identity.host))] } ?? []
   }
 
   func reloaded() {
@@ -176,7 +178,10 @@ final class MapServerService: Service {
   }
 
   private func wishMapServers() {
-    guard let supervisor, let (world, _) = activeWorld(), !shell.ending.hasBegun, hasTreeAndDatabase,
+    // A host that has lost its right keeps its map-servers until their shards have moved.
+    let remaining: [MapServerReport]? = canServe || reports.isEmpty ? nil : reports.filter { $0.server != nil }
+    guard let supervisor, let (world, _) = activeWorld(), !shell.ending.hasBegun,
+      hasTreeAndDatabase || remaining != nil,
       sql.ports != nil, !awaitsTables() || !reports.isEmpty
     else { return }
     let standbys = StandbyRoom.allowed(
@@ -190,15 +195,14 @@ final class MapServerService: Service {
       template: supervisor.templates.state)
     var requirements: Settings.HostRequirements = shell.settings.hostRequirements
     requirements.adopt(world.settings)
-    supervisor.templates.mayGetShards =
-      identity.certificate.trustClass <= world.settings.ownersTrustClass
-      && requirements.shortfalls(of: shell, uplink: nil).isEmpty
+    supervisor.templates.mayGetShards = canServe && requirements.shortfalls(of: shell, uplink: nil).isEmpty
     supervisor.templates.hasSeveralShards = world.shards.count > 1
     var seats = shell.mapServerSeats(standbys: standbys)
     if let shard = ability.failure?.shard, seats[shard] == nil {
       seats[shard] = .standby
       if !world.shards.contains(where: { $0.id == shard }) { ability.clear(shard) }
     }
+    if let remaining { seats = seats.filter { shard, seat in seat.isOwner && remaining.contains { $0.shard == shard } } }
     if shell.rathena?.databaseAge == .rolledBack || isStopped() { seats = [:] }
     treeKeeper?.prepareTree(rereadsSettings: false)
     if let mark = shell.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
@@ -260,10 +264,13 @@ final class MapServerService: Service {
   var canStart: Bool { ability.canStart }
   var reports: [MapServerReport] { supervisor?.reports ?? [] }
   var loadingSeconds: Double { supervisor?.loadingSeconds ?? 0 }
-  var treeDrift: TreeMismatch? { supervisor?.treeDrift }
+  var treeDrift: TreeMismatch? { canServe ? supervisor?.treeDrift : nil }
+  /// Of a host that could otherwise own shards.
+  var lacksSandbox: Bool { supervisor?.missingSandbox != nil && mayOwnShards(identity.host) }
   var builtExtension: ExtensionState? { supervisor?.builtExtension }
   var sandboxFinding: Finding {
-    database?.profileFinding ?? supervisor?.sandboxFinding ?? Finding(.sandbox, .skip, "this host runs no map-servers")
+    let finding: Finding? = activeWorld() == nil || mayOwnShards(identity.host) ? supervisor?.sandboxFinding : nil
+    return database?.profileFinding ?? finding ?? Finding(.sandbox, .skip, "this host runs no map-servers")
   }
 
   /// `nil` if this host runs no map-servers. The latest login counts before the program, which may have been rebuilt.

@@ -131,12 +131,19 @@ package final class Supervisor {
     template?.printed = { [weak self] in self?.templatePrinted() }
     // They would each load the game, on a host that may have just run out of memory.
     template?.wasKilled = { [weak self] in for server in self?.awaitingForks ?? [] { self?.kill(server) } }
+    probeSandbox()
     checkTreeAndBuild()
     lookAtOwnFiles()
-    preparing.run({ sandbox.status() }) { [weak self] status in
+  }
+
+  func probeSandbox() {
+    preparing.run({ [sandbox] in sandbox.status() }) { [weak self] status in
       if let status { self?.note(status) }
     }
   }
+
+  /// Set while this host may start no map-server.
+  var missingSandbox: SandboxStatus? { sandboxStatus.flatMap { sandbox.barsMapServers($0) ? $0 : nil } }
 
   /// From the third port of the range plus 10,000, as long as the range, within the ports that there are.
   private static func ports(_ range: PortRange) -> ClosedRange<UInt16> {
@@ -660,7 +667,8 @@ package final class Supervisor {
   /// A map-server that still runs unconfined outweighs a later, better start.
   package var sandboxFinding: Finding {
     let status = running.values.map(\.sandbox).first { !$0.isComplete } ?? sandboxStatus
-    return status?.finding(isRequired: sandbox.isRequired) ?? Finding(.sandbox, .skip, "the node is still starting")
+    return status?.finding(isRequired: sandbox.isRequired, isBarred: missingSandbox != nil)
+      ?? Finding(.sandbox, .skip, "the node is still starting")
   }
 
   package var loadingCount: Int { keeper.loadingCount }

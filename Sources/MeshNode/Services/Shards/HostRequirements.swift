@@ -49,6 +49,7 @@ final class MachineService: Service {
   /// world; before there is one, those that this machine's configuration would give it: `(conf/p2p_athena.conf:6)`.
   var shortfalls: [HardwareShortfall] {
     let world = activeWorld()?.world
+    guard world == nil || mayOwnShards(identity.host) else { return [] }
     var wanted = settings.hostRequirements
     if let world { wanted.adopt(world.settings) }
     return wanted.shortfalls(of: shell, uplink: uplink.bitsPerSecond).map { shortfall in

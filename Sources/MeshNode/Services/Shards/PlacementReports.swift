@@ -37,6 +37,8 @@ package struct OwnerSight {
 /// copies from its directory, ranks and loads when it is asked.
 final class PlacementService: Service {
   unowned let shell: Shell
+  /// Of this host.
+  var lacksSandbox: () -> Bool = { false }
   private let orders: OrderFile
   private let controlWaits: ControlWaits
   private let census: CensusService
@@ -214,7 +216,7 @@ final class PlacementService: Service {
         load: isSeen ? (fair > 0 ? Double(load?.load ?? 0) / fair : 0) : nil, shards: owned[host]?.shards ?? 0,
         maps: owned[host]?.maps ?? 0, copies: copies[host] ?? 0,
         draining: shell.stewardship.isDraining(host) || (host == identity.host && orders.drainsHere),
-        unfit: unfit(obstacles[host] ?? [], isUnknown: isSeen && load == nil),
+        unfit: isSeen && load == nil ? "it has not reported yet" : unfit(host, obstacles[host] ?? []),
         heaviest: heaviest[host].map(name(of:)))
     }
     let moved = shell.directory.all.filter { $0.epoch > Epoch(1) }.map(\.since).max()
@@ -227,9 +229,13 @@ final class PlacementService: Service {
       steward: steward.map(hostName))
   }
 
-  private func unfit(_ obstacles: [String], isUnknown: Bool) -> String? {
-    if isUnknown { return "it has not reported yet" }
-    return obstacles.isEmpty ? nil : obstacles.joined(separator: ", ")
+  /// The steward knows only that a host without a sandbox offers no cores.
+  private func unfit(_ host: HostID, _ obstacles: [String]) -> String? {
+    guard !obstacles.isEmpty else { return nil }
+    let isBarred: Bool =
+      host == identity.host
+      ? lacksSandbox() : shell.troublesElsewhere.contains { $0.host == host && $0.error == .noSandbox }
+    return (obstacles + (isBarred ? ["has no sandbox (\(ErrorCode.noSandbox.rawValue))"] : [])).joined(separator: ", ")
   }
 
   // MARK: One map
@@ -245,7 +251,7 @@ final class PlacementService: Service {
         rank: row.rank, host: hostName(row.host), score: Double(row.score) / 1_000, eligible: row.unfit.isEmpty,
         incumbent: row.host == explanation?.standing?.owner,
         load: row.rank == nil ? nil : Double(row.loadPerMille) / 1_000, verdict: row.verdict.text(name: name(of:)),
-        evidence: obstacles.isEmpty ? nil : obstacles.joined(separator: ", "))
+        evidence: unfit(row.host, obstacles))
     }
     var waits: [String] = []
     if let view = shell.shards.holds(id) ? shell.shards.view(of: id) : nil, view.isOwner,

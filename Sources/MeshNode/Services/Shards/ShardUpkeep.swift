@@ -50,7 +50,7 @@ final class StewardReporter: Service {
     if isNewHost, let liveAt = shell.life.liveAt {
       measured = Weight.ramped(measured, ageSeconds: (now &- liveAt) / 1_000_000_000)
     }
-    if !canServeMaps || !mapServers.canStart { resources.cores = 0 }
+    if !canServeMaps || !mapServers.canStart || mapServers.lacksSandbox { resources.cores = 0 }
     // With a failed store it can hold nothing, and others must not wait for its copies.
     let holdsNothing = shell.joining.state == .leaving || shell.seen.store != nil
     _ = publishedWeight.update(measured: measured, holdsNothing: holdsNothing, monotonic: now)

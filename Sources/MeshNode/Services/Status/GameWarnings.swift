@@ -33,10 +33,14 @@ extension GameHealth {
 }
 
 extension HostTrouble {
+  /// Nil for a code of a later release.
+  var error: ErrorCode? { ErrorCode.allCases.first { UInt16($0.rawValue.dropFirst()) == code } }
+
   /// Nil if one of this host's `known` warnings already describes it better.
   package func warning(besides known: [Warning], hosts: (HostID) -> HostName) -> Warning? {
-    let error: ErrorCode? = ErrorCode.allCases.first { UInt16($0.rawValue.dropFirst()) == code }
+    let error: ErrorCode? = error
     if let error, known.has(error, of: host) { return nil }
+    if error == .noSandbox { return Warning(.noSandbox, ["host": hosts(host).inSentence], subject: hosts(host)) }
     let problem: String = error.map { "\($0.rawValue), \($0.text.title)" } ?? "M\(code)"
     var warning = Warning(.hostWarns, ["host": hosts(host).inSentence, "problem": problem], subject: hosts(host))
     warning.reportedCode = error?.rawValue

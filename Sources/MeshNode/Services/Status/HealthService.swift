@@ -13,7 +13,9 @@ final class HealthService: Service {
   func tick(_ count: UInt64) {
     guard shell.ending.phase != .closing else { return }
     var codes: [UInt16] = []
-    for warning in ownWarnings().filter({ $0.health > .ok }).sorted(by: { $0.health > $1.health }) {
+    // `explain` on any host needs this notice.
+    let told: [Warning] = ownWarnings().filter { $0.health > .ok || $0.isOne(of: [.noSandbox]) }
+    for warning in told.sorted(by: { $0.health > $1.health }) {
       if let code = UInt16(warning.code.dropFirst()), !codes.contains(code) { codes.append(code) }
     }
     gather(.command(.steward(.troubles(codes))))

@@ -89,7 +89,8 @@ extension ErrorCode {
     "M090", "check: sandbox", "map-servers run in a sandbox", help: "mesh-ctl doctor sandbox", exit: .unhealthy,
     """
     The sandbox keeps map-servers away from the node's keys, data and control socket, and from the user's home. It \
-    needs `mesh-sandbox` beside `mesh-node`, and Linux 5.13 or later with Landlock enabled. Without it, map-servers \
-    run unconfined and this check warns. With `supervisor.sandbox: required` they do not start and it fails.
+    needs `mesh-sandbox` beside `mesh-node`, and Linux 5.13 or later with Landlock enabled. Without it, this check \
+    warns: a class 0 host runs map-servers unconfined, and a volunteer runs none. With `supervisor.sandbox: required` \
+    they do not start and it fails.
     """)
 }

@@ -14,6 +14,8 @@ package struct GameFilesReply: Reply, Hashable {
     /// Map-servers that serve players with older files.
     package var outdatedServers: Int = 0
     package var problem: String?
+    /// Why the host keeps only replicas, and gets no files. Only that host says it.
+    package var exclusion: String?
 
     package init(host: HostName, receives: Bool) { (self.host, self.receives) = (host, receives) }
   }

@@ -7,7 +7,7 @@ extension ServiceContract {
     ],
     errors: [
       .deployBlocked, .trialFailed, .deployInterrupted, .rollOutFailed, .releaseRefused, .copyFailed, .cannotStart,
-      .rehearsalFailed, .extensionLost, .buildConflict, .settingsLost, .trialNotIsolated,
+      .rehearsalFailed, .extensionLost, .buildConflict, .settingsLost, .trialNotIsolated, .noSandbox,
     ])
 }
 
@@ -126,6 +126,15 @@ extension ErrorCode {
     Home's map-servers start from a copy in the node's data folder. If that has the deployed release, they keep using \
     it with the earlier passwords and addresses. Otherwise they start from your tree, and an edit there stops that. \
     Remove the cause. The node tries again every minute, and at `mesh-ctl reload`.
+    """)
+
+  package static let noSandbox: ErrorCode = ErrorCode(
+    "M578", "volunteer without a sandbox", "{host} keeps only replicas, because it has no sandbox for map-servers",
+    help: "mesh-ctl doctor sandbox", severity: .notice,
+    """
+    A host above class 0 runs the operator's program only in a sandbox, which needs Linux 5.13 or later with Landlock \
+    enabled. `mesh-ctl doctor sandbox` on that host names what is missing. With a sandbox, the host fetches the game \
+    and takes shards by itself.
     """)
 
   package static let cannotStart: ErrorCode = ErrorCode(

@@ -19,7 +19,7 @@ struct FirstDownload {
     defer { progress?.end() }
     while true {
       let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
-      guard let own = reply.hosts.first, own.receives else { return }
+      guard let own = reply.hosts.first, own.receives, own.exclusion == nil else { return }
       if own.release > 0, own.problem == nil { return }
       if own.world > 0, !hasCompared {
         guard try isNeeded(own.world) else { return }

@@ -74,6 +74,7 @@ struct RollOut {
   }
 
   static func state(of host: GameFilesReply.Host, world: UInt64) -> String {
+    if let exclusion = host.exclusion { return "keeps only replicas: " + exclusion.printable(limit: 300) }
     if let problem = host.problem { return problem.printable(limit: 300) }
     if host.wantedBytes > 0 {
       return "fetched \(Figures.bytes(host.fetchedBytes)) of \(Figures.bytes(host.wantedBytes))"

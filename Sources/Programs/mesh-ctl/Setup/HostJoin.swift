@@ -85,11 +85,11 @@ struct HostJoin: SetupPlan {
       reply.own.state == .member ? nil : "\(reply.verdict.sentence); `mesh-ctl doctor` finds blocked ports"
     }
     let version = try waitForWorld()
-    if let game, try node.keyring.files.certificate().roles.contains(.host) {
+    if let game, try node.keyring.files.certificate().roles.contains(.host), try exclusion() == nil {
       try FirstDownload(console: console).wait { version throws(Fault) in
         game.isReceived ? true : try console.difference(of: game.root, from: console.storedWorld(version)) != nil
       }
-      try game.verifyDatabase(settings, log: node.service.log)
+      if try exclusion() == nil { try game.verifyDatabase(settings, log: node.service.log) }
     }
     try waitForActivation(of: version)
     let (result, notes) = try report(settings)
@@ -110,6 +110,12 @@ struct HostJoin: SetupPlan {
     try PrivateFile.replace(HostJoin.receipt(node), with: Array(token.identifier.utf8))
   }
 
+  /// Why the node fetches none of the game's files.
+  private func exclusion() throws(Fault) -> String? {
+    let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+    return reply.hosts.first?.exclusion
+  }
+
   /// Returns the version.
   private func waitForWorld() throws(Fault) -> UInt64 {
     console.say("fetching the world ...")
@@ -123,7 +129,9 @@ struct HostJoin: SetupPlan {
   }
 
   private func waitForActivation(of version: UInt64) throws(Fault) {
-    if let game, let difference = try console.difference(of: game.root, from: console.storedWorld(version)) {
+    if let game, try exclusion() == nil,
+      let difference = try console.difference(of: game.root, from: console.storedWorld(version))
+    {
       throw Fault(
         .setupFailed, ["reason": "this host has joined, but serves no maps until its tree matches home's"],
         at: game.root, evidence: [difference], notes: [HostJoin.treeAdvice])
@@ -137,12 +145,16 @@ struct HostJoin: SetupPlan {
   private func report(_ settings: Settings) throws(Fault) -> (result: String, notes: [String]) {
     let certificate = try node.keyring.files.certificate()
     let port = Int(settings.network.ports.first)
-    var notes = [
-      node.startNote,
-      "Open these ports: \(port) UDP and TCP (hosts)\(certificate.roles.contains(.door) ? ", \(port + 1) TCP (players)" : "").",
-    ]
+    let isDoor: Bool = certificate.roles.contains(.door)
+    var notes = [node.startNote]
+    // Any other volunteer opens its connections itself, and is reached through a relay.
+    if isDoor || certificate.trustClass == 0 {
+      notes.append("Open these ports: \(port) UDP and TCP (hosts)\(isDoor ? ", \(port + 1) TCP (players)" : "").")
+    }
     if game == nil {
       notes.append("This host holds replicas but runs no maps. For maps, repeat without --no-maps.")
+    } else if let reason = try exclusion() {
+      notes.append("This host holds replicas but runs no maps: \(reason.printable(limit: 300)).")
     }
     if game?.hasHomesPasswords == true {
       notes.append("warning: the tree contains home's passwords; other people's hosts get `rathena copy-rules` instead")

@@ -56,7 +56,7 @@ struct Arrivals {
     habits.mayChangeDoors(account, from: source(of: account), at: time)
   }
 
-  private func source(of account: UInt32) -> AddressAlias? { sources[account] ?? nil }
+  func source(of account: UInt32) -> AddressAlias? { sources[account] ?? nil }
 
   /// The account has selected a character, so an earlier client is no longer on its way.
   mutating func noteSelection(by account: UInt32, from source: AddressAlias?, _ mesh: any MeshView) {

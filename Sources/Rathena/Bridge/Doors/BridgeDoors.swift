@@ -50,6 +50,24 @@ struct BridgeDoors {
     return door
   }
 
+  /// Must precede these answers. A volunteer's door would otherwise use an alias from its own secret.
+  func tellAliases(
+    before answers: [DoorAnswer], _ multiplexer: Multiplexer, _ mesh: any MeshView, _ effects: inout RathenaEffects
+  ) {
+    for answer in answers where mesh.host(answer.door.host).trustClass > 0 {
+      guard case .route = answer.verdict, let player = multiplexer.scene.sessions.doors[answer.door]?.player else {
+        continue
+      }
+      // The known login outlasts a change of bridges.
+      let known: KnownLogin? = multiplexer.scene.sessions.logins[player.key.account]
+      let stated: AddressAlias? = known.flatMap { $0.player == player ? $0.alias : nil }
+      guard let alias = stated ?? arrivals.source(of: player.key.account) else { continue }
+      AliasOrder(session: answer.door.number, alias: alias).bytes.withUnsafeBytes {
+        effects.send(.reply(topic: AliasOrder.topic, $0), to: answer.door.host)
+      }
+    }
+  }
+
   /// Follows the clients that these answers send to another door.
   mutating func note(_ answers: [DoorAnswer], _ multiplexer: Multiplexer, at time: UInt64) {
     for answer in answers {

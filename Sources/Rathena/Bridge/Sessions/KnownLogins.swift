@@ -62,6 +62,9 @@ extension KnownLogin {
   /// An `@autotrade` shop has no client.
   var isShop: Bool { player.loginID1 == 0 && loginID2 == 0 }
 
+  /// The frame has the address in network order.
+  var alias: AddressAlias? { AddressAlias(ipv4: clientAddress.byteSwapped) }
+
   /// A 2afd for a player who changes map-servers.
   func entryFrame(status: [UInt8]) -> [UInt8] {
     let size: Int = EntryLayout.headerSize + device.count + status.count

@@ -4,7 +4,7 @@ import Wire
 
 /// Where a client has connected from.
 struct ClientOrigin {
-  let alias: AddressAlias?
+  var alias: AddressAlias?
   /// The IPv4 address behind the alias.
   let address: UInt32?
   let side: PlayerSide

@@ -31,6 +31,13 @@ package struct HomeSettings: Hashable, Sendable {
     consoleLog = reader.remaining > 0 ? try reader.u8() : 0
   }
 
+  /// For a volunteer without a door.
+  package var withoutAddresses: HomeSettings {
+    var settings: HomeSettings = self
+    (settings.rules, settings.proxy) = (AddressRules(), nil)
+    return settings
+  }
+
   /// Fewer than `CharLinkMessage.requestLimit`.
   package var bytes: [UInt8] {
     let zone = timeZone.bytes

@@ -4,6 +4,7 @@ package import Wire
 /// The loopback address from which the mesh connects to a local rAthena server for a player.
 ///
 /// The alias is a keyed hash of the player's address, so scripts can tell addresses apart, and all doors agree.
+/// Whoever has the key can try all addresses, so it never leaves class 0.
 package struct AddressAlias: Hashable, Sendable {
   /// The low 24 bits of the address. 127.0.0.x is left to other programs, and the last address is the broadcast address.
   private static let range: Range<UInt32> = 0x100..<0xff_ffff
@@ -29,6 +30,12 @@ package struct AddressAlias: Hashable, Sendable {
   package init?(stream: UInt64) {
     suffix = UInt32(truncatingIfNeeded: stream >> AddressAlias.streamShift)
     guard AddressAlias.range.contains(suffix) else { return nil }
+  }
+
+  /// Nil for any other address.
+  package init?(ipv4: UInt32) {
+    guard ipv4 >> 24 == 0x7f else { return nil }
+    self.init(stream: UInt64(ipv4 & 0xff_ffff) << AddressAlias.streamShift)
   }
 
   package func stream(counter: UInt64) -> UInt64 { UInt64(suffix) << AddressAlias.streamShift | counter }

@@ -40,7 +40,26 @@ package struct FileDiscovery {
     try add(lists: lists)
     // The compiler builds some short strings from numbers, so the program may not show them.
     let named = sources.filter { compiled.contains($0) || !isOwnScriptList($0) }
-    try add(files: named.union(program ?? []).union(ruleMentions()))
+    let mentioned: Set<String> = named.union(program ?? []).union(ruleMentions())
+    if typed != nil { try withholdStrayFiles(except: mentioned) }
+    try add(files: mentioned)
+  }
+
+  private mutating func withholdStrayFiles(except mentioned: Set<String>) throws(Fault) {
+    let used: Set<String> = rules.referencedPaths.union(mentioned)
+    let stray: [String] = rules.files.keys.filter { !used.contains($0) && StrayFiles.includes($0) }
+    for path in stray.sorted() where !manifest.names(path) {
+      guard FileManifest(Array("private: \(path)".utf8)).privateFiles == [path] else {
+        throw Fault(
+          .worldInput, ["reason": "hosts would get \(path.printable(limit: 120)), which may hold a password"], at: root,
+          notes: ["Move the file out of the tree."])
+      }
+      manifest.add("private", path)
+      notes.append(
+        "\(path) may hold a password, and nothing loads it, so hosts do not get it; "
+          + "if they need it, change its line in \(FileManifest.path) to `file`")
+    }
+    if manifest != rules.manifest { try readRules() }
   }
 
   /// The rules as they are on disk now. The tree is read again only if it has changed, for example by a new manifest.

@@ -38,9 +38,10 @@ enum PrivatePaths {
 
   /// Refuses rules with a private file, or with one that a line without a match may have meant.
   static func check(_ rules: RuleSet) throws(Fault) {
-    let lines = rules.manifest.privateLines
-    guard !lines.isEmpty else { return }
     func target(_ path: String) -> String? { try? PrivateFile.whole(TreePath.resolved(path, in: rules.root)) }
+    // The mesh has written the line of a stray file, and the operator may delete that file without knowing of it.
+    let lines = rules.manifest.privateLines.filter { !StrayFiles.includes($0.path) || target($0.path) != nil }
+    guard !lines.isEmpty else { return }
     let shared = rules.files.keys.filter(TreePath.isInside).sorted()
     let targets = Dictionary(shared.map { (target($0), $0) }) { first, _ in first }
     let missing = lines.filter { target($0.path) == nil }

@@ -106,7 +106,7 @@ package struct TypedManifest {
     path = relative(path)
     if kind(of: path) == S_IFDIR {
       problem = path.isEmpty ? "is not a path" : "is a folder"
-    } else if kind(of: path) == nil {
+    } else if kind(of: path) == nil, entry.key != "private" || !StrayFiles.includes(path) {
       // A private file may have been deleted, or be on another home host. `PrivatePaths` looks for a misspelling.
       let isPlain = path.allSatisfy { $0.isLetter || $0.isNumber || "/._-@".contains($0) }
       if isPlain { warn(line, "`\(path)` does not exist") } else { problem = "does not exist" }

@@ -46,6 +46,11 @@ package struct MapServerSandbox: Sendable {
 
   package var isRequired: Bool { settings.sandbox == .required }
 
+  /// A volunteer runs somebody else's program, which could read the node's keys.
+  func barsMapServers(_ status: SandboxStatus) -> Bool {
+    if case .unavailable = status { !isOperators } else { false }
+  }
+
   var hasLauncher: Bool { access(launcher, X_OK) == 0 }
 
   /// What a map-server would get if it started now.
@@ -54,7 +59,8 @@ package struct MapServerSandbox: Sendable {
     return status(of: root, try? MapServerInputs(of: root, interConfiguration: settings.interConfiguration))
   }
 
-  /// How to start the map-server of the tree `root`. Throws if the sandbox is required but incomplete.
+  /// How to start the map-server of the tree `root`. Throws if the sandbox is required but incomplete, or
+  /// missing on a volunteer's host.
   ///
   /// - Parameters:
   ///   - view: its working folder (`TreeView`).
@@ -73,6 +79,7 @@ package struct MapServerSandbox: Sendable {
       throw Fault(
         .mapServerRefused, ["reason": "supervisor.sandbox is required, but \(status.sentence)"], notes: [remedy])
     }
+    if barsMapServers(status) { throw Fault(.mapServerRefused, ["reason": status.sentence]) }
     var options: [String] =
       switch role {
       case .alone: []

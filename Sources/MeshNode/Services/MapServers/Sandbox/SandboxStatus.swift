@@ -41,12 +41,15 @@ package enum SandboxStatus: Hashable, Sendable {
     }
   }
 
-  /// - Parameter isRequired: map-servers do not start without a complete sandbox.
-  package func finding(isRequired: Bool) -> Finding {
+  /// - Parameters:
+  ///   - isRequired: map-servers do not start without a complete sandbox.
+  ///   - isBarred: this volunteer's host starts none.
+  package func finding(isRequired: Bool, isBarred: Bool = false) -> Finding {
     guard let remedy else { return Finding(.sandbox, .ok, sentence) }
     let effect: [String] =
       switch self {
       case _ where isRequired: ["No map-server starts, because supervisor.sandbox is required."]
+      case _ where isBarred: ["This host keeps only replicas, and starts no map-server."]
       case .unavailable, .customWrapper, .off: ["Map-servers can read this node's keys and this user's files."]
       case .active, .socketsOpen: []
       }

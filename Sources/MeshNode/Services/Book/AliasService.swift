@@ -1,0 +1,37 @@
+import EventLoop
+import NodeCore
+import NodeRuntime
+import SecureChannel
+import SharedBook
+import Wire
+
+/// Gives this host's door the secret in its book.
+final class AliasService: Service {
+  private static let secretSize: Int = 32
+
+  unowned let shell: Shell
+  private let shared: BookService
+  private let entropy: any Entropy
+  private var told: [UInt8]?
+
+  init(_ shell: Shell, shared: BookService, entropy: any Entropy) {
+    (self.shell, self.shared, self.entropy) = (shell, shared, entropy)
+  }
+
+  func start() {
+    guard shell.rathena != nil else { return }
+    var secret: [UInt8] = Array(repeating: 0, count: AliasService.secretSize)
+    secret.withUnsafeMutableBytes { entropy.fill($0) }
+    // A clock that is behind at the first start must not make this secret look old.
+    let seconds: UInt64 = max(loop.now.wallSeconds, identity.certificate.notBefore)
+    shared.change { $0.offer(aliasSecret: secret, drawnAt: max(seconds * 1_000, loop.now.wall / 1_000_000)) }
+    tellDoor()
+  }
+
+  /// After each change of the book.
+  func tellDoor() {
+    guard shell.rathena != nil, let secret = shared.book.aliasSecret, secret != told else { return }
+    told = secret
+    gather(.rathena(.aliasSecret(secret)))
+  }
+}
