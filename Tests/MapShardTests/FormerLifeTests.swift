@@ -12,6 +12,14 @@ import Wire
     #expect(world.violations == [])
   }
 
+  @Test func onlyTheOwnerWritesTheGamesEntries() {
+    let world = TestWorld.settled()
+    let (foreign, own) = (world.write(2, "@save/1", "forged"), world.write(1, "@save/2", "real"))
+    #expect(world.run(atMost: 200) { world.reply(foreign) != nil && world.reply(own) != nil })
+    #expect(world.reply(foreign) == .refused(.notOwner(world.member(1))))
+    #expect(world.reply(own) == .acknowledged(epoch: Epoch(1), sequence: 1) && world.view(1)?.log.last.sequence == 1)
+  }
+
   /// The owner's host has restarted and nobody has taken the shard yet. Its new life would answer, but not as the owner:
   /// who asks is told at once that there is none, and does not wait for an answer that cannot come.
   @Test func aDeadLifeIsSentNothing() {

@@ -45,6 +45,10 @@ extension ShardHost {
       request.change != .restore
     else { return .tooLarge }
     guard !storeFailed else { return .storeFailed }
+    // Any host can forward a write, and the game believes its own entries, such as saves.
+    if asker.forwarder != nil, request.key.first == UInt8(ascii: "@") {
+      return .notOwner(replicas[index].rec?.record.owner)
+    }
     guard isOwner(index) else {
       // Another life of its host would answer, and be taken for somebody else: the client would wait in vain.
       guard asker.forwarder == nil, let owner = replicas[index].rec?.record.owner, peers.isLinked(owner.host),
