@@ -98,7 +98,8 @@ func program(
   .executableTarget(
     name: name,
     dependencies: dependencies + [.product(name: "ArgumentParser", package: "swift-argument-parser")],
-    path: path, exclude: exclude, swiftSettings: strict + (isBulk ? bulkLevel : []), linkerSettings: archives)
+    path: path, exclude: exclude, swiftSettings: strict + plantedBugs + (isBulk ? bulkLevel : []),
+    linkerSettings: archives)
 }
 
 /// Tests are built without optimisation also where what they test is optimised: that takes a quarter of the time.

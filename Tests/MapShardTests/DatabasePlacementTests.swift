@@ -9,7 +9,7 @@ import Wire
     var view = sample.view(hosts: 20, shards: 6)
     view.hosts[0].roles.insert(.home)
     for index in view.hosts.indices { view.hosts[index].trustClass = index < 2 ? 0 : 1 }
-    for index in view.shards.indices { view.shards[index].databaseNeed = .restricted }
+    for index in view.shards.indices { view.shards[index].needsClassZero = true }
     return view
   }
 
@@ -51,12 +51,10 @@ import Wire
     #expect(checked(view).shards.allSatisfy { $0.owner == homes[0] && $0.reason == .unfit })
   }
 
-  @Test(arguments: [
-    (DatabaseNeed.restricted, 5, false), (.approved, 5, true), (.unused, 2, true),
-  ])
-  func pinsDoNotOverrideTheNeed(need: DatabaseNeed, host: Int, isFollowed: Bool) {
+  @Test(arguments: [(true, 5, false), (false, 5, true), (false, 2, true)])
+  func pinsDoNotOverrideTheNeed(need: Bool, host: Int, isFollowed: Bool) {
     var view = view(1)
-    view.shards[0].databaseNeed = need
+    view.shards[0].needsClassZero = need
     view.shards[0].pin = view.hosts[host].id
     #expect((checked(view).shard(view.shards[0].id)?.owner == view.hosts[host].id) == isFollowed)
   }
@@ -67,7 +65,7 @@ import Wire
     let home = view.hosts[0].id
     view.hosts[0].isNearDatabase = true
     let withoutSQL = checked(view)
-    for index in view.shards.indices { view.shards[index].databaseNeed = .restricted }
+    for index in view.shards.indices { view.shards[index].needsClassZero = true }
     #expect(checked(view).shards == withoutSQL.shards)
     view = view.fulfilled(withoutSQL)
     let index = try #require(view.shards.firstIndex { $0.standing?.owner != home })
@@ -84,6 +82,6 @@ import Wire
     var ranking = Ranking(salt: view.salt)
     let explanation = Explanation(of: view.shards[0].id, on: view, ranking: &ranking)
     let rows = try #require(explanation).rows
-    #expect(Set(rows.filter { !$0.unfit.contains(.database) }.map(\.host)) == Set(view.hosts.prefix(2).map(\.id)))
+    #expect(Set(rows.filter { !$0.unfit.contains(.classZero) }.map(\.host)) == Set(view.hosts.prefix(2).map(\.id)))
   }
 }

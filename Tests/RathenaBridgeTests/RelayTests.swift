@@ -277,6 +277,16 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(rig.relays == [StreamID(2): [RelayMessage(.leader, body: [1])]])
   }
 
+  @Test func onlyAShardThatStaysOnClassZeroLeads() {
+    var rig = Rig.relayStage()
+    var rules = WorldRules()
+    rules.trustedShards = [Rig.reign(1).shard]
+    rig.handle(.worldRules(rules))
+    #expect(rig.multiplexer.relay.leader == Rig.reign(1).shard)
+    rig.handle(.owner(Rig.reign(1).shard, nil))
+    #expect(rig.multiplexer.relay.leader == nil && rig.relays.isEmpty)
+  }
+
   @Test func missesAreCountedByCall() {
     var rig = Rig.relayStage()
     for _ in 0..<2 { rig.relay(RelayMessage(.miss, body: [1, 97, 1, 98, 0, 1, 99])) }

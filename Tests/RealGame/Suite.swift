@@ -1,4 +1,5 @@
 import Control
+import WorldData
 
 /// Tests that belong together, and the game that they need.
 struct Suite {
@@ -71,7 +72,8 @@ struct Suite {
 
   /// `Runner` starts them in this order, so those that take longest come first.
   static var all: [Suite] {
-    home + crawl + quickstart + shards + quick + homeFaults + homeChanges + long + releasedStates + benchmarks
+    home + crawl + quickstart + shards + customScripts + quick + homeFaults + homeChanges + long + releasedStates
+      + benchmarks
   }
 
   private static var home: [Suite] {
@@ -149,6 +151,25 @@ struct Suite {
         try game.mesh.pinTowns()
         try ShardRun(game).play(scenes)
         if hasChecks { GuildStorageScene.playStrayMember(in: game) }
+        PermitScene.expectNoRefusal(in: game)
+      }
+    }
+  }
+
+  private static var customScripts: [Suite] {
+    [("own-hosts", [0, 0]), ("volunteers", volunteers)].map { name, hosts in
+      Suite("custom-scripts", .quick, part: Part(name: name, tests: [""])) { options in
+        GamePlan(
+          hosts: hosts, shards: options.isFull ? ShardLayout.twelve : ShardLayout.towns,
+          contents: [CustomScriptScene.content], hasWholeWorld: options.isFull,
+          settings: options.isFull ? [GamePlan.withoutStandbys] : [], blindsAnalysis: false)
+      } play: { game in
+        // Whatever a volunteer may run, it runs.
+        let world: World = try game.mesh.world()
+        for (index, shard) in world.shards.filter({ !world.isRestricted($0) }).enumerated() where hosts == volunteers {
+          try game.mesh.pin(shard.name.text, to: game.mesh.hosts[1 + index % 2])
+        }
+        try ShardRun(game).play([CustomScriptScene.self])
         PermitScene.expectNoRefusal(in: game)
       }
     }
@@ -280,14 +301,7 @@ struct Suite {
       } play: { game in
         try ShopSurvival(game).play()
       },
-      Suite("custom-scripts", .quick) { options in
-        GamePlan(
-          shards: options.isFull ? ShardLayout.twelve : ShardLayout.towns, contents: [CustomScriptScene.content],
-          hasWholeWorld: options.isFull,
-          settings: options.isFull ? [GamePlan.withoutStandbys] : [])
-      } play: { game in
-        try ShardRun(game).play([CustomScriptScene.self])
-      },
+      Suite("trust", .quick, plan: { _ in TrustTests.plan }, play: { try TrustTests(game: $0).play() }),
       Suite("deploys", .quick) { options in
         WorkspaceTests.plan(hasWholeWorld: options.isFull)
       } play: { game in

@@ -35,11 +35,18 @@ struct CommandFile {
     let lines = rows.filter(\.isScript).map {
       "    \($0.name.lowercased()) \($0.reach) \($0.operand) \($0.argument) \($0.method)"
     }
+    let own = rows.filter { !$0.isScript && ["local", "answered"].contains($0.reach) }.flatMap {
+      $0.name.split(separator: " ").map { "    " + $0.lowercased() }
+    }
     return """
       // Generated from extension/mesh/commands.inc by `MESH_WRITE_PAGES=1 bootstrap/test CommandTableTests`.
       extension CommandTable {
         static let generatedRows: String = \"""
       \(lines.joined(separator: "\n"))
+          \"""
+
+        static let generatedOwnAtCommands: String = \"""
+      \(own.joined(separator: "\n"))
           \"""
       }
 

@@ -44,11 +44,13 @@ import WorldData
     world.callSites[0].shards = [world.shards[0].id]
     #expect(world.flaw == .tree)
     world.tree?.listing = try #require(TreeListing([]))
-    #expect(world.restrictions.map(\.cause) == ["a.txt:3"])
+    #expect(world.restrictions.map(\.cause) == ["unapproved SQL at a.txt:3"])
     world.approvedTemplates = [template]
     #expect(world.restrictions.isEmpty)
     world.callSites.append(CallSite(at: MapList.Place(file: "b.cpp", line: 9), .unapprovable(reason: "C++")))
-    #expect(world.restrictions.map(\.cause) == ["b.cpp:9"])
+    #expect(world.restrictions.map(\.cause) == ["unapproved SQL at b.cpp:9"])
+    world.callSites.append(CallSite(at: MapList.Place(file: "c.txt", line: 1), .trusted(cause: "rates")))
+    #expect(world.restriction(of: world.shards[0].id) == "rates (c.txt:1)" && world.queries.count == 2)
     world.permits = WorldPermits(PermitTable([Permit(.write, .anything): .all]))
     #expect(world.permits != nil)
     #expect(try SignedWorld(Made.signed(world).bytes).world == world)

@@ -14,7 +14,8 @@ package struct RathenaRoles {
   /// The serving bridge, as far as this host knows.
   package private(set) var bridge: HostID?
   package private(set) var duties: RathenaDuties = RathenaDuties()
-  package private(set) var databaseAccess: DatabaseAccess = DatabaseAccess()
+  /// Placement keeps these on class 0, but any replica may take a shard over. A volunteer then only keeps its state.
+  private var restricted: Set<ShardID> = []
 
   private var door: Door = Door()
   private var offers: DoorOffers = DoorOffers()
@@ -290,7 +291,7 @@ package struct RathenaRoles {
     }
     // A map-server with players stays until its shard has moved.
     seats = seats.filter { shard, seat in
-      databaseAccess.mayRun(shard, on: mesh.host(mesh.ownHost))
+      mayRun(shard, on: mesh.host(mesh.ownHost))
         || seat.isOwner && links.contains { $0.reign.shard == shard && $0.state == .serving }
     }
     for shard in seats.keys { seats[shard]?.players = reports.lastKnownPlayers(of: shard, now: mesh.now) }
@@ -377,7 +378,7 @@ package struct RathenaRoles {
       }
     }
     tell(.joins(joins), mesh, &effects)
-    if let world { databaseAccess.adopt(world) }
+    if let world { restricted = Set(world.shards.filter(world.isRestricted).map(\.id)) }
     guard isActive, ownBridge != nil, let world else { return }
     var served = world.shards.map { shard in
       let maps = shard.maps.compactMap { LinkMapName(world.maps[$0].name.text) }
@@ -391,6 +392,7 @@ package struct RathenaRoles {
       ownersTrustClass: world.settings.ownersTrustClass,
       castles: facts.castles.compactMapValues { LinkMapName($0.text) },
       bonusScripts: facts.bonusScripts)
+    rules.trustedShards = Set(world.shards.map(\.id).filter(world.isTrusted))
     rules.permits = world.permits?.table
     tellBridge(.world(served, rules), mesh, &effects)
   }
@@ -509,9 +511,13 @@ package struct RathenaRoles {
     }
   }
 
+  private func mayRun(_ shard: ShardID, on host: MeshHost) -> Bool {
+    host.trustClass == 0 || !restricted.contains(shard)
+  }
+
   /// A map-server that has players from before this bridge or this world stays until its shard moves, so that they are saved.
   private func admitsServer(_ shard: ShardID, _ host: HostID, _ epoch: Epoch, _ mesh: any MeshView) -> Bool {
-    !isActive || !mesh.isAdmitted(host) || databaseAccess.mayRun(shard, on: mesh.host(host))
+    !isActive || !mesh.isAdmitted(host) || mayRun(shard, on: mesh.host(host))
       || epoch != .none
         && multiplexer?.presence.sorted.contains { $0.reign.shard == shard && $0.reign.host == host } == true
   }

@@ -196,11 +196,11 @@ extension ActiveWorld {
     rules.requirements.bandwidthBitsPerSecond = world.settings.minBandwidthBitsPerSecond
     rules.requirements.uptimePerMille = Int(world.settings.minUptimePerMille)
     let shards: [ActiveWorld.Shard] = world.shards.map {
-      ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, databaseNeed: DatabaseNeed(of: $0, in: world))
+      ActiveWorld.Shard(id: $0.id, maps: $0.maps.count, needsClassZero: world.isRestricted($0))
     }
     let leaving: [ActiveWorld.Shard] = world.joins.map { join in
       let heir: ShardID = join.heirID
-      return ActiveWorld.Shard(id: join.id, maps: 0, databaseNeed: shards.first { $0.id == heir }?.databaseNeed ?? .unused)
+      return ActiveWorld.Shard(id: join.id, maps: 0, needsClassZero: shards.contains { $0.id == heir && $0.needsClassZero })
     }
     self.init(
       version: world.version, salt: salt, rules: rules,

@@ -31,7 +31,7 @@ package struct WorldShard: Hashable, Sendable {
   package var name: ShardName
   /// Indices into the world's maps, ascending, at least one.
   package var maps: [Int]
-  /// Its scripts use tables that only the operator's database has.
+  /// It has call sites, which decide whether volunteers may run it.
   package var needsOperatorDatabase = false
 
   package init(name: ShardName, maps: [Int]) {

@@ -26,8 +26,8 @@ package struct Unfit: OptionSet, Hashable, Sendable {
 
   /// Back after a death: keeps what it has and takes nothing new.
   package static let returning = Unfit(rawValue: 16_384)
-  /// The host does not meet this shard's `DatabaseNeed`.
-  package static let database: Unfit = Unfit(rawValue: 32_768)
+  /// The shard needs class 0.
+  package static let classZero: Unfit = Unfit(rawValue: 32_768)
   package static let bridge: Unfit = Unfit(rawValue: 65_536)
 
   package static let holdsNothing: Unfit = [.gone, .draining, .impaired, .role, .observer, .withoutWeight]

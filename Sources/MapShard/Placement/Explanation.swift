@@ -74,7 +74,7 @@ extension Drafting {
         score: Score(of: shard.id, for: host.ringSeed, host: host.id, weight: host.weight, salt: salt),
         unfit: table.eligibility.obstacles(of: host, for: shard.kind)
           .union(table.weights[index] < leastWeight ? .load : [])
-          .union(shard.databaseNeed.admits(host) ? [] : .database)
+          .union(shard.admits(host) ? [] : .classZero)
           .union(host.reservations)
       )
     }
@@ -160,7 +160,7 @@ extension Unfit {
       (.world, "does not have the active world yet"),
       (.notHome, "fewer than \(rules.minimumHosts) hosts: only hosts with role home own (min_hosts)"),
       (.load, "too weak for this shard's load"),
-      (.database, "this shard has SQL that is not approved for volunteers (mesh-ctl sql)"),
+      (.classZero, "this shard needs class 0"),
     ]
     return all.filter { contains($0.0) }.map(\.1)
   }

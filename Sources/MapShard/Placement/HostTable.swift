@@ -11,8 +11,7 @@ final class HostTable: Sendable {
   let ownsBridge: [Bool]
   let holds: [Bool]
   let holdsBridge: [Bool]
-  /// The needs that some host does not meet.
-  private let confining: [DatabaseNeed]
+  private let hasVolunteers: Bool
   let weights: [UInt64]
   /// Of all hosts that may own shards of maps.
   let totalWeight: UInt64
@@ -35,7 +34,7 @@ final class HostTable: Sendable {
     let toMaps = sorted.map { eligibility.obstacles(of: $0, for: .maps) }
     let toBridge = sorted.map { eligibility.obstacles(of: $0, for: .bridge) }
     owns = toMaps.map { $0.isEmpty }
-    confining = [DatabaseNeed.approved, .restricted].filter { !sorted.allSatisfy($0.admits) }
+    hasVolunteers = sorted.contains { $0.trustClass > 0 }
     ownsBridge = toBridge.map { $0.isEmpty }
     holds = sorted.indices.map { index in
       eligibility.mayHold(sorted[index], .maps, toMaps: toMaps[index], toBridge: toBridge[index])
@@ -88,11 +87,11 @@ final class HostTable: Sendable {
   func holds(_ index: Int, _ kind: PlacementShard.Kind) -> Bool { kind == .maps ? holds[index] : holdsBridge[index] }
 
   func owns(_ index: Int, _ shard: PlacementShard) -> Bool {
-    owns(index, shard.kind) && shard.databaseNeed.admits(hosts[index])
+    owns(index, shard.kind) && shard.admits(hosts[index])
   }
 
   /// Whether the shard's SQL puts some hosts ahead of their rank.
-  func isConfined(_ shard: PlacementShard) -> Bool { shard.queriesOften || confining.contains(shard.databaseNeed) }
+  func isConfined(_ shard: PlacementShard) -> Bool { shard.queriesOften || shard.needsClassZero && hasVolunteers }
 
   /// Whether the shard would spend much time waiting for the database there.
   func isSlow(_ index: Int, for shard: PlacementShard) -> Bool { shard.queriesOften && !hosts[index].isNearDatabase }

@@ -103,11 +103,11 @@ extension Drafting {
     let trusted = fit.filter(table.takesNew)
     guard let standing = shard.standing else { return trusted.isEmpty ? fit : trusted }
     let members = standing.members.compactMap(table.index(of:)).filter {
-      table.hosts[$0].presence != .gone && shard.databaseNeed.admits(table.hosts[$0])
+      table.hosts[$0].presence != .gone && shard.admits(table.hosts[$0])
     }
     let listed = trusted.filter(members.contains)
-    // An owner without the database only keeps the shard's state, so the players wait as after a death.
-    let isServed = owners[row].map { shard.databaseNeed.admits(table.hosts[$0]) } ?? false
+    // An owner of the wrong class only keeps the shard's state, so the players wait as after a death.
+    let isServed = owners[row].map { shard.admits(table.hosts[$0]) } ?? false
     if !listed.isEmpty || isServed { return listed }
     let others = members.filter { table.owns($0, shard) }
     let trustedOthers = others.filter(table.takesNew)

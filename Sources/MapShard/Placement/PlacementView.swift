@@ -99,7 +99,7 @@ package struct PlacementShard: Hashable, Sendable {
   /// Maps in it: what `maximumMapsPerHost` counts.
   package var maps: Int
   package var kind = Kind.maps
-  package var databaseNeed: DatabaseNeed = .unused
+  package var needsClassZero: Bool = false
   /// It prefers hosts near the operator's database.
   package var queriesOften: Bool = false
   /// Smoothed; see `ShardLoad`. An idle map counts as 1.
@@ -200,4 +200,8 @@ package struct PlacementView: Sendable {
     }
     return version
   }
+}
+
+extension PlacementShard {
+  func admits(_ host: PlacementHost) -> Bool { !needsClassZero || host.trustClass == 0 }
 }

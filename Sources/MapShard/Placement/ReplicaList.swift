@@ -68,7 +68,7 @@ struct ReplicaWalk {
     var choice = Choice()
     if let shard = confined {
       guard isWhole else { return nil }
-      let admitted = ranked.filter { $0 >= 0 && shard.databaseNeed.admits(table.hosts[$0]) }
+      let admitted = ranked.filter { $0 >= 0 && shard.admits(table.hosts[$0]) }
       for host in admitted where shard.queriesOften && choice.hosts.isEmpty && !table.isSlow(host, for: shard) {
         consider(host, .strict, &choice)
       }

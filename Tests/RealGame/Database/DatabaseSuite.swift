@@ -13,7 +13,8 @@ enum DatabaseSuite {
     // All players come from one address.
     let allowance = SceneContent(files: ["conf/import/packet_conf.txt": "\nallow: 198.18.0.0/15\n"])
     return GamePlan(
-      shards: ShardLayout.towns, contents: [allowance] + contents, network: .internet(roundTrip: roundTrip))
+      shards: ShardLayout.towns, contents: [allowance] + contents, network: .internet(roundTrip: roundTrip),
+      blindsAnalysis: true)
   }
 
   static func play(_ game: Game) throws {

@@ -50,7 +50,7 @@ struct VolunteerScene {
         throw Inapplicable(reason: "\(site.file):\(site.line) cannot be approved")
       }
       guard own.count == 5, let id = own.last?.id,
-        deploy.errors.contains("on class 0 hosts: \(sites[0].file):\(sites[0].line)")
+        deploy.errors.contains(": unapproved SQL at \(sites[0].file):\(sites[0].line)")
       else { throw LabError("deploy said \(deploy.errors) about \(sites)") }
 
       let volunteer = try mesh.join(game.network.addMachine("volunteer"), trustClass: 1)

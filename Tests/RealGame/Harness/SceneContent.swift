@@ -56,6 +56,7 @@ struct SceneContent {
     maps: ShardLayout.townNames + ["izlude"], stockScripts: ["Global_Functions", "mapflag/"],
     script: """
       -\tscript\tParity\t-1,{
+      Mesh_AnyHost:
       OnInit:
         bindatcmd "parity", "Parity::OnCommand";
         end;

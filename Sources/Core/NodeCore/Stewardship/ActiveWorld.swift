@@ -9,13 +9,13 @@ package struct ActiveWorld: Sendable {
     /// How many maps it has.
     package var maps: Int
     package var kind: PlacementShard.Kind
-    package var databaseNeed: DatabaseNeed
+    package var needsClassZero: Bool
 
-    package init(id: ShardID, maps: Int, kind: PlacementShard.Kind = .maps, databaseNeed: DatabaseNeed = .unused) {
+    package init(id: ShardID, maps: Int, kind: PlacementShard.Kind = .maps, needsClassZero: Bool = false) {
       self.id = id
       self.maps = maps
       self.kind = kind
-      self.databaseNeed = databaseNeed
+      self.needsClassZero = needsClassZero
     }
   }
 

@@ -102,7 +102,7 @@ extension Node {
   private func placementShard(_ shard: ActiveWorld.Shard, now: Now) -> PlacementShard {
     var placed = PlacementShard(id: shard.id, maps: shard.maps)
     placed.kind = shard.kind
-    placed.databaseNeed = shard.databaseNeed
+    placed.needsClassZero = shard.needsClassZero
     placed.queriesOften = stewardship.queries.isFrequent(shard.id, now: now)
     if let load = stewardship.loads[shard.id] {
       placed.load = load.load.value

@@ -153,7 +153,7 @@ extension Stewardship {
       var shard = told
       shard.maps = known.maps
       shard.kind = known.kind
-      shard.databaseNeed = known.databaseNeed
+      shard.needsClassZero = known.needsClassZero
       return shard
     }
     let seen = PlacementView(salt: world.salt, rules: world.rules, hosts: sight.hosts, shards: shards)

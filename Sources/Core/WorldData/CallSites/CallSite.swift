@@ -1,10 +1,12 @@
 package import Wire
 
-/// A place in the game's files that queries the operator's database.
+/// A place in the game's files that keeps shards on class 0, unless it is a query that the operator has approved.
 package struct CallSite: Hashable, Sendable {
   package enum Form: Hashable, Sendable {
     case template(SQLTemplate)
     case unapprovable(reason: String)
+    /// No query: a castle, or a script that works only on class 0.
+    case trusted(cause: String)
   }
 
   package let place: MapList.Place
@@ -21,9 +23,12 @@ package struct CallSite: Hashable, Sendable {
   }
 
   package var template: SQLTemplate? { if case .template(let template) = form { template } else { nil } }
+  package var isQuery: Bool { if case .trusted = form { false } else { true } }
   package var location: String { "\(place.file):\(place.line)" }
 
   package func belongs(to shard: ShardID) -> Bool { shards.isEmpty || shards.contains(shard) }
+
+  fileprivate func restricts(_ shard: ShardID) -> Bool { !isApproved && belongs(to: shard) }
 }
 
 extension World {
@@ -37,25 +42,33 @@ extension World {
     }
   }
 
-  /// Whether its SQL keeps the shard on class 0. A world from an older release marks shards, but lists no sites.
+  package var queries: [CallSite] { callSites.filter(\.isQuery) }
+
+  /// Whether the shard needs class 0. A world from an older release marks shards, but lists no sites.
   package func isRestricted(_ shard: WorldShard) -> Bool {
-    shard.needsOperatorDatabase && (callSites.isEmpty || !unapprovedSites(of: shard.id).isEmpty)
+    shard.needsOperatorDatabase && (callSites.isEmpty || callSites.contains { $0.restricts(shard.id) })
   }
 
-  package func unapprovedSites(of shard: ShardID) -> [CallSite] {
-    callSites.filter { !$0.isApproved && $0.belongs(to: shard) }
+  /// Whether the shard needs class 0, whatever the operator approves.
+  package func isTrusted(_ shard: ShardID) -> Bool { callSites.contains { !$0.isQuery && $0.restricts(shard) } }
+
+  /// Why the shard needs class 0, as a phrase that names a line. `nil` if it does not.
+  package func restriction(of id: ShardID) -> String? {
+    guard let shard = shards.first(where: { $0.id == id }), isRestricted(shard) else { return nil }
+    let sites: [CallSite] = callSites.filter { $0.restricts(shard.id) }
+    // Approving the other sites would not help.
+    guard let first = sites.first(where: { !$0.isQuery }) ?? sites.first(where: { $0.template == nil }) ?? sites.first
+    else { return "SQL that the next deploy will list" }
+    if case .trusted(let cause) = first.form { return "\(cause) (\(first.location))" }
+    return "unapproved SQL at " + first.location + (sites.count > 1 ? " and \(sites.count - 1) more" : "")
   }
 
-  /// The restricted shards, grouped by a phrase that names the lines which restrict them.
+  /// The shards on class 0 that the operator may want to free, grouped by their cause: those that only SQL keeps there,
+  /// or all if volunteers can run none.
   package var restrictions: [(shards: [String], cause: String)] {
-    let groups = Dictionary(grouping: shards.filter(isRestricted)) { shard -> String in
-      let sites = unapprovedSites(of: shard.id)
-      // Approving the other sites would not help.
-      guard let first = sites.first(where: { $0.template == nil }) ?? sites.first else {
-        return "lines that the next deploy will list"
-      }
-      return first.location + (sites.count > 1 ? " and \(sites.count - 1) more" : "")
-    }
+    let isTotal: Bool = shards.count > 1 && shards.allSatisfy(isRestricted)
+    let listed: [WorldShard] = shards.filter { isRestricted($0) && (isTotal || !isTrusted($0.id)) }
+    let groups: [String: [WorldShard]] = Dictionary(grouping: listed) { restriction(of: $0.id) ?? "" }
     return groups.sorted { $0.key < $1.key }.map { ($0.value.map(\.name.text), $0.key) }
   }
 }

@@ -4,16 +4,21 @@ import Wire
 //
 // {file (text), line (varint), flags 1 (1 approved, 2 runs on a standby, 4 has a template), template or reason (text),
 //  shards: count (varint), ids 8 each, ascending}
+//
+// The cause of a site that is no query is written as a reason after "class 0: ", so hosts of 0.4.0 obey it too.
 
 extension CallSite {
   /// Of all sites of a world together, in bytes.
   package static let totalSizeLimit: Int = 384 << 10
+
+  private static let causeMark: String = "class 0: "
 
   package var encodedSizeBound: Int {
     let size = 24 + place.file.utf8.count + 8 * shards.count
     switch form {
     case .template(let template): return size + template.encodedSizeBound
     case .unapprovable(let reason): return size + reason.utf8.count
+    case .trusted(let cause): return size + Self.causeMark.utf8.count + cause.utf8.count
     }
   }
 
@@ -24,6 +29,7 @@ extension CallSite {
     switch form {
     case .template(let template): template.write(to: &writer)
     case .unapprovable(let reason): writer.text(reason)
+    case .trusted(let cause): writer.text(Self.causeMark + cause)
     }
     writer.varint(UInt64(shards.count))
     for shard in shards.sorted() { writer.shardID(shard) }
@@ -35,14 +41,18 @@ extension CallSite {
       let place = try MapList.Place(file: reader.text(atMost: totalSizeLimit), line: reader.count(atMost: 1 << 30))
       let flags = try reader.u8()
       let form: Form =
-        try flags & 4 != 0
-        ? .template(SQLTemplate(&reader)) : .unapprovable(reason: reader.text(atMost: totalSizeLimit))
+        try flags & 4 != 0 ? .template(SQLTemplate(&reader)) : form(reason: reader.text(atMost: totalSizeLimit))
       var site = CallSite(at: place, form, isApproved: flags & 1 != 0)
       site.runsOnStandby = flags & 2 != 0
       for _ in 0..<(try reader.count(atMost: World.mapLimit)) { site.shards.insert(try reader.shardID()) }
       sites.append(site)
     }
     return sites
+  }
+
+  private static func form(reason: String) -> Form {
+    guard reason.utf8.starts(with: causeMark.utf8) else { return .unapprovable(reason: reason) }
+    return .trusted(cause: String(decoding: reason.utf8.dropFirst(causeMark.utf8.count), as: UTF8.self))
   }
 
   package static func encode(_ sites: [CallSite]) -> [UInt8] {

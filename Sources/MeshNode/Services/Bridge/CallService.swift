@@ -40,6 +40,7 @@ final class CallService: Service {
         CallsReply.Refusal(host: hostName($0.host), reason: $0.reason.reported, count: $1)
       })
     (reply.relayed, reply.variables, reply.variableBytes) = (sight.relayed, sight.variables, sight.variableBytes)
+    reply.timerMap = sight.timerMap.map(text)
     reply.leader = sight.leader.map { name(of: $0) }
     return reply
   }

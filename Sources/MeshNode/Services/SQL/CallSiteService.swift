@@ -11,7 +11,7 @@ import SecureChannel
 import Wire
 import WorldData
 
-/// Builds volunteers' statements from the world's approved call sites, and tells how SQL restricts placement.
+/// Builds volunteers' statements from the world's approved call sites, and tells which shards need class 0.
 final class CallSiteService: Service {
   private static let deployGrace: UInt64 = Nanoseconds.seconds(300)
 
@@ -90,11 +90,8 @@ final class CallSiteService: Service {
 
   /// Why the host may not run the shard's map-server.
   private func obstacle(of host: HostID, to shard: ShardID) -> String? {
-    guard let certificate = identity.roster.certificate(of: host) else { return nil }
-    let described = MeshHost(id: host, roles: certificate.roles, trustClass: certificate.trustClass)
-    guard !shell.roles.databaseAccess.mayRun(shard, on: described) else { return nil }
-    let site = activeWorld()?.world.unapprovedSites(of: shard).first
-    return "\(site?.location.printable(limit: 300) ?? "the shard's SQL") is not approved for volunteers"
+    guard identity.roster.certificate(of: host)?.trustClass ?? 0 > 0 else { return nil }
+    return activeWorld()?.world.restriction(of: shard)?.printable(limit: 300)
   }
 }
 

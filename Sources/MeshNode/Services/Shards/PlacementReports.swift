@@ -282,6 +282,7 @@ final class PlacementService: Service {
           epoch: move.epoch.rawValue, reason: move.reason?.words ?? "as this host found it",
           plan: move.plan == 0 ? nil : move.plan)
       }, waitsFor: waits, steward: shell.stewardship.stewardHost(seenBy: identity.host).map(hostName))
+    reply.needsClassZeroFor = shell.activeWorld()?.world.restriction(of: id)
     reply.staysForGame = shell.stewardship.staysForGame(id)
     return reply
   }

@@ -85,6 +85,8 @@ package struct CallsReply: Reply, Hashable {
   package var variableBytes: Int = 0
   /// The shard that runs the clock events of NPCs without a map.
   package var leader: String?
+  /// A map of the shard that keeps the timers which NPCs without a map start in `OnInit`.
+  package var timerMap: String?
   /// All lists start with the highest count.
   package private(set) var misses: [Miss]
   /// Misses that have no entry of their own.

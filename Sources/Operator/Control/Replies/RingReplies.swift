@@ -155,6 +155,8 @@ package struct PlacementReply: Reply, Hashable {
   package var steward: HostName?
   /// The shard is not moved for balance, because that would reset a game in progress.
   package var staysForGame: Bool?
+  /// The script or castle that keeps the shard off volunteers' hosts.
+  package var needsClassZeroFor: String?
   /// Only from `mesh-ctl map`.
   package var mapState: MapStateReply?
 

@@ -20,7 +20,7 @@ package struct ScriptReport: Codable, Hashable, Sendable {
     package var loadShare: Double
     /// Always false: SQL does not tie a shard to home.
     package var needsOperatorDatabase: Bool = false
-    /// It has SQL that is not approved for volunteers.
+    /// Volunteers cannot run it.
     package var needsClassZero: Bool
 
     package init(name: String, loadShare: Double, needsClassZero: Bool) {
@@ -41,6 +41,9 @@ package struct ScriptReport: Codable, Hashable, Sendable {
   package var files: Int = 0
   package var portals: Int = 0
   package var crossingPortals: Int = 0
+  package var monsterMaps: Int = 0
+  /// Those of `monsterMaps` that volunteers may run.
+  package var volunteerMonsterMaps: Int = 0
   package var shards: [Shard] = []
   package var tiedGroup: TiedGroup?
   package var cut: [Finding] = []

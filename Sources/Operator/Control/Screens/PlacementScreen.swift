@@ -78,6 +78,7 @@ package struct PlacementScreen {
       let indented = table(reply).text(for: inner).split(separator: "\n").map { "  \($0)\n" }
       text += indented.joined() + bounds(reply)
     }
+    if let cause = reply.needsClassZeroFor { text += "\n  It stays on class 0\n  \(cause.printable(limit: 300))\n" }
     if !reply.waitsFor.isEmpty {
       text += "\n  It waits for\n" + reply.waitsFor.map { "  \($0.printable(limit: 120))\n" }.joined()
     }

@@ -15,6 +15,9 @@ package enum ScriptReportScreen {
         + "\(Plural.of(report.portals, "portal")) between maps cross shards"
     ]
     lines += largestShard(report)
+    if report.volunteerMonsterMaps < report.monsterMaps {
+      lines.append("volunteers may run \(report.volunteerMonsterMaps) of \(report.monsterMaps) maps with monsters")
+    }
     let sections: [(title: String, findings: [ScriptReport.Finding])] = [
       ("cut by the shards, so they " + (caller == .setup ? "need class 0 hosts" : "may fail"), report.cut),
       ("meant for the whole server, but acting on one shard", report.serverWide),

@@ -14,17 +14,6 @@ extension Console {
     }
   }
 
-  /// Says so if scripts reach into other shards in a way that one of the hosts may not.
-  func warnOfVolunteers(in built: BuiltWorld) throws(Fault) {
-    guard let cuts = built.report?.cut, let first = cuts.first else { return }
-    let reply: MembersReply = try connect().ask(.members)
-    let classes: [Int] = reply.members.filter { $0.state != .revoked }.compactMap(\.trustClass)
-    guard classes.contains(where: { $0 > 0 && $0 <= built.world.settings.ownersTrustClass }) else { return }
-    say(
-      "warning: a volunteer's host may be refused the calls to other shards in \(Plural.of(cuts.count, "script line")), "
-        + "such as \(first.file.printable(limit: 200)):\(first.line); see `mesh-ctl bridge calls`")
-  }
-
   /// The bridge lists a shard until its heir serves its maps.
   private func unfinished(_ joins: [WorldJoin]) throws(Fault) -> [WorldJoin] {
     guard !joins.isEmpty else { return [] }

@@ -91,7 +91,6 @@ struct Deploy {
     }
     if !command.order.dryRun { try keyring.requireOperatorKey(command.operatorOptions, of: network) }
     if !console.options.json { console.say(changes.text) }
-    try console.warnOfVolunteers(in: built)
     console.sayRestrictions(of: built.world)
     publication.warnOfWithheldFiles()
     if passed == nil { fields?.report.forEach(console.say) }

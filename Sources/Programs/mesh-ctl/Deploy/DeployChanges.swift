@@ -59,7 +59,15 @@ struct DeployChanges {
       let verb = site.isApproved ? "approve" : known.contains(template) ? "revoke" : "add"
       return "\(verb) the SQL call site \(template.id) (\(site.location)): \(template.shown)"
     }
-    return lines.isEmpty && before.callSites != after.callSites ? ["update the list of SQL call sites"] : lines
+    return (lines.isEmpty && before.queries != after.queries ? ["update the list of SQL call sites"] : lines)
+      + trustLines(from: before, to: after)
+  }
+
+  private static func trustLines(from before: World, to after: World) -> [String] {
+    after.shards.filter { before.isTrusted($0.id) != after.isTrusted($0.id) }.map { shard in
+      after.restriction(of: shard.id).map { "keep the shard \(shard.name) on class 0: \($0)" }
+        ?? "let volunteers run the shard \(shard.name)"
+    }
   }
 
   /// Without the neighbours, which only follow the scripts.

@@ -24,27 +24,27 @@ extension World {
 extension CallSitesReply {
   init(_ world: World) {
     let names = Dictionary(uniqueKeysWithValues: world.shards.map { ($0.id, $0.name.text) })
-    let sites = world.callSites.map { site in
+    let sites = world.queries.map { site in
       var entry = Site(
         file: site.place.file, line: site.place.line, approved: site.isApproved,
         shards: site.shards.compactMap { names[$0] }.sorted())
       switch site.form {
-      case .unapprovable(let reason): entry.obstacle = reason
+      case .unapprovable(let reason), .trusted(let reason): entry.obstacle = reason
       case .template(let template):
         (entry.id, entry.statement) = (template.id, template.shown)
         entry.command = template.isLog ? "query_logsql" : "query_sql"
       }
       return entry
     }
-    self.init(
-      version: world.version, sites: sites, restricted: world.shards.filter(world.isRestricted).map(\.name.text))
+    let restricted: [WorldShard] = world.shards.filter { world.isRestricted($0) && !world.isTrusted($0.id) }
+    self.init(version: world.version, sites: sites, restricted: restricted.map(\.name.text))
   }
 }
 
 extension Console {
   func sayRestrictions(of world: World) {
     let lines = world.restrictions.map { shards, cause in
-      "SQL keeps \(Plural.named(shards) { $0 }) on class 0 hosts: \(cause); see `mesh-ctl sql`"
+      "volunteers cannot run \(Plural.named(shards) { $0 }): \(cause); see `mesh-ctl explain M310`"
     }
     say(lines, as: "note", limit: 8)
   }

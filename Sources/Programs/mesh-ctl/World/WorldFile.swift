@@ -70,7 +70,9 @@ struct WorldFile {
     }
     reply.format = world.format
     reply.catalogue = world.catalogue?.summary(listsFiles: false)
-    let databaseShards = world.shards.filter(\.needsOperatorDatabase).map(\.name.text)
+    let databaseShards = world.shards.filter { shard in
+      shard.needsOperatorDatabase && (world.callSites.isEmpty || world.queries.contains { $0.belongs(to: shard.id) })
+    }.map(\.name.text)
     reply.operatorDatabaseShards = databaseShards.isEmpty ? nil : databaseShards
     return reply
   }

@@ -101,7 +101,8 @@ struct WorldRecipe {
       return "join \(others) to the shard \(heir), because \(cause)".printable(limit: 400)
     }
     if rathena != nil { console.say("listing what each shard's scripts may do ...") }
-    try scripts?.complete(&world, marksDatabaseShards: !ignoresScriptSQL, saved: saved)
+    try scripts?.complete(
+      &world, marksDatabaseShards: !ignoresScriptSQL, timerMap: timerMap(after: before, console), saved: saved)
     world.approvedTemplates = try (before?.approvedTemplates ?? []).union(world.templates(approvedSQL))
       .subtracting(world.templates(revokedSQL))
     let report = scripts?.report(on: world)
@@ -115,6 +116,13 @@ struct WorldRecipe {
     world.catalogue = catalogue
     world.catalogue?.neighbours = scripts?.neighbours ?? [:]
     return BuiltWorld(world: world, objects: objects, report: report, joins: joins)
+  }
+
+  /// The running game knows best. A stopped one goes on with the shard that it had.
+  private func timerMap(after before: World?, _ console: Console) -> MapName? {
+    guard let before else { return nil }
+    let calls: CallsReply? = try? console.connect().ask(.service(CallsRequest()))
+    return calls?.timerMap.flatMap { MapName($0) } ?? ScriptTrust.timerMap(of: before)
   }
 
   private func published(_ files: WorldTree) -> WorldTree {

@@ -23,6 +23,7 @@ struct WorldScripts {
   private let monsters: MonsterDatabase?
   private let saveFacts: SaveFacts
   private let ties: ScriptTies
+  private let trust: ScriptTrust
   private let facts: GameFacts
   private var queries: ScriptQueries
   private let fileCount: Int
@@ -95,7 +96,11 @@ struct WorldScripts {
         try found.addDatabases(among: files, cache: cache, read: read)
       }
       queries = found
-      grouper = scripts.hasNPCs ? ScriptGrouper(ties) : nil
+      trust = ScriptTrust(
+        scripts, databases, instances: instances, maps: maps, instanceMaps: ties.instanceMaps,
+        castles: Set(facts.castles.values))
+      let trusted: Set<MapName> = trust.maps.union(found.maps)
+      grouper = scripts.hasNPCs ? ScriptGrouper(ties, trusted: trusted, monsterMaps: trust.monsterMaps) : nil
       fileCount = scripts.fileCount
       notes = scripts.notes + instances.notes
     } catch {
@@ -117,7 +122,9 @@ struct WorldScripts {
   }
 
   /// Records the instance maps, the permits, the call sites and the shards that have any.
-  func complete(_ world: inout World, marksDatabaseShards: Bool, saved: AnalysisFolder) throws(Fault) {
+  func complete(_ world: inout World, marksDatabaseShards: Bool, timerMap: MapName?, saved: AnalysisFolder)
+    throws(Fault)
+  {
     world.tree?.instanceMaps = ties.instanceMaps
     world.tree?.facts = facts
     if fileCount > 0, world.tree?.rules != nil {
@@ -131,8 +138,13 @@ struct WorldScripts {
       }
       world.permits = permits
     }
-    world.callSites = queries.sites(in: Self.groups(of: world))
-    for (index, id) in world.shards.map(\.id).enumerated() where marksDatabaseShards {
+    var causes: [CallSite] = world.tree?.rules == nil ? [] : trust.sites(in: Self.groups(of: world), timerMap: timerMap)
+    #if MESH_PLANTED_BUGS
+      // The bridge's own checks of volunteers are tested with scripts that the analysis would keep from them.
+      if Environment.variables["MESH_BLIND_ANALYSIS"] == "1" { causes = [] }
+    #endif
+    world.callSites = queries.sites(in: Self.groups(of: world), after: causes)
+    for (index, id) in world.shards.map(\.id).enumerated() where marksDatabaseShards || world.isTrusted(id) {
       world.shards[index].needsOperatorDatabase = world.callSites.contains { $0.belongs(to: id) }
     }
   }
@@ -151,6 +163,12 @@ struct WorldScripts {
       ScriptReport.Shard(
         name: $0.name.text, loadShare: review.loadShares[$0.name] ?? 0, needsClassZero: world.isRestricted($0))
     }
+    let free: [MapName] = world.shards.filter { !world.isRestricted($0) }.flatMap {
+      $0.maps.map { world.maps[$0].name }
+    }
+    (report.monsterMaps, report.volunteerMonsterMaps) = (
+      trust.monsterMaps.count, trust.monsterMaps.intersection(free).count
+    )
     if let group = review.tiedGroup {
       let lines: [ScriptReport.Finding] = group.lines.map {
         ScriptReport.Finding(

@@ -1,5 +1,6 @@
 package import RathenaProtocol
 package import ScriptPermits
+package import Wire
 
 /// What the operator's configuration says about the rights of hosts.
 package struct PolicySettings: Sendable {
@@ -16,6 +17,8 @@ package struct PolicySettings: Sendable {
 package struct WorldRules: Sendable {
   /// The highest class that may run map-servers.
   package var ownersTrustClass: UInt8
+  /// The shards that always run on class 0.
+  package var trustedShards: Set<ShardID> = []
   /// The map of each castle.
   package var castles: [UInt16: LinkMapName]
   /// Texts that the game's own items and scripts give to `bonus_script`.

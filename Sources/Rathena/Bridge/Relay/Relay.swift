@@ -25,6 +25,8 @@ struct Relay {
   /// The map-servers that have had `hello`, in ascending order.
   private var members: [StreamID] = []
   private var leader: StreamID?
+  /// Only these lead, if there are any. What a leader starts stays on its shard, so that must never go to a volunteer.
+  private var trusted: Set<ShardID> = []
   /// It is settled when the first map-server is admitted, by which time the other nodes have answered.
   var start: GameStart?
   private var settledStart: GameStart?
@@ -49,6 +51,7 @@ struct Relay {
     sight.conflicts = variables.conflicts
     (sight.variablePercent, sight.refusedVariable) = (variables.percentUsed, variables.refused)
     sight.leader = leader.flatMap { servers[$0]?.reign.shard }
+    sight.timerMap = variables[Array("home".utf8)].flatMap { try? RecordFields(bytes: $0.value).text(1) }
     return sight
   }
 
@@ -62,6 +65,7 @@ struct Relay {
   mutating func restore(_ entry: VariableEntry) { variables.restore(entry) }
 
   mutating func adopt(_ rules: WorldRules, at time: UInt64) {
+    trusted = rules.trustedShards
     gate.adopt(rules.permits, at: time)
     if gate.hasPermits { counted.lacksPermits = false }
   }
@@ -92,7 +96,10 @@ struct Relay {
       let trustClass = host.map { quarantined[$0] == nil ? trust.trustClass(of: $0) : .max } ?? .max
       return (trustClass, id == leader ? 0 : 1, id)
     }
-    let (former, next) = (leader, serving.map(rank).min(by: <)?.2)
+    let candidates: [StreamID] = serving.filter { id in
+      trusted.isEmpty || rank(id).0 == 0 && servers[id].map { trusted.contains($0.reign.shard) } == true
+    }
+    let (former, next) = (leader, candidates.map(rank).min(by: <)?.2)
     leader = next
     if start != settledStart, !serving.isEmpty {
       settledStart = start

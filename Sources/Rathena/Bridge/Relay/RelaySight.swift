@@ -30,4 +30,5 @@ package struct RelaySight: Sendable {
   /// A volunteer has sent messages in a world that has no permits.
   package internal(set) var lacksPermits: Bool = false
   package internal(set) var leader: ShardID?
+  package internal(set) var timerMap: [UInt8]?
 }

@@ -172,11 +172,12 @@ extension ScriptFlow: Cacheable {
 
 extension ScriptFlow.Step: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> ScriptFlow.Step {
-    try ScriptFlow.Step(position: reader.next(), action: reader.next(), rest: reader.next())
+    try ScriptFlow.Step(position: reader.next(), line: reader.next(), action: reader.next(), rest: reader.next())
   }
 
   func save(to writer: inout CacheWriter) {
     writer.add(position)
+    writer.add(line)
     writer.add(action)
     writer.add(rest)
   }
@@ -200,6 +201,9 @@ extension ScriptFlow.Action: Cacheable {
     case 1: return try .write(reader.next())
     case 2: return try .call(reader.next(), reader.next(), references: reader.next())
     case 3: return try .jump(reader.next(), references: reader.next())
+    case 4:
+      guard let rule = TrustRule(rawValue: try reader.nextNumber()) else { throw WireError.invalid }
+      return try .trust(rule, reader.next(), reader.next())
     default: throw WireError.invalid
     }
   }
@@ -222,6 +226,11 @@ extension ScriptFlow.Action: Cacheable {
       writer.addNumber(3)
       writer.add(label)
       writer.add(references)
+    case .trust(let rule, let command, let operand):
+      writer.addNumber(4)
+      writer.addNumber(rule.rawValue)
+      writer.add(command)
+      writer.add(operand)
     }
   }
 }

@@ -1,6 +1,6 @@
 package import WorldData
 
-/// Groups maps so that ties hold and few portals cross shards.
+/// Groups maps so that ties hold and few portals cross shards. Maps that need class 0 get shards of their own.
 package struct ScriptGrouper: MapGrouper {
   /// A computed tie is kept if it adds at most this percentage of all load to the largest group that it touches.
   private static let computedTiePercent: Int = 3
@@ -13,15 +13,20 @@ package struct ScriptGrouper: MapGrouper {
   /// For the sake of `crossingGoal`, the largest shard may outgrow an average shard by this factor.
   private static let averageGrowth: Double = 1.7
   private static let bisectionSteps: Int = 9
+  /// To spare players crossings, maps that volunteers could run join those on class 0 until these have this percentage
+  /// of all maps with monsters.
+  private static let trustedMonsterPercent: Int = 25
 
   private let graph: MapGraph
+  private let trusted: Set<Int>
+  private let monsterMaps: Set<Int>
   private let certain: [[Int]]
   /// The maps of each computed tie, smallest first.
   private let computed: [[Int]]
   /// Smallest first. They are kept while the group stays small.
   private let preferred: [[Int]]
 
-  package init(_ ties: ScriptTies) {
+  package init(_ ties: ScriptTies, trusted: Set<MapName> = [], monsterMaps: Set<MapName> = []) {
     let graph = ties.graph
     func lists(_ sets: some Sequence<Set<MapName>>) -> [[Int]] {
       Set(sets).map { $0.compactMap { graph.index[$0] }.sorted() }.sorted {
@@ -29,6 +34,8 @@ package struct ScriptGrouper: MapGrouper {
       }
     }
     self.graph = graph
+    self.trusted = Set(trusted.compactMap { graph.index[$0] })
+    self.monsterMaps = Set(monsterMaps.compactMap { graph.index[$0] })
     certain = lists(ties.ties.filter { $0.isRequired || $0.kind != .computed }.map(\.maps)) + graph.templates
     computed = lists(ties.ties.filter { !$0.isRequired && $0.kind == .computed }.map(\.maps))
     preferred = lists(ties.preferences)
@@ -37,33 +44,74 @@ package struct ScriptGrouper: MapGrouper {
   package func groups(of maps: [MapName], count: Int) -> [[MapName]] {
     let nodes = tiedGroups(among: maps, shardCount: count)
     guard !nodes.isEmpty, count > 0 else { return [] }
+    let isTrusted: [Bool] = count > 1 ? trustedNodes(among: nodes) : []
+    let own: [[Int]] = zip(nodes, isTrusted).filter { $1 }.map(\.0)
+    guard !own.isEmpty, own.count < nodes.count else { return groups(ofNodes: nodes, count: count) }
+    let free: [[Int]] = zip(nodes, isTrusted).filter { !$1 }.map(\.0)
+    let share = Double(own.map(load).reduce(0, +)) / Double(nodes.map(load).reduce(0, +))
+    let wanted: Int = max(1, Int((share * Double(count)).rounded()), count - free.count)
+    let ownCount: Int = min(wanted, count - 1, own.count)
+    return groups(ofNodes: own, count: ownCount) + groups(ofNodes: free, count: count - ownCount)
+  }
+
+  private func load(of node: [Int]) -> Int { node.reduce(0) { $0 + graph.loads[$1] } }
+
+  private func edges(_ edges: [MapGraph.Edge], between nodes: [[Int]]) -> [MapGraph.Edge] {
     var nodeOfMap: [Int: Int] = [:]
     for (node, members) in nodes.enumerated() {
       for map in members { nodeOfMap[map] = node }
     }
-    func betweenNodes(_ edges: [MapGraph.Edge]) -> [MapGraph.Edge] {
-      edges.compactMap {
-        guard let one = nodeOfMap[$0.one], let other = nodeOfMap[$0.other] else { return nil }
-        return MapGraph.Edge(one: one, other: other, weight: $0.weight)
-      }
+    return edges.compactMap {
+      guard let one = nodeOfMap[$0.one], let other = nodeOfMap[$0.other] else { return nil }
+      return MapGraph.Edge(one: one, other: other, weight: $0.weight)
     }
+  }
+
+  private func dendrogram(of nodes: [[Int]]) -> Dendrogram {
     var neighbours = [[Int: Int]](repeating: [:], count: nodes.count)
-    for edge in betweenNodes(graph.edges) where edge.one != edge.other {
+    for edge in edges(graph.edges, between: nodes) where edge.one != edge.other {
       neighbours[edge.one][edge.other, default: 0] += edge.weight
       neighbours[edge.other][edge.one, default: 0] += edge.weight
     }
-    let loads = nodes.map { $0.reduce(0) { $0 + graph.loads[$1] } }
-    let best = partition(loads, neighbours, count: min(count, nodes.count), portals: betweenNodes(graph.portals))
+    return Dendrogram(loads: nodes.map(load), neighbours: neighbours)
+  }
+
+  /// Those that need class 0, and the clusters that save the most crossings for each map with monsters by joining them.
+  private func trustedNodes(among nodes: [[Int]]) -> [Bool] {
+    var isTrusted: [Bool] = nodes.map { $0.contains(where: trusted.contains) }
+    guard isTrusted.contains(true) else { return isTrusted }
+    let monsters: [Int] = nodes.map { $0.count(where: monsterMaps.contains) }
+    var room: Int = monsters.reduce(0, +) * Self.trustedMonsterPercent / 100
+    for node in nodes.indices where isTrusted[node] { room -= monsters[node] }
+    let clusters: [Dendrogram.Cluster] = dendrogram(of: nodes).clusters
+    while true {
+      var best: (nodes: [Int], cost: Int, gain: Int)?
+      for cluster in clusters where !cluster.nodes.contains(where: { isTrusted[$0] }) {
+        let cost: Int = cluster.nodes.reduce(0) { $0 + monsters[$1] }
+        let gain: Int = cluster.border.reduce(0) { $0 + (isTrusted[$1.node] ? $1.weight : -$1.weight) }
+        guard gain > 1, cost <= max(0, room) else { continue }
+        if cost == 0 {
+          for node in cluster.nodes { isTrusted[node] = true }
+        } else if best.map({ gain * $0.cost > $0.gain * cost }) ?? true {
+          best = (cluster.nodes, cost, gain)
+        }
+      }
+      guard let best else { return isTrusted }
+      for node in best.nodes { isTrusted[node] = true }
+      room -= best.cost
+    }
+  }
+
+  private func groups(ofNodes nodes: [[Int]], count: Int) -> [[MapName]] {
+    let best: [Int] = partition(nodes, count: min(count, nodes.count))
     return Dictionary(zip(best, nodes), uniquingKeysWith: +).sorted { $0.key < $1.key }.map { part in
       part.value.sorted { (graph.prominence[$1], $0) < (graph.prominence[$0], $1) }.map { graph.maps[$0] }
     }
   }
 
   /// Bisects for the highest pressure towards equal loads at which few enough portals cross.
-  private func partition(_ loads: [Int], _ neighbours: [[Int: Int]], count: Int, portals: [MapGraph.Edge])
-    -> [Int]
-  {
-    let dendrogram = Dendrogram(loads: loads, neighbours: neighbours)
+  private func partition(_ nodes: [[Int]], count: Int) -> [Int] {
+    let (dendrogram, loads, portals) = (dendrogram(of: nodes), nodes.map(load), edges(graph.portals, between: nodes))
     let total = loads.reduce(0, +)
     let group = Double(loads.max() ?? 0)
     let limit = max(Self.leastGrowth * group, Self.averageGrowth * Double(total / count))

@@ -38,11 +38,12 @@ package struct DatabaseScripts {
       guard let tokens = scanner.body() else { continue }
       var body = BodyParser(tokens, in: definition, file: file, functions: functions).body
       let hasNeed: Bool = body.uses.contains { $0.need.lastsInPlay }
-      if hasNeed {
+      if hasNeed || body.flow.steps.contains(where: { $0.rule != nil }) {
         let ends: [Int] = lineEnds ?? bytes.indices.filter { bytes[$0] == 0x0a }
         lineEnds = ends
         let line: Int = ends.partitionPoint { $0 >= start } + 1
         for index in body.uses.indices { body.uses[index].line = line }
+        for index in body.flow.steps.indices { body.flow.steps[index].line = line }
       }
       if hasNeed || !body.flow.steps.isEmpty { found.append(Script(text: text, body: body)) }
     }

@@ -14,13 +14,15 @@ struct FlowReader {
   private var loops: [Int: Int] = [:]
   private var labels: Set<Int> = []
   private var outputs: Set<Int> = []
+  /// One wait after each label is enough to know that its code waits.
+  private var hasWaited: Bool = false
 
   init(_ tokens: [Token], functions: Set<String>) {
     self.tokens = tokens
     parser = ExpressionParser(tokens: tokens)
     var (words, open): ([Int], [Int]) = ([], [])
     for index in 1..<tokens.count {
-      guard case .word = tokens[index].kind, tokens[index].text != "mes", tokens[index].text != "next" else { continue }
+      guard case .word = tokens[index].kind, tokens[index].text != "mes" else { continue }
       if tokens[index].text == "break" || tokens[index].text == "continue" { breaks.append(index) }
       if Self.exitWords.contains(tokens[index].text), followsStatement(index) {
         while let last = open.last, tokens[exits[last].position].parent > tokens[index].parent {
@@ -40,6 +42,7 @@ struct FlowReader {
       flow.spans[tokens[index].text] = span(from: min(start, tokens.count - 1))
     }
     for index in words { word(at: index, functions) }
+    addVisitsToPlayers()
   }
 
   private func isLabel(_ index: Int) -> Bool {
@@ -89,8 +92,19 @@ struct FlowReader {
 
   private mutating func word(at index: Int, _ functions: Set<String>) {
     let name = tokens[index].text
-    if labels.contains(index) { return parser.label = name }
+    if labels.contains(index) {
+      (parser.label, hasWaited) = (name, false)
+      return
+    }
+    if flow.spans[TrustRule.classZeroLabel] != nil, followsStatement(index) {
+      add(.trust(.labelled, "", .unknown), at: index)
+    }
     if tokens[index - 1].isSymbol("function") { return }
+    if !hasWaited, TrustRule.waitingCommands.contains(name) {
+      add(.trust(.waits, "", .unknown), at: index)
+      hasWaited = true
+    }
+    if name == "next" { return }
     if name == "return" { flow.results += parser.list(from: index + 1).map { parser.expression($0) } }
     if isAssigned(index) { assign(at: index) }
     if let positions = ScriptCommands.outputs[name] {
@@ -110,6 +124,7 @@ struct FlowReader {
       add(.call(function, Array(arguments), references: references), at: index, returns: true)
     } else if PermitCommands.all.contains(name) {
       let ranges = parser.arguments(at: index)
+      addTrust(of: name, ranges, at: index)
       guard PermitCommands.matters(name, argumentCount: ranges.count) else { return }
       let arguments = ranges.map { parser.expression($0) }
       if name == "setd", let variable = arguments.first { add(.write(ScriptFlow.Target(name: variable)), at: index) }
@@ -117,8 +132,38 @@ struct FlowReader {
     }
   }
 
+  private mutating func addTrust(of command: String, _ arguments: [Range<Int>], at index: Int) {
+    let rules = TrustRule.rules(of: command, argumentCount: arguments.count) {
+      tokens[arguments[$0]].map(\.text).joined()
+    }
+    for (rule, operand) in rules {
+      let range: Range<Int>? = operand.flatMap { arguments.dropFirst($0).first }
+      add(.trust(rule, command, range.map { parser.expression($0) } ?? .unknown), at: index)
+    }
+  }
+
+  /// Such a script goes on where its player is. A volunteer cannot pass it on to the next player of a loop.
+  private mutating func addVisitsToPlayers() {
+    let gains: [Int] = flow.steps.filter { step in
+      guard case .command(let name, let arguments) = step.action else { return false }
+      return !Pause.attachment.commands.contains(name)
+        && PermitCommands.needsClassZero(name, argumentCount: arguments.count)
+    }.map(\.position)
+    let needs: [Int] = flow.steps.filter { $0.rule == .changesWorld || $0.rule == .readsAddress }.map(\.position)
+    for (index, step) in flow.steps.enumerated().reversed() {
+      guard case .command(let name, _) = step.action, Pause.attachment.commands.contains(name) else { continue }
+      func follows(_ positions: [Int]) -> Bool {
+        positions[positions.partitionPoint { $0 >= step.rest.lowerBound }...].first.map(step.rest.contains) ?? false
+      }
+      let isLoop: Bool = name == "attachrid" && span(from: step.position).lowerBound < step.position
+      guard follows(needs) || isLoop && follows(gains) else { continue }
+      let visit: ScriptFlow.Action = .trust(.visitsPlayers, name, .unknown)
+      flow.steps.insert(ScriptFlow.Step(position: step.position, line: step.line, action: visit), at: index)
+    }
+  }
+
   private mutating func add(_ action: ScriptFlow.Action, at index: Int, returns: Bool = false) {
-    var step = ScriptFlow.Step(position: index, action: action)
+    var step = ScriptFlow.Step(position: index, line: tokens[index].line, action: action)
     if returns {
       // A call inside an expression returns into its statement.
       var start = index

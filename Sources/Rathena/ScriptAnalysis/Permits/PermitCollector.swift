@@ -285,6 +285,7 @@ private struct PermitCollector {
     // Each map-server runs such start-up code for its own maps.
     let isRepeated: Bool = act.isStartUp && scope == .all
     switch act.subject {
+    case .trust: break
     case .write(let names, let npcs, let body):
       for name in names { write(name.before("["), of: npcs, in: body, on: scope, act.isRepeatable) }
     case .timer(let npc, let isAttached): if !isRepeated { addTimer(of: npc, isAttached: isAttached, on: scope) }

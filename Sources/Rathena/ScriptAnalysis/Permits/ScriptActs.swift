@@ -10,6 +10,7 @@ final class ScriptActs: ScriptView {
     case references(function: Expression, [ScriptFlow.Target])
     /// A command that may start the timer of its own NPC. The timer has a player if `flag` is 1.
     case ownTimer(flag: Expression)
+    case trust(TrustRule, String, Expression)
   }
 
   /// Values are `NamePattern`s.
@@ -19,6 +20,7 @@ final class ScriptActs: ScriptView {
     /// A `.` variable belongs to one of `npcs`, or else to the body.
     case write(names: [String], npcs: [String]?, body: Int)
     case timer(npc: Int, isAttached: Bool)
+    case trust(TrustRule, String, [String])
   }
 
   let bodies: [ScriptBody]
@@ -60,6 +62,7 @@ final class ScriptActs: ScriptView {
         let arguments: [Expression] = Self.significant(written, of: name)
         forms = [.command(.command(name, arguments))]
         if let flag = Self.timerFlag(name, arguments) { forms.append(.command(.ownTimer(flag: flag))) }
+      case .trust(let rule, let name, let operand): forms = [.command(.trust(rule, name, operand))]
       case .write(let target): forms = [.command(.write(target))]
       case .jump(let label, let references):
         forms = [.jump(label)] + (writing.contains(body) ? references.map { .command(.write($0)) } : [])
@@ -70,7 +73,7 @@ final class ScriptActs: ScriptView {
           paused.append(Statement(form: .call(function, arguments, mode), position: Self.paused.lowerBound))
         }
       }
-      all += forms.map { Statement(form: $0, position: step.position) }
+      all += forms.map { Statement(form: $0, position: step.position, line: step.line) }
     }
     return all + paused
   }
@@ -109,6 +112,7 @@ final class ScriptActs: ScriptView {
       // Other inputs may leave out the name.
       let runner: Int? = isOwn || !evaluator.inputs.isEmpty ? evaluator.runner() : nil
       return [.command(name, values, npc: isOwn ? runner : nil)]
+    case .trust(let rule, let name, let operand): return [.trust(rule, name, evaluator.values(of: operand))]
     case .write(let target): return [write(target)]
     case .references(let function, let targets):
       let isWritten: Bool = evaluator.values(of: function).contains { isAny(named: $0, in: writing) }

@@ -14,13 +14,18 @@ struct ScriptFlow {
     case call(Expression, [Expression], references: [Target])
     /// `goto`, `menu`, `callsub` or a local function.
     case jump(String, references: [Target])
+    /// A command and its operand.
+    case trust(TrustRule, String, Expression)
   }
 
   struct Step {
     let position: Int
-    let action: Action
+    var line: Int
+    var action: Action
     /// What can run after a wait or a call, apart from jumps.
     var rest: Range<Int> = 0..<0
+
+    var rule: TrustRule? { if case .trust(let rule, _, _) = action { rule } else { nil } }
   }
 
   /// In ascending order.

@@ -55,7 +55,7 @@ struct ScriptTracer {
     switch act {
     case .command(let name, let arguments, _): PermitCommands.needsClassZero(name, argumentCount: arguments.count)
     case .write(let names, _, _): names.contains(NamePattern.anything)
-    case .timer: false
+    case .timer, .trust: false
     }
   }
 }

@@ -55,10 +55,14 @@ package struct ScriptQueries {
     entries.append((CallSite(at: place, .unapprovable(reason: reason)), nil))
   }
 
-  package func sites(in shards: [ShardName: [MapName]]) -> [CallSite] {
+  /// The maps with queries of their own.
+  package var maps: Set<MapName> { Set(entries.flatMap { $0.maps ?? [] }) }
+
+  /// - Parameter others: further sites of the world, which share the limit and come first.
+  package func sites(in shards: [ShardName: [MapName]], after others: [CallSite] = []) -> [CallSite] {
     let shardOfMap = Dictionary(uniqueKeysWithValues: shards.flatMap { name, maps in maps.map { ($0, name) } })
     // The rest is room for the last entry.
-    var (sites, room) = ([CallSite](), CallSite.totalSizeLimit - 8_192)
+    var (sites, room) = (others, others.reduce(CallSite.totalSizeLimit - 8_192) { $0 - $1.encodedSizeBound })
     for (var site, maps) in entries {
       site.shards = Set((maps ?? []).compactMap { shardOfMap[$0] }.map { .init(named: $0) })
       room -= site.encodedSizeBound

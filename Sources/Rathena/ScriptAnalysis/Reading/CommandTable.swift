@@ -28,6 +28,9 @@ package enum CommandTable {
     var worksFromAnyHost: Bool { reach != .oneShard && !needsClassZero }
   }
 
+  /// The `@` commands that a script can run on any host, because they change nothing on other shards.
+  static let ownAtCommands: Set<String> = Set(generatedOwnAtCommands.split(separator: "\n").map(String.init))
+
   package static let scriptRows: [Row] = generatedRows.split(separator: "\n").map { line in
     let fields = line.split(separator: " ").map(String.init)
     guard fields.count == 5, let reach = Reach(rawValue: fields[1]), let operand = Operand(rawValue: fields[2]),

@@ -30,6 +30,9 @@ struct Digraph {
     return found
   }
 
+  /// Goes back from each node for which `enter` is true.
+  func walkBack(from node: Int, enter: (Int) -> Bool) { Self.walk(predecessors, from: [node], enter: enter) }
+
   /// Keeps `found` equal to `reaching` the goals while the graph grows. No older node may lead to one from `first` on.
   func extend(_ found: inout Set<Int>, from first: Int, isGoal: (Int) -> Bool) {
     let nodes: [Int] = (first..<count).filter { isGoal($0) || successors[$0].contains(where: found.contains) }

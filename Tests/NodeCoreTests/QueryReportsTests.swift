@@ -1,22 +1,13 @@
-import MapShard
 import NodeCore
 import RathenaProtocol
 import Testing
 import Wire
 
-@Suite struct DatabaseAccessTests {
+@Suite struct QueryReportsTests {
   private let shard: ShardID = ShardID(rawValue: 1)
 
-  private func host(_ id: UInt64, class trust: UInt8 = 0) -> MeshHost {
-    MeshHost(id: HostID(rawValue: id), roles: .host, trustClass: trust)
-  }
-
-  @Test(arguments: [DatabaseNeed.unused, .approved, .restricted])
-  func aVolunteerRunsOnlyApprovedSQL(need: DatabaseNeed) {
-    var access = DatabaseAccess()
-    access.adopt([shard: need])
-    #expect(access.mayRun(shard, on: host(1)))
-    #expect(access.mayRun(shard, on: host(2, class: 1)) == (need != .restricted))
+  private func host(_ id: UInt64) -> MeshHost {
+    MeshHost(id: HostID(rawValue: id), roles: .host, trustClass: 0)
   }
 
   @Test func onlyLastingQueriesOfTheOwnerCount() {

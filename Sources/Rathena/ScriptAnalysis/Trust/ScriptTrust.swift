@@ -1,0 +1,143 @@
+package import WorldData
+
+/// Which maps need a host of class 0, whatever the layout (`docs/reference/shards.md`).
+package struct ScriptTrust {
+  private struct Need {
+    let cause: String
+    let place: Place
+    /// `nil` stands for all maps.
+    let maps: Set<MapName>?
+    /// It is no cause for a shard that has all of these maps.
+    var targets: Set<MapName> = []
+  }
+
+  /// Statements that are a cause under the same condition.
+  private enum Condition: Hashable {
+    case always
+    case afterWait
+    case apart(from: Set<MapName>)
+  }
+
+  private typealias Statement = (node: Int, cause: String, place: Place)
+
+  private static let leaderCause: String = "it runs the NPCs without a map"
+  /// How many causes a world keeps for one shard.
+  private static let causesOfShard: Int = 3
+
+  private var needs: [Need] = []
+  /// The first NPC without a map that starts by itself.
+  private let leaderPlace: Place?
+  package let monsterMaps: Set<MapName>
+
+  /// The maps that need class 0 in any layout, unless all do.
+  package var maps: Set<MapName> { Set(needs.filter(\.targets.isEmpty).flatMap { $0.maps ?? [] }) }
+
+  package init(
+    _ scripts: LoadedScripts, _ databases: DatabaseScripts, instances: InstanceDatabase, maps: Set<MapName>,
+    instanceMaps: [MapName], castles: Set<MapName>
+  ) {
+    monsterMaps = Set(scripts.monsters.keys)
+    leaderPlace =
+      scripts.npcs.first { npc in
+        guard npc.map == nil, let body = npc.body.map({ scripts.bodies[$0] }) else { return false }
+        return body.startsItself && body.flow.spans[TrustRule.anyHostLabel] == nil
+      }?.place
+    needs = castles.intersection(maps).sorted().map {
+      Need(cause: "\($0) is a castle", place: Place(file: "db/castle_db.yml", line: 1), maps: [$0])
+    }
+    var names = ScriptNames(scripts, maps: maps.sorted())
+    let templates: Set<MapName> = maps.filter(\.isTemplate).union(instanceMaps)
+    let tracer = TrustTracer(scripts, databases, instances: instances, templates: templates, names: names)
+    var (statements, waits): ([Condition: [Statement]], [Int]) = ([:], [])
+    for (node, acts) in tracer.graph.acts.enumerated() {
+      for case (.trust(let rule, let command, let values), let lines) in acts {
+        if rule == .waits { waits.append(node) }
+        guard let condition = Self.condition(of: rule, values, scripts, &names, templates) else { continue }
+        statements[condition, default: []].append((node, rule.cause(command), lines.first))
+      }
+    }
+    let waiting: Set<Int> = tracer.graph.edges.reaching(waits)
+    for (condition, own) in statements { add(own, if: condition, tracer, waiting: waiting) }
+    needs.sort { ($0.place.file, $0.place.line, $0.cause) < ($1.place.file, $1.place.line, $1.cause) }
+  }
+
+  private static func condition(
+    of rule: TrustRule, _ values: [String], _ scripts: LoadedScripts, _ names: inout ScriptNames,
+    _ templates: Set<MapName>
+  ) -> Condition? {
+    var targets: Set<MapName> = []
+    switch rule {
+    case .waits, .findsPlayers: return nil
+    case .changesWorld, .reachesPlayers, .visitsPlayers, .readsAddress, .labelled, .actsOnUnit: return .always
+    case .endsAtMove: return .afterWait
+    case .atCommand:
+      let words: [String] = values.map { $0.dropFirst().prefix { $0 != " " }.lowercased() }
+      return words.allSatisfy(CommandTable.ownAtCommands.contains) ? nil : .always
+    case .reachesMap, .reachesNPC:
+      for value in values where ![NamePattern.local, NamePattern.number, "", "this"].contains(value) {
+        let npcs: [Int] = rule == .reachesNPC ? names.npcs(like: value) ?? [] : []
+        guard let maps = rule == .reachesMap ? names.maps(like: value) : names.maps(ofNPCsLike: value),
+          npcs.allSatisfy({ scripts.npcs[$0].map != nil })
+        else { return .always }
+        targets.formUnion(maps.subtracting(templates))
+      }
+      return targets.isEmpty ? nil : .apart(from: targets)
+    }
+  }
+
+  /// Gives each origin the first statement that it can reach.
+  private mutating func add(
+    _ statements: [Statement], if condition: Condition, _ tracer: TrustTracer, waiting: Set<Int>
+  ) {
+    let sorted: [Statement] = statements.sorted { ($0.place.file, $0.place.line) < ($1.place.file, $1.place.line) }
+    var (firsts, maps): ([Int: Int], [Int: Set<MapName>?]) = ([:], [:])
+    for (index, statement) in sorted.enumerated() {
+      tracer.graph.edges.walkBack(from: statement.node) { node in
+        guard firsts[node] == nil else { return false }
+        firsts[node] = index
+        return true
+      }
+    }
+    for (node, index) in firsts where condition != .afterWait || waiting.contains(node) {
+      for origin in tracer.origins[node] ?? [] {
+        if case .map(let map) = origin { maps[index, default: []]?.insert(map) } else { maps[index] = .some(nil) }
+      }
+    }
+    let targets: Set<MapName> = if case .apart(let targets) = condition { targets } else { [] }
+    needs += maps.map { Need(cause: sorted[$0].cause, place: sorted[$0].place, maps: $1, targets: targets) }
+  }
+
+  /// The causes, each with the shards that it keeps on class 0.
+  ///
+  /// - Parameter timerMap: a map of the shard that runs the timers of NPCs without a map, if the game has chosen one.
+  package func sites(in shards: [ShardName: [MapName]], timerMap: MapName?) -> [CallSite] {
+    let shardOfMap = Dictionary(uniqueKeysWithValues: shards.flatMap { name, maps in maps.map { ($0, name) } })
+    var (sites, counts): ([CallSite], [ShardName: Int]) = ([], [:])
+    func add(_ cause: String, at place: Place, for names: Set<ShardName>) {
+      guard names.contains(where: { counts[$0, default: 0] < Self.causesOfShard }) else { return }
+      var site = CallSite(at: place, .trusted(cause: cause))
+      if names.count < shards.count { site.shards = Set(names.map { .init(named: $0) }) }
+      sites.append(site)
+      for name in names { counts[name, default: 0] += 1 }
+    }
+    for need in needs {
+      let own: Set<ShardName> = need.maps.map { Set($0.compactMap { shardOfMap[$0] }) } ?? Set(shards.keys)
+      let targets: Set<ShardName> = Set(need.targets.compactMap { shardOfMap[$0] })
+      add(need.cause, at: need.place, for: own.filter { targets != [$0] })
+    }
+    let fewestMonsters: ShardName? = shards.keys.sorted().min {
+      monsterMaps.intersection(shards[$0] ?? []).count < monsterMaps.intersection(shards[$1] ?? []).count
+    }
+    let chosen: ShardName? = timerMap.flatMap { shardOfMap[$0] } ?? (counts.isEmpty ? fewestMonsters : nil)
+    if let leaderPlace, let chosen, counts[chosen] == nil {
+      add(Self.leaderCause, at: leaderPlace, for: [chosen])
+    }
+    return sites
+  }
+
+  /// A map of the shard that a world keeps on class 0 only for the NPCs without a map.
+  package static func timerMap(of world: World) -> MapName? {
+    let site: CallSite? = world.callSites.first { $0.form == .trusted(cause: leaderCause) }
+    return world.shards.first { site?.belongs(to: $0.id) == true }.map { world.maps[$0.maps[0]].name }
+  }
+}
