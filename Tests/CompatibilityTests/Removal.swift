@@ -16,6 +16,7 @@ struct Removal {
         "command mesh-ctl backup key-saved", "json mesh.backup-status/1 is printed by backup key-saved",
         "json mesh.backup-status/1 $.is_operator_key_saved",
       ], reason: "every class 0 host and every backup has the operator key"),
+    Removal(starts: ["setting p2p_settings.bridge.player_groups"], reason: "the groups come from conf/groups.yml"),
     Removal(starts: ["command mesh-ctl world sign: option --days"], reason: "a world does not expire"),
     Removal(starts: ["command mesh-ctl dashboard: flag --token"], reason: "the token is always required"),
   ]

@@ -2,7 +2,7 @@ import Configuration
 import Testing
 
 @Suite struct BridgeListTests {
-  @Test func readsRulesAndGroups() throws {
+  @Test func readsRulesAndSkipsARemovedSetting() throws {
     let loaded = load(
       #"p2p_settings.bridge { custom_frames: [0x30B0, "0x30b1  Account 4", "0x30b2 character 2"]; player_groups: 7 }"#)
     let bridge = try #require(loaded.settings, "\(loaded.messages.description)").bridge
@@ -10,7 +10,6 @@ import Testing
     #expect(rules.map(\.command) == [0x30b0, 0x30b1, 0x30b2])
     #expect(rules.map(\.account) == [nil, 4, nil])
     #expect(rules.map(\.character) == [nil, nil, 2])
-    #expect(bridge.playerGroups == ["7"])
   }
 
   @Test(arguments: ["30b0", "0x", "0x130b0", "0x+30b", "0x30b0 account", "0x30b0 account 1", "0x30b0 guild 4"])
@@ -18,10 +17,5 @@ import Testing
     let loaded = load("p2p_settings.bridge.custom_frames: [0x30b5, \"\(text)\"]")
     #expect(loaded.settings == nil)
     #expect(loaded.messages.description.contains("`\(text)` is not a frame rule"))
-  }
-
-  @Test(arguments: ["-1", "admin", "2147483648"])
-  func refusesAMalformedGroup(text: String) {
-    #expect(load("p2p_settings.bridge.player_groups: [0, \(text)]").settings == nil)
   }
 }

@@ -64,7 +64,7 @@ import Testing
     ("clients.allow", ["[192.0.2.7, 2001:db8::/32]", "[]"]), ("clients.players_per_address", ["1"]),
     ("clients.packet_rate", ["10000"]), ("clients.on_flood", ["log"]), ("clients.on_kind_rate", ["throttle"]),
     ("clients.on_clock", ["block"]), ("clients.on_regularity", ["disconnect"]), ("clients.block_time", ["1h"]),
-    ("bridge.player_groups", ["[0, 7]", "[]"]), ("bridge.custom_frames", ["[0x30b0, \"0x30b1 account 4\"]"]),
+    ("bridge.custom_frames", ["[0x30b0, \"0x30b1 account 4\"]"]),
   ]
 
   /// What `config show` prints can be read again, with and without origins, and gives the same settings.

@@ -12,10 +12,18 @@ struct CallsScreenTests {
         miss("duplicate", "Cloner", "payon", "izlude"), miss("marriage", "Priest", "prontera", "Ann"),
         miss("bg_warp", "Arena", "", "bat_a01"),
       ], otherMisses: 3, conflicts: [.init(key: "$visits", count: 2), .init(key: ".nBank\t.total", count: 5)],
-      refusals: [.init(host: HostName(id: "00000000000000aa", name: "gef-1"), reason: .operatorOnly, count: 4)])
+      refusals: [refusal])
     (reply.relayed, reply.variables) = (9_000, 120)
     return reply
   }()
+
+  private static var refusal: CallsReply.Refusal {
+    var refusal = CallsReply.Refusal(
+      host: HostName(id: "00000000000000aa", name: "gef-1"), reason: .operatorOnly, count: 4, map: "geffen")
+    (refusal.shard, refusal.command, refusal.target) = ("towns", "getitem", "501")
+    (refusal.npc, refusal.place) = ("Santa\u{1b}[2J", "npc/gifts.txt:7")
+    return refusal
+  }
 
   private static func miss(_ command: String, _ npc: String, _ map: String, _ target: String, count: UInt64 = 1)
     -> CallsReply.Miss
@@ -45,6 +53,15 @@ struct CallsScreenTests {
     let misses = [Self.miss("x", "N", "payon\nauto 1", "geffen"), Self.miss("x", "N", "payon", "N\tgeffen\nauto 1")]
     let reply = CallsReply(at: Samples.now, view: BridgeSamples.frames.view, misses: misses)
     #expect(reply.misses.map(\.shardLine) == [nil, nil])
+  }
+
+  @Test("a volunteer's miss has class 0 as its cure, and no change of the shards")
+  func volunteer() {
+    var misses = [Self.miss("setbattleflag", "Rates", "", "all shards"), Self.miss("x", "N", "payon", "geffen")]
+    for index in misses.indices { misses[index].trustedLine = CallsReply.trustedLine(for: "payon") }
+    let reply = CallsReply(at: Samples.now, view: BridgeSamples.frames.view, misses: misses)
+    let text: String = CallsScreen(reply, for: Terminal(isTerminal: false)).text
+    #expect(text.contains("\n  trusted: payon\n") && !text.contains("auto 1") && !text.contains("shard with_"))
   }
 
   @Test("misses beyond the limit are still counted")

@@ -95,6 +95,21 @@ extension NodeTests {
       }
     }
 
+    @Test("a sale of 600 million zeny is kept, and class 0 takes the shard over")
+    func sale() async throws {
+      try await onOwnThread {
+        let (admin, play, volunteer) = try Operator.start()
+        defer { admin.lab.stop() }
+        let lines: [String] = ["@item 501 100", "@save", "@item 501 -100", "@zeny 600000000", "@save"]
+        try play.startPlayers(1, saying: lines, interval: 200, repeats: false)
+        try #require(LabClock.wait(upTo: 90) { admin.status?.recalled?.map(\.name) == [volunteer.name] })
+        try #require(
+          LabClock.wait(upTo: 90) { play.serving(LabPlay.maps[0]) === admin.lab.members[0] }, "\(admin.lab.shards())")
+        #expect(admin.status?.held == 0 && admin.quarantined(volunteer) == nil && play.report.disconnected == 0)
+        #expect(try play.stopPlayers().zeny == 600_000_000 && play.savedZeny() == 600_000_000)
+      }
+    }
+
     @Test("a held save lets its player in again, and is delivered once, after a disconnect")
     func release() async throws {
       try await onOwnThread {

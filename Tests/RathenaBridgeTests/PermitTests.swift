@@ -1,4 +1,5 @@
 import RathenaBridge
+import RathenaFirewall
 import RathenaProtocol
 import ScriptAnalysis
 import ScriptPermits
@@ -141,6 +142,52 @@ extension Rig {
     #expect(rig.relayRefusals == [.overBudget])
     rig.pass(Nanoseconds.seconds(1))
     #expect([3, 2].map { rig.relay(spawn($0)) } == [[], [1, 3]])
+  }
+
+  @Test func aHostThatHasSpentHalfOfItsBudgetIsRecalledBeforeARefusal() throws {
+    var rig = try Rig.permitStage()
+    for (amount, recalled) in [(2_400, []), (600, [Rig.reign(2).host])] {
+      #expect(rig.relay(spawn(amount)) == [1, 3])
+      for _ in 0..<5 {
+        rig.pass(Nanoseconds.seconds(5))
+        rig.handle(.firewall(.tick))
+      }
+      #expect(rig.multiplexer.firewall.recalled == recalled)
+    }
+    #expect(rig.relayRefusals.isEmpty)
+  }
+
+  @Test func aRefusalNamesItsCallAndScript() throws {
+    var rig = try Rig.permitStage()
+    let giving = call("getitem", ["501", "1", "2000001"], by: "Santa")
+    var located = [RelayMessage(topic: 192, .all, body: giving), write("$vault[3]"), write("$vault[4]")]
+    for index in located.indices { located[index].name = Array("Santa\tmap2\tnpc/gifts.txt:7".utf8) }
+    let others: [RelayMessage] = [
+      spawn(kind: 1039), write(".nBank\t.prize"), RelayMessage(topic: 193, .shard, body: fields([1: [giving]])),
+      RelayMessage(topic: 224, .all, body: [9, 0] + "@kick Ann".utf8), RelayMessage(topic: 194, .all),
+      RelayMessage(topic: 250, .all),
+    ]
+    for message in located + others { rig.relay(message) }
+    let named: [String] = rig.multiplexer.relay.refusals.map { refusal, count in
+      let call = refusal.call
+      let parts = [call.command, call.target, call.npc, call.map, call.place].map {
+        String(decoding: $0, as: UTF8.self)
+      }
+      return "\(count) " + parts.joined(separator: "|")
+    }
+    #expect(
+      named.sorted() == [
+        "1 @kick||||", "1 attachrid or addrid||||", "1 getitem|501|Santa|map2|npc/gifts.txt:7", "1 getitem|501|Santa||",
+        "1 monster|map1|Scout||", "1 set|.prize of Bank|||", "1 topic 250||||",
+        "2 set|$vault|Santa|map2|npc/gifts.txt:7",
+      ])
+  }
+
+  @Test func refusalsBeyondTheLimitAreStillCounted() throws {
+    var rig = try Rig.permitStage()
+    for number in 0..<RelaySight.missLimit + 5 { rig.relay(write("$forged\(number)")) }
+    let refusals = rig.multiplexer.relay.refusals
+    #expect(refusals.count == RelaySight.missLimit + 1 && refusals.first { $0.key.shard == nil }?.value == 5)
   }
 
   @Test func theEarlierWorldsPermitsOutlastADeploy() throws {

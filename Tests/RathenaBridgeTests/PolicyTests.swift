@@ -1,7 +1,10 @@
 import RathenaBridge
 import RathenaProtocol
+import ScriptAnalysis
+import ScriptPermits
 import Testing
 import Wire
+import WorldData
 
 @testable import RathenaTestSupport
 
@@ -341,6 +344,21 @@ extension [UInt8] {
     #expect(try #require(rig.takeDownstream(StreamID(1)).last).number(at: 10) == 0)
     rig.send(visitor.save(), from: 1)
     #expect(rig.commandsDown(StreamID(1)) == [Command.whisperToServers])
+  }
+
+  /// The login is exposed as it is after a volunteer's map and character selection.
+  @Test(arguments: [("autoloot", false), ("item", true)])
+  func groupsHaveThePowersOfTheTree(command: String, isGM: Bool) throws {
+    let groups: String = "Body:\n  - Id: 0\n  - Id: 6\n    Commands:\n      \(command): true\n"
+    var (rig, rules) = (Rig.trustStage(), WorldRules())
+    rules.permits = try PlayerGroups(isRenewal: true) {
+      $0 == "conf/groups.yml" ? .found(Array(groups.utf8)) : .missing
+    }
+    .added(to: PermitTable([:]))
+    rig.handle(.worldRules(rules))
+    rig.login(visitor, at: 1, group: 6, door: DoorID(host: HostID(rawValue: 3), number: 1))
+    #expect(try #require(rig.takeDownstream(StreamID(1)).last).number(at: 20) == (isGM ? 0 : 6))
+    #expect(rig.multiplexer.needsTrustedDoor(account: visitor.account) == isGM)
   }
 
   @Test(arguments: [0, 1] as [UInt8]) func aHostCannotConnectAsItsVisitingGM(trustClass: UInt8) throws {

@@ -133,6 +133,7 @@ struct Rig {
   var effects: [FirewallEffect] = []
   var isTrusted: Bool = false
   var isRelayed: Bool = false
+  var nearBudgets: [HostID: String] = [:]
   private var seconds: UInt64 = 1_000
 
   init(_ response: Response = .quarantine) {
@@ -199,7 +200,7 @@ struct Rig {
   mutating func wait(_ time: UInt64) {
     for step in stride(from: 0, to: time, by: 5) {
       seconds += min(5, time - step)
-      firewall.tick(now: now, into: &effects)
+      firewall.tick(now: now, nearBudgets: nearBudgets, into: &effects)
     }
   }
 }

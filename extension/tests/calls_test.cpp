@@ -119,6 +119,12 @@ TEST(index_finds_npcs_on_all_maps) {
   CHECK(!index.find("Portal")->can_copy && index.find("Floating")->map.empty());
 }
 
+TEST(index_knows_the_first_line_of_each_npc) {
+  NpcIndex index;
+  index.add_file(0, "// A\r\n-\tscript\tFirst\t-1,{\r\nend;\r\n}\r\n/*\n*/\n-\tscript\tSecond\t-1,{ end; }\n");
+  CHECK(index.find("First")->line == 2 && index.find("Second")->line == 7);
+}
+
 TEST(index_reads_the_scripts_of_forks) {
   NpcIndex index;
   index.add_file(0,

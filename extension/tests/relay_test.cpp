@@ -53,6 +53,28 @@ TEST(relay_header_has_the_specified_layout) {
   for (std::size_t size = 0; size < 33; ++size) CHECK(!RelayMessage::decode(bytes.substr(0, size)));
 }
 
+TEST(a_volunteer_names_the_npc_of_one_message) {
+  for (const std::uint8_t trust_class : {0, 1}) {
+    Shard shard;
+    RelayMessage hello = message(Topic::hello, Route::server, 0, "");
+    hello.trust_class = trust_class;
+    shard.deliver(hello);
+    shard.relay.locate = [](const std::string&) { return "geffen\tnpc/a.txt:3"; };
+    bool is_flushed = false;
+    shard.relay.before_sending([&](bool) {
+      if (!std::exchange(is_flushed, true)) shard.relay.write_variable(Topic::variable, "$x", "1", 0);
+    });
+    {
+      const Relay::Sender sender(shard.relay, "Guide");
+      shard.relay.send(Topic::call, Destination::all(), "first");
+    }
+    shard.relay.send(Topic::call, Destination::all(), "second");
+    const std::vector<RelayMessage> sent = shard.sent();
+    CHECK(sent.size() == 3 && sent[0].actor_name.empty() && sent[2].actor_name.empty());
+    CHECK(sent[1].actor_name == (trust_class == 0 ? "" : "Guide\tgeffen\tnpc/a.txt:3"));
+  }
+}
+
 TEST(a_postponed_message_reaches_its_handler_when_it_is_resumed) {
   Shard shard;
   std::vector<RelayMessage> postponed;

@@ -347,8 +347,11 @@ extension Node {
   mutating func announceQuarantines(now: Now, into effects: inout NodeEffects) {
     guard let hosts = rathena.quarantined else { return }
     stewardship.noteQuarantined(hosts)
+    stewardship.recalled.note(rathena.recalled, now: now)
     for voter in stewardship.voters where linkQueues.isLinked(to: voter) {
       send(.quarantined(hosts), to: voter, now: now, into: &effects)
+      guard self.hosts?.release(of: voter)?.level ?? .oldest >= .recalls else { continue }
+      send(.recalled(rathena.recalled), to: voter, now: now, into: &effects)
     }
   }
 

@@ -55,6 +55,7 @@ package struct RathenaRoles {
   /// By the host of their map-server, while this host is the serving bridge.
   package var connectedPlayers: [HostID: Int] { isActive ? multiplexer?.connectedPlayers ?? [:] : [:] }
   var quarantined: [HostID]? { isActive ? ownBridge?.multiplexer.firewall.quarantined.keys.sorted() : nil }
+  var recalled: [HostID] { ownBridge?.multiplexer.firewall.recalled ?? [] }
   /// Whether a map-server serves players. Only the serving bridge knows; other hosts assume it while there is one.
   package var isGameServed: Bool {
     isActive ? multiplexer?.mapServers.contains { $0.state == .serving } == true : bridge != nil

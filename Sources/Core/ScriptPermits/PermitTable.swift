@@ -49,6 +49,25 @@ package struct PermitTable: Sendable {
   }
 }
 
+// Facts about the game travel as the operands of an event's row. Events have no operands, so such a row allows nothing.
+extension PermitTable {
+  /// Adds nothing if all lists are empty.
+  package func adding(_ lists: [[Int]], named name: String) -> PermitTable {
+    guard lists.contains(where: { !$0.isEmpty }) else { return self }
+    let operands: [[TextPattern]] = lists.map { list in list.map { TextPattern(String($0).utf8) } }
+    let permit: Permit = Permit(.event, TextPattern(name.utf8), operands: operands)
+    var table: PermitTable = self
+    table.entries[Key(kind: .event, subject: permit.subject.bytes), default: []].append((permit, .all))
+    return table
+  }
+
+  package func lists(named name: String) -> [[Int]] {
+    let rows = entries[Key(kind: .event, subject: TextPattern(name.utf8).bytes)]
+    let operands: [[TextPattern]] = rows?.first?.permit.operands ?? []
+    return operands.map { choices in choices.compactMap { Int(String(decoding: $0.bytes, as: UTF8.self)) } }
+  }
+}
+
 // A sorted sequence of {shards: count (0 for all), ids 8 each; kind 1; subject; operands: count, each {count, patterns}}.
 // A pattern is a length and its bytes. Counts and lengths are varints.
 extension PermitTable {

@@ -10,6 +10,8 @@ package struct ProtocolLevel: Hashable, Comparable, Sendable {
   package static let logFiles: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
   /// Hosts tell each other their troubles.
   package static let hostTroubles: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
+  /// The bridge tells the voters which volunteers are near a limit.
+  package static let recalls: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
 
   private let major: UInt8
   private let minor: UInt8

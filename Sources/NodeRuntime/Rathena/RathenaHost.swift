@@ -233,7 +233,6 @@ extension PlainSockets.Port {
 extension PolicySettings {
   fileprivate init(_ bridge: Settings.Bridge) {
     self.init()
-    playerGroups = Set(bridge.playerGroups.compactMap { UInt32($0) })
     for rule in bridge.customFrames.compactMap(CustomFrameRule.init) {
       customFrames[rule.command] = .anywhere(account: rule.account, character: rule.character)
     }

@@ -222,6 +222,7 @@ struct Layers<Source: FileSource> {
   private mutating func assign(_ assignment: Entry.Assignment, in file: inout FileState) {
     guard let prefix = file.prefix(of: assignment.section) else { return }
     let path = prefix + texts[file.index].text(assignment.name)
+    guard !Schema.removed.contains(path) else { return }
     let found = Schema.find(path)
     guard case .setting(let index) = found else {
       return reportUnknown(found, path, prefix, name: assignment.name, value: assignment.value.span, in: file)

@@ -45,8 +45,7 @@ package struct Setting: Sendable {
   /// `mesh-ctl config set` can change it for all hosts. The others concern one machine.
   package var isShared: Bool {
     let others: [String] = [
-      "security.certificate_lifetime", "bridge.door_choice", "bridge.player_groups", "bridge.custom_frames",
-      "bridge.log_rows_per_day",
+      "security.certificate_lifetime", "bridge.door_choice", "bridge.custom_frames", "bridge.log_rows_per_day",
     ]
     return concernsVolunteers || section == Schema.root + ".firewall" || others.contains { path == Schema.root + "." + $0 }
   }
@@ -72,6 +71,9 @@ package enum Schema {
 
   /// In the order of the shipped file, section by section.
   package static let settings: [Setting] = table
+
+  /// The files that earlier releases shipped have these, so they are skipped.
+  static let removed: Set<String> = [root + ".bridge.player_groups"]
 
   /// The setting with this path; aliases and a missing `p2p_settings.` are understood.
   package static func setting(_ path: String) -> Setting? {

@@ -209,10 +209,6 @@ extension Schema {
       "bridge.passwd_file", \.bridge.passwordFile, pathOrNone, .restart,
       "File with mode 0600 that contains only the password for `userid` (rAthena's `passwd`)."),
     Setting(
-      "bridge.player_groups", \.bridge.playerGroups, .groups, .restart,
-      "The rAthena groups (conf/groups.yml) without GM powers. Accounts of all other groups use class 0 doors, and may ban or look up accounts from a volunteer's map."
-    ),
-    Setting(
       "bridge.custom_frames", \.bridge.customFrames, .frameRules, .restart,
       "Char-link frames of your own rAthena build that hosts of class 1 and 2 may send. With `account N` or `character N`, the id at byte N must belong to a player on the sender's shard. Class 0 hosts need no rule."
     ),
@@ -305,7 +301,7 @@ extension Schema {
     ),
     Setting(
       "firewall.hard_zeny", \.firewall.hardZeny, amount, .live,
-      "Hard limit on the zeny that one host may create in 10 minutes. Trades, mail and bank transfers do not count; sales to NPCs do. 0: no limit."
+      "Hard limit on the zeny that one host may create in 10 minutes. Trades, mail and bank transfers do not count; sales to NPCs do. This and the following limits rise with what your class 0 hosts create. 0: no limit."
     ),
     Setting(
       "firewall.hard_cash", \.firewall.hardCash, amount, .live,

@@ -123,7 +123,6 @@ package struct Settings: Sendable {
     package var userID = "s1"
     /// A file with the password to it; empty: none set.
     package var passwordFile = ""
-    package var playerGroups: [String] = ["0", "1", "5"]
     /// Each is a `CustomFrameRule`.
     package var customFrames: [String] = []
     package var database = SummaryDatabase.sqlite

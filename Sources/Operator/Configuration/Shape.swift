@@ -24,13 +24,13 @@ enum Shape: Sendable {
   case shards
   case database
   /// Lists like `paths`, of rAthena group ids, of `CustomFrameRule`s and of addresses or networks.
-  case groups, frameRules, ranges
+  case frameRules, ranges
 
   /// Nil for a single value.
   var listLimit: Int? {
     switch self {
     case .paths(let limit): limit
-    case .groups, .frameRules, .ranges: 256
+    case .frameRules, .ranges: 256
     default: nil
     }
   }
@@ -95,7 +95,7 @@ extension Shape {
     case .timeZone: .text(try readPath(text, mayBeEmpty: true, limit: 255))
     case .doorOrNone: .text(try readDoor(text))
     case .path(let mayBeEmpty, let limit): .text(try readPath(text, mayBeEmpty: mayBeEmpty, limit: limit))
-    case .paths, .groups, .frameRules, .ranges: .texts([text])
+    case .paths, .frameRules, .ranges: .texts([text])
     case .word(let mayBeEmpty, let limit): .text(try readWord(text, mayBeEmpty: mayBeEmpty, limit: limit))
     case .shards: .text(try readShards(text))
     case .database: .text(try readDatabase(text))
@@ -274,7 +274,6 @@ extension Shape {
     if case .paths = self { return text }
     let text = TypedText.plain(text)
     switch self {
-    case .groups: return String(try readNumber(text, .count, 0...Int(Int32.max)))
     case .ranges where !ClientOptions.isRange(text):
       throw Mistake(code: .badAddress, text: "`\(Printable.text(text))` is not an address or network", help: "write \(wanted)")
     case .frameRules where CustomFrameRule(text) == nil:
@@ -393,7 +392,6 @@ extension Shape {
       "up to \(limit) letters, digits, `_`, `-` or `.`" + (mayBeEmpty ? ", or `\"\"` for none" : "")
     case .shards: "`auto N` (N from 1 to \(ShardRule.shardLimit)), `per-map` or the path of a file"
     case .ranges: "a list of addresses or networks, as in `[192.0.2.7, 198.51.100.0/24]`"
-    case .groups: "a list of group ids, as in `[0, 5]`"
     case .frameRules: "a list as in `[0x30b0, \"0x30b1 account 4\", \"0x30b2 character 2\"]`"
     case .database: "`sqlite` or `mariadb://HOST/NAME`"
     }

@@ -65,9 +65,15 @@ struct BridgeOutput {
     for host in output.calledAnew { effects.send(.serving, to: host) }
     effects.schedule(output.deadlines, for: .bridge)
     var entries: [StateEntry] = output.variables.map(StateEntry.variable) + output.entries
-    for case .quarantine(let host, let since) in output.firewall {
-      entries.append(.quarantine(host, since: since))
-      effects.commands.append(.announceQuarantines)
+    for effect in output.firewall {
+      switch effect {
+      case .quarantine(let host, let since):
+        entries.append(.quarantine(host, since: since))
+        effects.commands.append(.announceQuarantines)
+      case .recall: effects.commands.append(.announceQuarantines)
+      case .economy(let economy): entries.append(.economy(economy))
+      default: break
+      }
     }
     for entry in entries.sorted(by: { $0.rank < $1.rank }) {
       let first = effects.writes.count

@@ -20,7 +20,10 @@ struct Safeguards {
   /// For the inputs that concern nobody else.
   mutating func handle(_ input: MultiplexerInput, _ scene: inout Scene, _ step: inout Step) {
     switch input {
-    case .firewall(let input): gate.obey(input, &scene.sessions, &scene.backend, &step)
+    case .firewall(let input):
+      var near: [HostID: String] = scene.relay.hostsNearLimits(at: step.time)
+      policy.announcements.addHostsNearLimit(to: &near, at: step.time)
+      gate.obey(input, nearBudgets: near, &scene.sessions, &scene.backend, &step)
     case .editWanted(let account):
       edits.askPermission(for: account, &step)
       advanceEdits(only: .atCharacterSelect, &scene, &step)
@@ -39,6 +42,7 @@ struct Safeguards {
     case .inherit(.creationMark(let shard, let mark)): paid.restore(mark, of: shard)
     case .inherit(.ending(let player, let relation, _)): edits.restore(relation, of: player, &step)
     case .inherit(.quarantine(let host, let since?)): handle(.firewall(.inherit(host, since: since)), &scene, &step)
+    case .inherit(.economy(let economy)): handle(.firewall(.economy(economy)), &scene, &step)
     default: invariant(false, "the input is for no safeguard")
     }
   }

@@ -17,10 +17,18 @@ package struct HostFigures: Sendable {
 
 /// The ledgers of all hosts, and the responses that they call for.
 struct Books {
-  var settings: FirewallSettings = FirewallSettings()
+  private static let period: UInt64 = Nanoseconds.seconds(60 * UInt64(FirewallSettings.hardMinutes))
+
+  var configured: FirewallSettings = FirewallSettings() { didSet { settings = economy.applied(to: configured) } }
+  var economy: Economy = Economy() { didSet { settings = economy.applied(to: configured) } }
+  /// With the limits that are in force.
+  private(set) var settings: FirewallSettings = FirewallSettings()
+  private(set) var recalls: Recalls = Recalls()
   /// Since when, in Unix nanoseconds.
   private(set) var quarantined: [HostID: UInt64] = [:]
   private var ledgers: [HostID: HostLedger] = [:]
+  /// When the present period ends, what class 0 had created at its start, and what in the period before.
+  private var sample: (end: UInt64, totals: [Asset: Int64], earlier: [Asset: Int64])?
 
   subscript(host: HostID) -> HostLedger {
     get { ledgers[host] ?? HostLedger() }
@@ -43,48 +51,45 @@ struct Books {
   /// Books a change of money, or a gain of experience or levels. Items go to the ledger one by one.
   /// Returns the rule by which the gain must be held.
   mutating func book(
-    _ change: Int64, of asset: Asset, for player: PlayerKey, from origin: Origin, serial: UInt64, now: Now,
-    payers: () -> [MoneyLedger.Payer], into effects: inout [FirewallEffect]
+    _ change: Int64, of asset: Asset, for player: PlayerKey, isSale: Bool, from origin: Origin, serial: UInt64,
+    now: Now, payers: () -> [MoneyLedger.Payer], into effects: inout [FirewallEffect]
   ) -> FirewallFinding.Rule? {
     guard change != 0 else { return nil }
     let (host, time, settings) = (origin.host, now.monotonic, settings)
     guard change > 0 else {
       credit(-change, of: asset, .paid, to: host, at: time)
+      self[host].noteLoss(-change, of: asset, by: player)
       return nil
     }
     self[host].note(origin, at: time)
-    self[host].noteGain(change, of: asset, by: player, at: time)
-    switch asset {
-    case .zeny:
-      self[host].zeny.gain(change, serial: serial, at: time)
-      // FirewallFinding the payers takes a pass over all sessions. It can wait for the timer unless a limit depends on it.
+    let unpaid: Int64 = charge(change, of: asset, to: host, serial: serial, at: time)
+    self[host].noteGain(change, unpaid: unpaid, isSale: isSale, of: asset, by: player, at: time)
+    if asset == .zeny {
+      // Finding the payers takes a pass over all sessions. It can wait for the timer unless a limit depends on it.
       let worst = self[host].breaches(of: .zeny, extra: self[host].zeny.pending, settings, at: time)
       if !worst.isEmpty, worst.count > self[host].breaches(of: .zeny, settings, at: time).count {
         self[host].zeny.settle(payers: payers(), settleTime: settings.settleTime, at: time)
       }
-    case .cash:
-      // Players cannot give cash points to each other.
-      self[host].cash.gain(change, serial: serial, at: time)
-      self[host].cash.settle(payers: [], settleTime: settings.settleTime, at: time)
-    case .experience: self[host].experience.add(change, at: time)
-    case .levels: self[host].levels.add(change, at: time)
-    case .items: break
     }
     return judge(asset, of: host, from: origin, now: now, into: &effects)
   }
 
-  /// Books a gain that is in another host's save. It is judged with the host's next gain, or on the timer.
-  mutating func charge(_ amount: Int64, of asset: Asset, to host: HostID, serial: UInt64, at time: UInt64) {
+  /// Books a gain without judging it, and returns the part that no saved loss explains.
+  @discardableResult
+  mutating func charge(_ amount: Int64, of asset: Asset, to host: HostID, serial: UInt64, at time: UInt64) -> Int64 {
     let settleTime = settings.settleTime
+    var unpaid: Int64 = amount
     switch asset {
-    case .zeny: self[host].zeny.gain(amount, serial: serial, at: time)
+    case .zeny: unpaid = self[host].zeny.gain(amount, serial: serial, at: time)
     case .cash:
-      self[host].cash.gain(amount, serial: serial, at: time)
+      // Players cannot give cash points to each other.
+      unpaid = self[host].cash.gain(amount, serial: serial, at: time)
       self[host].cash.settle(payers: [], settleTime: settleTime, at: time)
     case .experience: self[host].experience.add(amount, at: time)
     case .levels: self[host].levels.add(amount, at: time)
     case .items: break
     }
+    return unpaid
   }
 
   mutating func credit(_ amount: Int64, of asset: Asset, _ kind: MoneyLedger.Credit, to host: HostID, at time: UInt64) {
@@ -105,6 +110,32 @@ struct Books {
       if withItems { self[host].items.settle(settleTime: settleTime, at: time) }
       for asset in [Asset.zeny, .items] { _ = judge(asset, of: host, from: nil, now: now, into: &effects) }
     }
+  }
+
+  /// On the timer: recalls the shards of volunteers that are near a limit of the ledger, or in `nearBudgets`.
+  mutating func reviewRecalls(
+    nearBudgets: [HostID: String], at time: UInt64, into effects: inout [FirewallEffect]
+  ) {
+    var near: [HostID: String] = nearBudgets
+    for (host, ledger) in ledgers where !ledger.isTrusted {
+      near[host] = ledger.nearLimit(settings, at: time) ?? near[host]
+    }
+    recalls.review(near.filter { quarantined[$0.key] == nil }, at: time, into: &effects)
+  }
+
+  /// On the timer.
+  mutating func followEconomy(at time: UInt64, into effects: inout [FirewallEffect]) {
+    guard time >= sample?.end ?? 0 else { return }
+    var (totals, latest): ([Asset: Int64], [Asset: Int64]) = ([:], [:])
+    for asset in Asset.allCases {
+      let total: Int64 = ledgers.values.reduce(0) { $1.isTrusted ? $0.saturating(plus: $1.created(asset).total) : $0 }
+      totals[asset] = total
+      latest[asset] = sample?.totals[asset].map { total - $0 }
+    }
+    let known: Economy = economy
+    economy.learn(latest, after: sample?.earlier ?? [:])
+    sample = (time + Books.period, totals, latest)
+    if economy != known { effects.append(.economy(economy)) }
   }
 
   private mutating func judge(
@@ -143,11 +174,13 @@ struct Books {
   /// The next bridge gets the other side of pending gains, and may end quarantines.
   mutating func standBy() {
     quarantined.removeAll()
+    (recalls, sample) = (Recalls(), nil)
     for host in ledgers.keys.sorted() { self[host].pardon() }
   }
 
   mutating func lift(_ host: HostID, into effects: inout [FirewallEffect]) {
     self[host].pardon()
+    recalls.end(host, into: &effects)
     if quarantined.removeValue(forKey: host) != nil { effects.append(.quarantine(host, since: nil)) }
   }
 }

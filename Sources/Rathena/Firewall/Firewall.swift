@@ -30,9 +30,15 @@ package struct Firewall {
   package var layout: SaveLayout { state.layout }
 
   package var settings: FirewallSettings {
-    get { state.books.settings }
-    set { state.books.settings = newValue }
+    get { state.books.configured }
+    set { state.books.configured = newValue }
   }
+
+  /// `settings`, with the limits that the game's economy has raised.
+  package var settingsInForce: FirewallSettings { state.books.settings }
+
+  /// The volunteers whose shards belong on class 0 for now.
+  package var recalled: [HostID] { state.books.recalls.hosts }
 
   /// Since when, in Unix nanoseconds.
   package var quarantined: [HostID: UInt64] { state.books.quarantined }
@@ -58,6 +64,8 @@ package struct Firewall {
   }
 
   package mutating func inherit(_ host: HostID, since: UInt64) { state.books.inherit(host, since: since) }
+
+  package mutating func inherit(_ economy: Economy) { state.books.economy = economy }
 
   /// Ends a quarantine and clears the host's account against the limits.
   package mutating func lift(_ host: HostID, into effects: inout [FirewallEffect]) {
@@ -108,11 +116,14 @@ package struct Firewall {
     }
   }
 
-  package mutating func tick(now: Now, into effects: inout [FirewallEffect]) {
+  /// - Parameter nearBudgets: the volunteers that are near a limit outside the firewall, each with a sentence about it.
+  package mutating func tick(now: Now, nearBudgets: [HostID: String] = [:], into effects: inout [FirewallEffect]) {
     guard now.monotonic >= reviews.next else { return }
     reviews = (reviews.count + 1, now.monotonic + Firewall.reviewPeriod)
     state.books.settle(
       state.sessions, withItems: reviews.count.isMultiple(of: Firewall.reviewsPerItemReview), now: now, into: &effects)
+    state.books.followEconomy(at: now.monotonic, into: &effects)
+    state.books.reviewRecalls(nearBudgets: nearBudgets, at: now.monotonic, into: &effects)
     let found = state.duplicates.review(
       state.sessions, state.layout, settleTime: settings.settleTime, at: now.monotonic
     ) { [books = state.books] in

@@ -15,6 +15,8 @@ package enum FirewallInput: Sendable {
   /// A quarantine that an earlier bridge began, with its start in Unix nanoseconds.
   case inherit(HostID, since: UInt64)
   case lift(HostID)
+  /// What an earlier bridge has learnt.
+  case economy(Economy)
   case edit(EditCommand)
 }
 
@@ -26,6 +28,10 @@ package enum FirewallEffect: Sendable {
   case version(CharacterVersion)
   /// To be kept for later bridges; `since` is nil when the quarantine ends.
   case quarantine(HostID, since: UInt64?)
+  /// The host is near a limit, so its shards belong on class 0. `reason` is nil when that ends.
+  case recall(HostID, reason: String?)
+  /// To be kept for later bridges.
+  case economy(Economy)
   case edit(EditOutcome)
 }
 

@@ -31,6 +31,7 @@ package enum Response: String, CaseIterable, Comparable, Sendable {
 package struct FirewallSettings: Hashable, Sendable {
   package static let hardMinutes: Int = 10
   package static let rateMinutes: Int = 60
+  static let periodsPerHour: Int64 = Int64(rateMinutes / hardMinutes)
 
   /// For `hardLimits` and impossible values.
   package var hardResponse: Response = .alert

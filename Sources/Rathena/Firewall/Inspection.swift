@@ -3,6 +3,9 @@ import Wire
 
 /// Books one frame from a host and decides what passes of it.
 struct Inspection {
+  /// A dialogue may take the items on one page, and pay on a later one.
+  private static let saleTime: UInt64 = Nanoseconds.seconds(60)
+
   var state: FirewallState = FirewallState()
   private(set) var effects: [FirewallEffect] = []
   private let frame: Frame
@@ -87,8 +90,9 @@ struct Inspection {
     // A gain that is held anyway does not reach the char-server.
     guard change < 0 || holdRule == nil else { return }
     let host = origin.host
+    let isSale: Bool = state.sessions[player.account]?.lostItemsAt.map { now.monotonic < $0 + Self.saleTime } ?? false
     let rule = state.books.book(
-      change, of: asset, for: player, from: origin, serial: state.serial, now: now,
+      change, of: asset, for: player, isSale: isSale, from: origin, serial: state.serial, now: now,
       payers: { [sessions = state.sessions] in sessions.all.lazy.filter { $0.host == host }.compactMap(\.payer) },
       into: &effects)
     holdRule = holdRule ?? rule
@@ -96,6 +100,7 @@ struct Inspection {
 
   private mutating func book(_ items: [ItemChange], for player: PlayerKey, isSent: Bool) {
     let (host, time) = (origin.host, now.monotonic)
+    if items.contains(where: { $0.amount < 0 }) { state.sessions.update(player.account) { $0.lostItemsAt = time } }
     var gained: Int64 = 0
     for item in items {
       state.books[host].items.add(item, at: time)

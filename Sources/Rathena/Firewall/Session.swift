@@ -27,6 +27,8 @@ struct Session {
   /// All of `state` comes from the char-server.
   var isPristine: Bool
   var isSavedSinceRequest: Bool = false
+  /// When a save last lost items. A gain of money soon after that may be from a sale.
+  var lostItemsAt: UInt64?
   /// The kind of version that `state` is, if the history lacks it.
   var unrecorded: CharacterVersion.Kind?
   /// Earlier saves that this host will send again (`Firewall.expectReplay`).

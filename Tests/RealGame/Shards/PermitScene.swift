@@ -66,6 +66,13 @@ struct PermitScene {
       for verb in ["load", "run", "spawn"] { try checks.npc(ann, "permit_" + verb) }
       try checks.expect(bob, "permit_state", is: "501 1 1 1")
       guard try !Self.refusals(in: game).isEmpty else { throw LabError("the bridge has counted no refusal") }
+      let reply: CallsReply = try game.mesh.home.ask(.service(CallsRequest()))
+      for command in ["monster", "set"] {
+        let refusal = reply.refusals.first { $0.command == command && $0.npc == "PermitRogue" }
+        guard refusal?.place?.hasPrefix("npc/unlisted.txt") == true, refusal?.cure?.contains("trusted: ") == true else {
+          throw LabError("no refusal names the \(command) of PermitRogue: \(reply.refusals)")
+        }
+      }
       try checks.logOut(ann)
       try game.mesh.pin("geffen", to: game.mesh.home)
       try checks.expect(try checks.newPlayer(in: .geffen), "permit_state", is: "501 0 1 1")

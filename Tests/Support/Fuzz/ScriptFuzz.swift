@@ -33,6 +33,7 @@ private func fuzzAnalysisCache(_ text: [UInt8], read: TreeReader) {
 
 private func analyse(with cache: AnalysisCache, read: TreeReader) {
   _ = try? SaveFacts(isRenewal: true, cache: cache, read: read)
+  _ = try? PlayerGroups(isRenewal: true, read: read)
   guard let scripts = try? LoadedScripts(isRenewal: true, cache: cache, read: read) else { return }
   _ = try? DatabaseScripts(among: ["db/skill_db.yml"], beside: scripts, cache: cache, read: read)
   // The collector relies on the parser's invariants, so only its own entries are forged.

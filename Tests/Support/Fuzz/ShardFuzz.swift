@@ -161,7 +161,7 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .order(let order)?: precondition(order.count == UncleanOrder.size, "an order has one size")
   case .look?, .closeDoor?: break
   case .clearance(let clearance)?: keep(clearance.moving + clearance.staying)
-  case .quarantined(let hosts)?: keep(hosts.count)
+  case .quarantined(let hosts)?, .recalled(let hosts)?: keep(hosts.count)
   case .echo?: break
   case .pulse(let pulse)?: precondition(StewardMessage.pulse(pulse).encoded()?.count == bytes.count, "one size")
   case .health(let report)?: precondition(StewardMessage.health(report).encoded() != nil, "it fits its limit")

@@ -17,7 +17,8 @@ extension Node {
       return
     }
     guard let certified = hosts, knowsTheHosts(world, certified, now: now) else { return }
-    let view = stewardView(world, certified, now: now)
+    var view = stewardView(world, certified, now: now)
+    stewardship.recalled.apply(to: &view.placement, now: now)
     if stewardship.steward == nil {
       stewardship.steward = Steward(firstPlan: now.wall / 1_000_000)
       stewardship.directory.begin(as: shards.me)

@@ -14,6 +14,7 @@ package enum StewardMessage: Sendable {
     case sight = 133
     case quarantined = 134
     case games = 135
+    case recalled = 139
     case play = 160
     case closeDoor = 161
     case clearance = 162
@@ -35,6 +36,8 @@ package enum StewardMessage: Sendable {
   case sight(StewardSight)
   /// {kind 134, count 2, hosts 8 each}: from the serving bridge.
   case quarantined([HostID])
+  /// {kind 139}: the same for volunteers that are near a limit.
+  case recalled([HostID])
   case games(GameReport)
   case play(PlayReport)
   /// {kind 161}: from the steward to a host that it drains.
@@ -72,10 +75,8 @@ package enum StewardMessage: Sendable {
     case .order: self = .order(Array(try reader.take(UncleanOrder.size)))
     case .look: self = .look
     case .sight: self = .sight(try StewardSight(&reader))
-    case .quarantined:
-      let count = Int(try reader.u16())
-      guard count <= PlacementView.hostsLimit else { throw .tooLarge }
-      self = .quarantined(try (0..<count).map { _ throws(WireError) in try reader.hostID() })
+    case .quarantined: self = .quarantined(try StewardMessage.hosts(&reader))
+    case .recalled: self = .recalled(try StewardMessage.hosts(&reader))
     case .games: self = .games(try GameReport(&reader))
     case .play: self = .play(try PlayReport(&reader))
     case .queries: self = .queries(try QueryReport(&reader))
@@ -90,6 +91,18 @@ package enum StewardMessage: Sendable {
     try reader.expectEnd()
   }
 
+  private static func hosts(_ reader: inout Reader) throws(WireError) -> [HostID] {
+    let count = Int(try reader.u16())
+    guard count <= PlacementView.hostsLimit else { throw .tooLarge }
+    return try (0..<count).map { _ throws(WireError) in try reader.hostID() }
+  }
+
+  private static func write(_ hosts: [HostID], as kind: Kind, into writer: inout Writer) {
+    writer.u8(kind.rawValue)
+    writer.u16(UInt16(min(hosts.count, PlacementView.hostsLimit)))
+    for host in hosts.prefix(PlacementView.hostsLimit) { writer.hostID(host) }
+  }
+
   /// As a frame's body; `nil` for what would not fit into one.
   package func encoded() -> [UInt8]? {
     let size =
@@ -101,7 +114,7 @@ package enum StewardMessage: Sendable {
       case .look, .closeDoor: 1
       case .clearance: 5
       case .sight(let sight): sight.size
-      case .quarantined(let hosts): 3 + 8 * hosts.count
+      case .quarantined(let hosts), .recalled(let hosts): 3 + 8 * hosts.count
       case .games(let report): report.size
       case .play(let report): report.size
       case .queries(let report): report.size
@@ -132,10 +145,8 @@ package enum StewardMessage: Sendable {
       case .clearance(let clearance):
         writer.u8(Kind.clearance.rawValue)
         for count in [clearance.moving, clearance.staying] { writer.u16(UInt16(clamping: count)) }
-      case .quarantined(let hosts):
-        writer.u8(Kind.quarantined.rawValue)
-        writer.u16(UInt16(min(hosts.count, PlacementView.hostsLimit)))
-        for host in hosts.prefix(PlacementView.hostsLimit) { writer.hostID(host) }
+      case .quarantined(let hosts): StewardMessage.write(hosts, as: .quarantined, into: &writer)
+      case .recalled(let hosts): StewardMessage.write(hosts, as: .recalled, into: &writer)
       }
       count = writer.overflowed ? 0 : writer.count
     }

@@ -21,6 +21,7 @@ package struct Stewardship {
   package internal(set) var orders = StewardOrders()
   /// By the serving bridge's firewall. They are drained.
   package private(set) var quarantined: Set<HostID> = []
+  var recalled: RecalledShards = RecalledShards()
   var residence = ReliefRules.residence
   /// Of hosts that were not always there, in thousandths, as this host has seen it.
   var uptimes: [HostID: Int] = [:]
@@ -426,6 +427,8 @@ extension Node {
       // No penalty: a bridge that has lost its role serves until it has handed over.
       guard hosts?.certified(sender.host)?.roles.contains(.bridge) ?? false else { return }
       stewardship.noteQuarantined(quarantined)
+    case .recalled(let recalled):
+      if hosts?.certified(sender.host)?.roles.contains(.bridge) == true { stewardship.recalled.note(recalled, now: now) }
     case .games(let report): stewardship.games.note(report, from: sender.host, now: now)
     case .play(let report): stewardship.play.note(report, from: sender.host, now: now)
     case .queries(let report): stewardship.note(report, from: sender.host, now: now)

@@ -88,6 +88,15 @@ final class FirewallDesk {
           text:
             "\(incident.host.shown): \(finding.evidence.first ?? incident.rule) (\(incident.response), incident \(incident.id))",
           code: isQuiet ? nil : .firewallAlert))
+    case .economy: break
+    case .recall(let host, let reason):
+      let name: String = client.hostName(host).shown
+      client.tell(
+        Announcement(
+          name: EventName(rawValue: reason == nil ? "firewall.returned" : "firewall.recalled"), level: .notice,
+          subject: host,
+          text: reason.map { "\(name) is near a limit, so its shards move to class 0 for a while: \($0)" }
+            ?? "\(name) may own shards again"))
     case .quarantine(let host, let since):
       client.tell(
         Announcement(
@@ -137,7 +146,7 @@ final class FirewallDesk {
   private var now: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
 
   private func status(_ client: any FirewallDeskClient, _ firewall: Firewall, isActive: Bool) -> FirewallReply {
-    let settings = firewall.settings
+    let settings = firewall.settingsInForce
     let limits = [
       (settings.hardLimits, FirewallSettings.hardMinutes, settings.hardResponse),
       (settings.rateLimits, FirewallSettings.rateMinutes, settings.rateResponse),
@@ -165,6 +174,7 @@ final class FirewallDesk {
     var reply = FirewallReply(
       at: now, active: isActive, limits: limits, onDuplicate: settings.duplicateResponse.rawValue,
       hosts: hosts.sorted { $0.host.shown < $1.host.shown }, held: book.heldCount)
+    reply.recalled = firewall.recalled.map(client.hostName)
     let counters = firewall.counters
     (reply.checked, reply.withoutBaseline) = (counters.checked, counters.withoutBaseline)
     (reply.unknownLayout, reply.limitsHit) = (counters.unknownLayout, counters.limitsHit)

@@ -14,6 +14,8 @@ package struct CallsReply: Reply, Hashable {
     package var count: UInt64
     /// The line of a shard file that puts both maps into one shard.
     package var shardLine: String?
+    /// Instead, for a call that only class 0 can make: the line that keeps its shard there.
+    package var trustedLine: String?
 
     /// - Parameters:
     ///   - target: as the extension reports it. A tab may separate an NPC from its map.
@@ -66,9 +68,20 @@ package struct CallsReply: Reply, Hashable {
     package var host: HostName
     package var reason: Reason
     package var count: UInt64
+    /// This and the following are absent where they are unknown.
+    package var shard: String?
+    /// A script command, a typed command or a kind of message.
+    package var command: String?
+    package var target: String?
+    package var npc: String?
+    /// The NPC's file, and after a colon its first line.
+    package var place: String?
+    package var cure: String?
 
-    package init(host: HostName, reason: Reason, count: UInt64) {
+    /// - Parameter map: one of the world's maps, in the shard that made the call.
+    package init(host: HostName, reason: Reason, count: UInt64, map: String? = nil) {
       (self.host, self.reason, self.count) = (host, reason, count)
+      cure = Refusal.cure(for: reason, map: map)
     }
   }
 
@@ -110,9 +123,15 @@ package struct CallsReply: Reply, Hashable {
       conflicts.sorted { ($1.count, $0.variable, $0.owner ?? "") < ($0.count, $1.variable, $1.owner ?? "") }
         .prefix(CallsReply.listLimit))
     self.refusals = Array(
-      refusals.sorted { ($1.count, $0.host.shown, $0.reason.rawValue) < ($0.count, $1.host.shown, $1.reason.rawValue) }
-        .prefix(CallsReply.listLimit))
+      refusals.sorted {
+        ($1.count, $0.host.shown, $0.reason.rawValue, $0.subject) < (
+          $0.count, $1.host.shown, $1.reason.rawValue, $1.subject
+        )
+      }.prefix(CallsReply.listLimit))
   }
+
+  /// The line of a shard file that keeps the map's shard on class 0.
+  package static func trustedLine(for map: String) -> String { "trusted: \(map)" }
 
   package var missedCalls: UInt64 { misses.reduce(otherMisses) { $0 &+ $1.count } }
 
@@ -120,7 +139,7 @@ package struct CallsReply: Reply, Hashable {
   /// name of an automatic shard it would replace that shard.
   private static func withShardLines(_ misses: [Miss]) -> [Miss] {
     func maps(_ miss: Miss) -> Set<String>? {
-      guard let map = miss.map, let target = miss.targetMap, map != target else { return nil }
+      guard miss.trustedLine == nil, let map = miss.map, let target = miss.targetMap, map != target else { return nil }
       return [map, target]
     }
     var groups: [Set<String>] = []

@@ -21,14 +21,14 @@ package struct CallsScreen {
       parts.append(
         conflicts.text(for: terminal) + "Two shards changed these variables at the same time; the later write won.\n")
     }
-    if !reply.refusals.isEmpty { parts.append(refusals.text(for: terminal)) }
+    if !reply.refusals.isEmpty { parts.append(refusals) }
     return parts.joined(separator: "\n")
   }
 
   /// The missed calls, tab-separated, with the shard line in the last column.
   package func plain(header: Bool) -> String {
     var table = Table(columns: misses.columns + [.init(title: "FIX")])
-    table.rows = zip(misses.rows, reply.misses).map { $0 + [.init($1.shardLine ?? "-")] }
+    table.rows = zip(misses.rows, reply.misses).map { $0 + [.init($1.shardLine ?? $1.trustedLine ?? "-")] }
     return table.plain(header: header)
   }
 
@@ -39,7 +39,13 @@ package struct CallsScreen {
       text += "To keep these maps together, add to the shard file and build a new world:\n"
       text += lines.map { "  \($0)\n" }.joined()
     }
-    if reply.misses.contains(where: { $0.shardLine == nil }) {
+    let trusted = Set(reply.misses.compactMap(\.trustedLine)).sorted()
+    if !trusted.isEmpty {
+      text +=
+        "A volunteer may not make some of these calls. To keep them on class 0, add to the shard file and deploy:\n"
+      text += trusted.map { "  \($0)\n" }.joined()
+    }
+    if reply.misses.contains(where: { $0.shardLine == nil && $0.trustedLine == nil }) {
       text += """
         Grouping maps cannot help where the NPC or its target has no map.
         Change that script, or run the whole game as one shard:
@@ -71,25 +77,15 @@ package struct CallsScreen {
     return table
   }
 
-  private var refusals: Table {
-    var table = Table(columns: [.init(title: "REFUSED", isNumber: true), .init(title: "HOST"), .init(title: "REASON")])
-    table.rows = reply.refusals.map { ["\($0.count)", $0.host.shown, CallsScreen.words($0.reason)].map(cell) }
-    return table
-  }
+  private var refusals: String {
+    reply.refusals.map { refusal in
+      let shard: String = refusal.shard.map { ", shard \($0.printable(limit: CallsScreen.nameLimit))" } ?? ""
+      return """
+        Refused \(Plural.of(Int(clamping: refusal.count), "time")): \(refusal.subject)
+          host:  \(refusal.host.shown)\(shard)
+          cause: \(refusal.cause)
 
-  private static func words(_ reason: CallsReply.Refusal.Reason) -> String {
-    switch reason {
-    case .notServing: "the map-server was not serving"
-    case .quarantined: "the host is quarantined"
-    case .operatorOnly: "only class 0 hosts may make this call"
-    case .notVisitor: "the player was not on its shard"
-    case .noGMCommand: "no class 0 door saw the GM's command"
-    case .tooFrequent: "over the rate limit"
-    case .unrequestedReply: "a reply without a request"
-    case .malformed: "malformed"
-    case .notInScripts: "no deployed script of the shard does this"
-    case .overBudget: "too many monsters or walls on other shards"
-    case .noRoom: "kept messages or variables are at their limit"
-    }
+        """ + (refusal.cure.map { "  cure:  \($0.printable(limit: 300))\n" } ?? "")
+    }.joined()
   }
 }

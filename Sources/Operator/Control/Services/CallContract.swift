@@ -3,7 +3,7 @@ extension ServiceContract {
   static let calls: ServiceContract = ServiceContract(
     requests: [CallsRequest.self],
     replies: [ReplySchema(CallsReply.self, "bridge calls")],
-    errors: [.callsMissed, .permitsMissing])
+    errors: [.callsMissed, .permitsMissing, .callRefused])
 }
 
 /// Answered by `CallsReply`.
@@ -22,6 +22,16 @@ extension ErrorCode {
     The active world is from an earlier release, or was built without scripts. A volunteer can therefore set any shared \
     variable and start any NPC event on your own maps. `mesh-ctl deploy` signs a world that lists what the scripts of \
     each shard can do, and the bridge then refuses everything else.
+    """)
+
+  package static let callRefused: ErrorCode = ErrorCode(
+    "M583", "call refused", "the bridge refused {call} on {host}: {cause}. Cure: {cure}",
+    help: "mesh-ctl bridge calls", severity: .notice,
+    """
+    A volunteer's map-server made a call that its shard has no permit for. A deploy keeps a shard on class 0 if it can \
+    see that a script needs that. It cannot see a computed name, a fork's command or a script from `@loadnpc`. Write the \
+    name out, or add `trusted: MAP` to the shard file, and deploy. If none of your scripts makes the call, the host lies. \
+    `status` shows the three latest refusals for an hour.
     """)
 
   package static let callsMissed: ErrorCode = ErrorCode(

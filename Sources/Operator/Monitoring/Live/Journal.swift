@@ -8,6 +8,7 @@ package struct Journal: Sendable {
   private static let milestones: Set<String> = [
     "node.started", "member.alive", "member.left", "member.revoked", "member.refuted", "control.change",
     "world.activated", "shard.served", "bridge.active", "char-server.linked", "drill", "firewall.released",
+    "firewall.recalled", "firewall.returned", "call.refused",
   ]
 
   private var events: [EventReport] = []

@@ -22,6 +22,7 @@ struct WorldScripts {
   /// `nil` if the monsters come from SQL.
   private let monsters: MonsterDatabase?
   private let saveFacts: SaveFacts
+  private let playerGroups: PlayerGroups
   private let ties: ScriptTies
   private let trust: ScriptTrust
   private let facts: GameFacts
@@ -81,6 +82,7 @@ struct WorldScripts {
           try GameFacts(isRenewal: isRenewal, files: files, scripts: scripts.paths, cache: cache, read: read)
         }
       }
+      playerGroups = try PlayerGroups(isRenewal: isRenewal, read: read)
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       databases = try itemScripts.value()
       var tree = TreeTraits()
@@ -132,7 +134,8 @@ struct WorldScripts {
       let table: PermitTable = saved.withCache("permits") { (cache: AnalysisCache) -> PermitTable in
         PermitTable(scripts, databases, shards: shards, instanceMaps: ties.instanceMaps, cache: cache)
       }
-      guard let permits = WorldPermits(saveFacts.added(to: monsters?.added(to: table) ?? table)) else {
+      guard let permits = WorldPermits(playerGroups.added(to: saveFacts.added(to: monsters?.added(to: table) ?? table)))
+      else {
         let reason = "the permits of the scripts exceed \(WorldPermits.packedSizeLimit >> 10) KiB; use fewer shards"
         throw Fault(.worldInput, ["reason": reason])
       }

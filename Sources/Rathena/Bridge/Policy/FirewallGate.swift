@@ -141,10 +141,13 @@ struct FirewallGate {
 
   // MARK: - Orders
 
-  mutating func obey(_ input: FirewallInput, _ sessions: inout Sessions, _ backend: inout Backend, _ step: inout Step) {
+  mutating func obey(
+    _ input: FirewallInput, nearBudgets: [HostID: String], _ sessions: inout Sessions, _ backend: inout Backend,
+    _ step: inout Step
+  ) {
     switch input {
     case .settings(let settings): firewall.settings = settings
-    case .tick: firewall.tick(now: step.now, into: &step.effects.firewall)
+    case .tick: firewall.tick(now: step.now, nearBudgets: nearBudgets, into: &step.effects.firewall)
     case .resume(let holds): firewall.resume(holds)
     case .stored(let write):
       step.effects.taken += firewall.stored(through: write).map {
@@ -152,6 +155,7 @@ struct FirewallGate {
       }
     case .full(let hosts): step.effects.calledAnew += firewall.setFull(hosts)
     case .inherit(let host, let since): firewall.inherit(host, since: since)
+    case .economy(let economy): firewall.inherit(economy)
     case .lift(let host): firewall.lift(host, into: &step.effects.firewall)
     case .edit(let command):
       var player = editor.player

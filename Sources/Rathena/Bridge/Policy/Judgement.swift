@@ -69,7 +69,8 @@ struct Judgement {
       return gmCommand(command, target: target)
     case .clientAsked(let request): return clientRequest(request)
     case .rateLimited:
-      return policy.mayAnnounce(sender.host, at: time) ? .granted([.announcement]) : .denied(.tooFrequent)
+      let isAllowed: Bool = policy.announcements.allows(1, for: sender.host, at: time)
+      return isAllowed ? .granted([.announcement]) : .denied(.tooFrequent)
     case .check(let check): return try outcome(of: check)
     case .all(let parts):
       var costs: [Cost] = []

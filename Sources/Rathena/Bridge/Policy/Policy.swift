@@ -15,10 +15,6 @@ struct Policy {
     case refuse(FrameRefusal)
   }
 
-  /// A War of Emperium starts with some dozens of announcements at once.
-  private static let announcementBurst: UInt64 = 256
-  private static let announcementPeriod: UInt64 = Nanoseconds.milliseconds(250)
-
   private let settings: PolicySettings
   private(set) var rules: WorldRules = WorldRules()
   /// Owners from before the world lowered `ownersTrustClass`. They serve until their shards have moved.
@@ -31,8 +27,9 @@ struct Policy {
   private var joins: Joins = Joins()
   private(set) var guildMemberships: GuildMemberships = GuildMemberships()
   private(set) var evidence: DoorEvidence = DoorEvidence()
-  /// When each host's announcements so far would end at the permitted rate.
-  private var announcedUntil: [HostID: UInt64] = [:]
+  /// A War of Emperium starts with some dozens of announcements at once.
+  private(set) var announcements: HostBudget = HostBudget(
+    for: "announcements", burst: 256, period: Nanoseconds.milliseconds(250))
   /// GMs who have entered without their powers and have not been told yet.
   private var unwarned: Set<UInt32> = []
   private var hasReportedProfile: Bool = false
@@ -135,13 +132,9 @@ struct Policy {
       frame.command, "Custom", .fixed(frame.count), subject, from: subject == .nobody ? .anyHost : .visitor)
   }
 
-  func mayAnnounce(_ host: HostID, at time: UInt64) -> Bool {
-    announcedUntil[host, default: 0] < time &+ Policy.announcementBurst * Policy.announcementPeriod
-  }
-
   private mutating func pay(_ cost: Judgement.Cost, by host: HostID, at time: UInt64) {
     switch cost {
-    case .announcement: announcedUntil[host] = max(announcedUntil[host, default: 0], time) &+ Policy.announcementPeriod
+    case .announcement: announcements.spend(1, for: host, at: time)
     case .request(let login, let intent): evidence.consume(intent, of: login)
     }
   }
@@ -179,12 +172,12 @@ struct Policy {
   func isGM(_ account: UInt32) -> Bool { accounts[account]?.isGM ?? false }
 
   func hasPowers(_ login: KnownLogin) -> Bool {
-    !settings.playerGroups.contains(login.group) && exposure(of: login.player, current: login) != .compromised
+    !rules.playerGroups.contains(login.group) && exposure(of: login.player, current: login) != .compromised
   }
 
   /// The login's group, or 0 while its powers are withheld.
   func effectiveGroup(of login: KnownLogin) -> UInt32 {
-    settings.playerGroups.contains(login.group) || hasPowers(login) ? login.group : 0
+    rules.playerGroups.contains(login.group) || hasPowers(login) ? login.group : 0
   }
 
   /// Uses up the door's report of this intent. False if there is none.
@@ -254,7 +247,7 @@ struct Policy {
       var record = AccountRecord(player)
       record.shard = sessions.presence.row(account: player.account)?.reign.shard
       (record.isInherited, record.hasShop) = (true, record.shard != nil)
-      record.isGM = sessions.logins[player.account].map { !settings.playerGroups.contains($0.group) } ?? false
+      record.isGM = sessions.logins[player.account].map { !rules.playerGroups.contains($0.group) } ?? false
       record.exposure = .known
       accounts.set(record, &step)
     }
@@ -312,7 +305,7 @@ struct Policy {
     record.hasShop =
       record.hasShop
       || sessions.doors.holder(of: player) != nil && !reportsIntents(of: DoorEvidence.Login(player))
-    record.isGM = !settings.playerGroups.contains(accepted.group)
+    record.isGM = !rules.playerGroups.contains(accepted.group)
     let exposure = exposure(of: player, current: sessions.logins[accepted.player.account])
     record.exposure = record.isGM ? max(exposure, isVolunteer(stream.reign.host) ? .known : .secret) : .secret
     return record

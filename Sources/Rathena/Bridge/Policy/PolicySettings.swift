@@ -4,8 +4,6 @@ package import Wire
 
 /// What the operator's configuration says about the rights of hosts.
 package struct PolicySettings: Sendable {
-  /// rAthena groups without GM powers. Stock has players (0), super players (1) and VIPs (5).
-  package var playerGroups: Set<UInt32> = [0, 1, 5]
   /// Frames of the operator's own build that volunteers may send, and where each names a visitor. `.nobody` lets the
   /// frame pass whatever it contains.
   package var customFrames: [UInt16: Subject] = [:]
@@ -25,13 +23,17 @@ package struct WorldRules: Sendable {
   package var bonusScripts: Set<[UInt8]>
   package var permits: PermitTable? {
     didSet {
-      monsters = WorldRules.lists("monster ids", in: permits).first.map { Set($0.map { UInt16(clamping: $0) }) }
-      saveLimits = SaveLimits(lists: WorldRules.lists("save limits", in: permits))
+      monsters = permits?.lists(named: "monster ids").first.map { Set($0.map { UInt16(clamping: $0) }) }
+      saveLimits = SaveLimits(lists: permits?.lists(named: "save limits") ?? [])
+      let groups: [Int]? = permits?.lists(named: "player groups").first
+      playerGroups = groups.map { Set($0.map { UInt32(clamping: $0) }) } ?? WorldRules.stockPlayerGroups
     }
   }
   /// The ids of the monster database. Nil if the world does not list them.
   package var monsters: Set<UInt16>?
   package var saveLimits: SaveLimits = SaveLimits(lists: [])
+  /// The rAthena groups without GM powers. Upstream's, in a world that does not list them.
+  private(set) var playerGroups: Set<UInt32> = WorldRules.stockPlayerGroups
 
   /// - Parameter castles: empty for upstream's, in a world that does not list them.
   package init(ownersTrustClass: UInt8 = 1, castles: [UInt16: LinkMapName] = [:], bonusScripts: Set<[UInt8]> = []) {
@@ -40,14 +42,8 @@ package struct WorldRules: Sendable {
     self.bonusScripts = bonusScripts
   }
 
-  /// `MonsterDatabase` and `SaveFacts` write these rows.
-  private static func lists(_ name: String, in table: PermitTable?) -> [[Int]] {
-    let subject = TextPattern(name.utf8)
-    let row = table?.all.first { $0.permit.kind == .event && $0.permit.subject == subject }
-    let operands: [[TextPattern]] = row?.permit.operands ?? []
-    return operands.map { choices in choices.compactMap { Int(String(decoding: $0.bytes, as: UTF8.self)) } }
-  }
-
+  /// Players, super players and VIPs.
+  private static let stockPlayerGroups: Set<UInt32> = [0, 1, 5]
   private static let stockCastles: [UInt16: LinkMapName] = {
     func realms(_ prefixes: String...) -> [String] { prefixes.flatMap { prefix in (1...5).map { "\(prefix)\($0)" } } }
     let maps: [String] =

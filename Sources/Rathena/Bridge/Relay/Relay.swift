@@ -4,6 +4,10 @@ import Wire
 /// Routes messages between the extensions of serving map-servers (`docs/internals/relay.md`).
 struct Relay {
   private static let parkedLimit: Int = 256
+  /// Volunteers can add no variables from 90% on.
+  private static let crowdedPercent: Int = 80
+  /// Longer than the firewall waits before a recall.
+  private static let crowdingMemory: UInt64 = Nanoseconds.seconds(60)
 
   private struct Request: Hashable {
     let asker: UInt32
@@ -43,6 +47,8 @@ struct Relay {
   /// When a player has last invited a player on another shard.
   private var invitations: NewestEntries<Invitation, UInt64> = NewestEntries(atLeast: 16_384)
   private var parked: [(message: RelayMessage, stream: StreamID, deadline: UInt64)] = []
+  /// When each volunteer last added a variable while room was short.
+  private var crowdedAt: [HostID: UInt64] = [:]
   private var counted: RelaySight = RelaySight()
 
   func sight(_ servers: MapServers) -> RelaySight {
@@ -53,6 +59,15 @@ struct Relay {
     sight.leader = leader.flatMap { servers[$0]?.reign.shard }
     sight.timerMap = variables[Array("home".utf8)].flatMap { try? RecordFields(bytes: $0.value).text(1) }
     return sight
+  }
+
+  /// Each with a sentence that names the limit.
+  func hostsNearLimits(at time: UInt64) -> [HostID: String] {
+    var near: [HostID: String] = crowdedAt.compactMapValues {
+      time &- $0 < Relay.crowdingMemory ? "little room is left for shared variables" : nil
+    }
+    for budget in [policy.budget, gate.budget] { budget.addHostsNearLimit(to: &near, at: time) }
+    return near
   }
 
   /// Whether the character has invited a player on the shard.
@@ -178,7 +193,7 @@ struct Relay {
       if let receipt = message.receipt(receivers: 1) { step.relay(receipt, to: [sender.id]) }
       return stamped
     case .pass(let stamped):
-      guard let permitted = screen(stamped, from: sender, &step) else { return nil }
+      guard let permitted = screen(stamped, sentAs: message, from: sender, &step) else { return nil }
       refusal = route(permitted, from: sender, trust, sessions, backend, &step)
     case .wait where step.time < deadline && parked.count < Relay.parkedLimit:
       parked.append((message, sender.id, deadline))
@@ -187,7 +202,7 @@ struct Relay {
     case .refuse(let reason): refusal = reason
     }
     guard let refusal else { return nil }
-    counted.refusals[RelaySight.Refusal(host: sender.reign.host, reason: refusal), default: 0] += 1
+    count(refusal, of: RefusedCall(message), in: sender.reign)
     let receipt: RelayMessage? = refusal == .notServing ? message.receiptWithoutBridge : message.receipt(receivers: 0)
     if let receipt { step.relay(receipt, to: [sender.id]) }
     return nil
@@ -198,14 +213,16 @@ struct Relay {
     return parked
   }
 
-  private mutating func screen(_ message: RelayMessage, from sender: Downstream, _ step: inout Step) -> RelayMessage? {
+  private mutating func screen(
+    _ message: RelayMessage, sentAs original: RelayMessage, from sender: Downstream, _ step: inout Step
+  ) -> RelayMessage? {
     if message.trustClass > 0, !gate.hasPermits { counted.lacksPermits = true }
     var objections: [ScriptGate.Objection] = []
     let permitted = gate.screen(message, from: sender.reign, at: step.time, &objections)
     let receipt = permitted == nil ? message.receipt(receivers: 0) : nil
     if let receipt { step.relay(receipt, to: [sender.id]) }
     for objection in objections {
-      counted.refusals[RelaySight.Refusal(host: sender.reign.host, reason: objection.reason), default: 0] += 1
+      count(objection.reason, of: RefusedCall(original, part: objection.call), in: sender.reign)
       // After a receipt for a call, the extension reports the miss itself.
       guard let call = objection.call, receipt == nil || message.topic != RelayTopic.call.rawValue else { continue }
       count(call, of: sender.reign.shard)
@@ -301,6 +318,7 @@ struct Relay {
           }
         }
         guard verdict == .share else { return withhold(message, verdict, from: sender, &step) }
+        if stored == nil, variables.percentUsed >= Relay.crowdedPercent { crowdedAt[sender.reign.host] = step.time }
       }
       let changes = step.effects.variables.count
       guard let version = variables.write(message, from: sender.reign.shard, into: &step.effects.variables) else {
@@ -343,8 +361,16 @@ struct Relay {
     return nil
   }
 
+  private mutating func count(_ reason: RelayRefusal, of call: RefusedCall, in reign: Reign) {
+    var refusal = RelaySight.Refusal(host: reign.host, reason: reason, shard: reign.shard, call: call)
+    if counted.refusals[refusal] == nil, counted.refusals.count >= RelaySight.missLimit {
+      refusal = RelaySight.Refusal(host: reign.host, reason: reason, shard: nil, call: RefusedCall())
+    }
+    counted.refusals[refusal, default: 0] += 1
+  }
+
   private mutating func count(_ call: MissedCall, of shard: ShardID) {
-    let miss = RelaySight.Miss(shard: shard, call: call)
+    let miss = RelaySight.Miss(shard: shard, call: call, isOfVolunteer: classes[shard] ?? 0 > 0)
     if counted.misses[miss] != nil || counted.misses.count < RelaySight.missLimit {
       counted.misses[miss, default: 0] += 1
     } else {

@@ -17,14 +17,12 @@ struct RelayPolicy {
     case refuse(RelayRefusal)
   }
 
-  /// A map-server repeats its players and variables for each new bridge. A message counts once more per KiB.
-  private static let burst: UInt64 = 8_192
-  private static let period: UInt64 = Nanoseconds.milliseconds(1)
   /// A reply or a last message may follow its player's departure.
   private static let visitGrace: UInt64 = Nanoseconds.seconds(5)
 
-  /// When each volunteer's messages so far would end at the permitted rate.
-  private var sentUntil: [HostID: UInt64] = [:]
+  /// A map-server repeats its players and variables for each new bridge. A message counts once more per KiB.
+  private(set) var budget: HostBudget = HostBudget(
+    for: "messages to other shards", burst: 8_192, period: Nanoseconds.milliseconds(1))
 
   private struct Request: Hashable {
     let asker: UInt32
@@ -58,9 +56,9 @@ struct RelayPolicy {
     if present == nil, message.route == .player || message.route == .carry { return .refuse(.notVisitor) }
     let login = actor.flatMap { sessions.logins[$0.account] }
     if trustClass > 0 {
-      let until = max(sentUntil[sender.reign.host] ?? 0, time) &+ RelayPolicy.period * UInt64(1 + message.size >> 10)
-      guard until <= time &+ RelayPolicy.burst * RelayPolicy.period else { return .refuse(.tooFrequent) }
-      sentUntil[sender.reign.host] = until
+      guard budget.spend(UInt64(1 + message.size >> 10), for: sender.reign.host, at: time) else {
+        return .refuse(.tooFrequent)
+      }
       switch message.purpose {
       // The request was authorised, and `Relay` admits one reply to it.
       case _ where message.route == .reply: break
@@ -68,7 +66,8 @@ struct RelayPolicy {
       case .operatorOnly: return .refuse(.operatorOnly)
       case .player: if actor == nil { return .refuse(.notVisitor) }
       case .command:
-        guard trustClass == 1, let login, policy.hasPowers(login), let typed = RelayPolicy.typedText(in: message) else {
+        guard trustClass == 1, let login, policy.hasPowers(login), let typed = message.typedText.map(ClientIntent.typed)
+        else {
           return .refuse(.noGMCommand)
         }
         let request = Request(asker: sender.id.relayNumber, number: message.request)
@@ -86,13 +85,6 @@ struct RelayPolicy {
     stamped.name = vouched.flatMap { policy.accounts.record(of: PlayerIDs($0))?.name } ?? []
     stamped.group = vouched.flatMap { sessions.logins[$0.account] }.map(policy.effectiveGroup) ?? 0
     return .pass(stamped)
-  }
-
-  private static func typedText(in message: RelayMessage) -> ClientIntent? {
-    message.body.withUnsafeBytes { body in
-      var reader = Reader(body)
-      return (try? reader.take(Int(try reader.u16()))).map { .typed([UInt8]($0)) }
-    }
   }
 }
 

@@ -6,11 +6,15 @@ package struct RelaySight: Sendable {
   package struct Miss: Hashable, Sendable {
     package let shard: ShardID
     package let call: MissedCall
+    package let isOfVolunteer: Bool
   }
 
   package struct Refusal: Hashable, Sendable {
     package let host: HostID
     package let reason: RelayRefusal
+    /// Nil, with an empty call, beyond `missLimit` different refusals.
+    package let shard: ShardID?
+    package let call: RefusedCall
   }
 
   /// Distinct misses beyond this number are only counted in `otherMisses`.

@@ -14,15 +14,13 @@ struct ScriptGate {
   /// Map-servers run the scripts of the earlier world until a deploy has reached them.
   private static let grace: UInt64 = Nanoseconds.seconds(300)
   private static let retiredLimit: Int = 8
-  private static let creationBurst: UInt64 = 5_000
-  private static let creationPeriod: UInt64 = Nanoseconds.milliseconds(500)
   /// The commands that leave something on a map, and the argument that says how many.
   private static let creations: [String: Int?] = ["monster": 5, "areamonster": 7, "guardian": nil, "setwall": nil]
 
   private var table: PermitTable?
   private var retired: [(table: PermitTable, until: UInt64)] = []
-  /// When each host's creations so far would end at the permitted rate.
-  private var createdUntil: [HostID: UInt64] = [:]
+  private(set) var budget: HostBudget = HostBudget(
+    for: "monsters and walls on other shards", burst: 5_000, period: Nanoseconds.milliseconds(500))
   /// By account: the events of the timers that the player had at the last crossing.
   private var timers: [UInt32: Set<[UInt8]>] = [:]
 
@@ -133,9 +131,6 @@ struct ScriptGate {
     guard let position = Self.creations[String(decoding: call.command, as: UTF8.self)] else { return true }
     let text = position.flatMap { call.arguments.dropFirst($0).first }.map { String(decoding: $0, as: UTF8.self) }
     guard let amount = UInt16(text ?? "1") else { return false }
-    let until = max(createdUntil[host] ?? 0, time) &+ UInt64(amount) * Self.creationPeriod
-    guard until <= time &+ Self.creationBurst * Self.creationPeriod else { return false }
-    createdUntil[host] = until
-    return true
+    return budget.spend(UInt64(amount), for: host, at: time)
   }
 }

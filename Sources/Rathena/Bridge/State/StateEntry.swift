@@ -1,3 +1,4 @@
+package import RathenaFirewall
 package import RathenaProtocol
 package import Wire
 
@@ -17,6 +18,8 @@ package enum StateEntry: Hashable, Sendable {
   case login(account: UInt32, KnownLogin?)
   /// Host 8: Unix nanoseconds 8.
   case quarantine(HostID, since: UInt64?)
+  /// No name: the peak 8 of each asset.
+  case economy(Economy)
   case variable(VariableEntry)
   /// Shard 8: host 8, epoch 8, sequence 8, and the excepted targets. An earlier owner has other keys than the present one.
   case acknowledgement(MultiplexerEffects.Taken, except: [SaveTarget] = [], isOfOwner: Bool = true)
@@ -42,6 +45,7 @@ package enum StateEntry: Hashable, Sendable {
     case account = "@account/"
     case login = "@login/"
     case quarantine = "@quarantine/"
+    case economy = "@economy"
     case taken = "@taken/"
     case orphans = "@orphans/"
     case partlyTaken = "@written/"
@@ -68,7 +72,7 @@ package enum StateEntry: Hashable, Sendable {
     case .creationMark, .mark: 2
     case .player, .holder, .castle, .guildStorage: 3
     case .account: 4
-    case .login, .quarantine, .ending: 5
+    case .login, .quarantine, .economy, .ending: 5
     case .acknowledgement: 6
     }
   }
@@ -96,6 +100,8 @@ package enum StateEntry: Hashable, Sendable {
     case .account(let id, let record): return (.bridge, Prefix.account.key { $0.u32(id) }, record?.encoded)
     case .login: preconditionFailure("a login has one entry for each bridge")
     case .quarantine(let id, let since): return entry(Prefix.quarantine.key { $0.hostID(id) }, since) { $1.u64($0) }
+    case .economy(let economy):
+      return entry(Prefix.economy.key(), economy, size: Economy.encodedSize) { $0.write(into: &$1) }
     case .variable(let variable): return (.bridge, variable.key, variable.value)
     case .acknowledgement(let taken, let targets, let isOfOwner):
       let prefix: Prefix =
@@ -161,6 +167,7 @@ package enum StateEntry: Hashable, Sendable {
       guard try name.u32() == record.player.account else { throw .invalid }
       return .account(record.player.account, record)
     case .quarantine: return try .quarantine(name.hostID(), since: value.u64())
+    case .economy: return try .economy(Economy(from: &value))
     case .taken, .orphans, .partlyTaken, .partlyTakenOrphans:
       let reign = try Reign(shard: name.shardID(), host: value.hostID(), epoch: Epoch(value.u64()))
       let taken = try MultiplexerEffects.Taken(reign: reign, sequence: value.u64())

@@ -37,16 +37,19 @@ struct MoneyLedger {
   private var gains: [Entry] = []
   private var credits: [[Entry]] = Credit.allCases.map { _ in [] }
 
-  mutating func gain(_ amount: Int64, serial: UInt64, at now: UInt64) {
+  /// Returns the part that no credit explains.
+  @discardableResult
+  mutating func gain(_ amount: Int64, serial: UInt64, at now: UInt64) -> Int64 {
     var rest = amount
     for kind in Credit.allCases {
       let used = MoneyLedger.take(rest, from: &credits[kind.rawValue])
       if kind == .lost { excused.add(used, at: now) }
       rest -= used
     }
-    guard rest > 0 else { return }
+    guard rest > 0 else { return 0 }
     pending = pending.saturating(plus: rest)
     MoneyLedger.append(Entry(amount: rest, time: now, serial: serial), to: &gains)
+    return rest
   }
 
   mutating func credit(_ amount: Int64, _ kind: Credit, at now: UInt64) {

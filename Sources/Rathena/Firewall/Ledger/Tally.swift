@@ -34,4 +34,9 @@ extension Int64 {
     let (sum, hasOverflowed) = addingReportingOverflow(other)
     return hasOverflowed ? .max : sum
   }
+
+  func saturating(times other: Int64) -> Int64 {
+    let (product, hasOverflowed) = multipliedReportingOverflow(by: other)
+    return hasOverflowed ? .max : product
+  }
 }

@@ -69,7 +69,7 @@ package enum MeshCommand {
   case breakLink(HostID)
   /// A state entry could not be written or read.
   case countLostEntry
-  /// The firewall's set of quarantined hosts has changed.
+  /// The firewall's set of quarantined or recalled hosts has changed.
   case announceQuarantines
 }
 

@@ -40,16 +40,7 @@ package struct SaveFacts {
     ]
   }
 
-  /// Adds the lists as the operands of one row. Events have no operands, so the row allows none.
-  package func added(to table: PermitTable) -> PermitTable {
-    guard lists.contains(where: { !$0.isEmpty }) else { return table }
-    var permits: [Permit: PermitScope] = [:]
-    for (permit, scope) in table.all { permits[permit] = scope }
-    var operands: [[TextPattern]] = []
-    for list in lists { operands.append(list.map { TextPattern(String($0).utf8) }) }
-    permits[Permit(.event, TextPattern("save limits".utf8), operands: operands)] = PermitScope.all
-    return PermitTable(permits)
-  }
+  package func added(to table: PermitTable) -> PermitTable { table.adding(lists, named: "save limits") }
 
   /// All or none, because an incomplete list would cost players their progress.
   private static func ids(in database: YAMLDatabase) -> [Int] {

@@ -6,7 +6,7 @@ import Wire
 /// encodings that rAthena accepts.
 struct YAMLOutline {
   struct Entry {
-    /// The enclosing keys and the key itself. The start of a sequence's item has the key `-`.
+    /// The enclosing keys and the key itself. The start of a sequence's item has the key `-`, and a scalar item is its value.
     let path: [String]
     let value: String
     let line: Int
@@ -20,6 +20,8 @@ struct YAMLOutline {
   private var keys: [(level: Int, key: String)] = []
   private var brackets: [Character] = []
   private var line: Int = 0
+  /// The indentation of the key whose block of text is being skipped.
+  private var textIndent: Int?
 
   init(_ bytes: [UInt8]) {
     for text in Array(bytes.withoutByteOrderMark).textLines {
@@ -37,6 +39,8 @@ struct YAMLOutline {
   }
 
   private mutating func read(_ text: [Character]) {
+    if let textIndent, text.firstIndex(where: { !$0.isWhitespace }) ?? .max > textIndent { return }
+    textIndent = nil
     var index = 0
     while index < text.count, text[index] != "#" {
       let start = index
@@ -50,10 +54,18 @@ struct YAMLOutline {
       case let character where character.isWhitespace || character == ",": break
       default:
         let key = scalar(text, &index)
-        guard index < text.count, text[index] == ":" else { break }
+        guard index < text.count, text[index] == ":" else {
+          if brackets.last == "[" {
+            add("-", key, blockLevel: 0)
+          } else if keys.last?.key == "-", entries.last?.line == line, let item = entries.popLast() {
+            entries.append(Entry(path: item.path, value: key, line: item.line))
+          }
+          break
+        }
         index += 1
         while index < text.count, text[index].isWhitespace { index += 1 }
         let hasValue = index < text.count && !"{[#".contains(text[index])
+        if hasValue, brackets.isEmpty, "|>".contains(text[index]) { textIndent = start }
         add(key, hasValue ? scalar(text, &index) : "", blockLevel: 2 * start)
       }
       index = max(index, start + 1)

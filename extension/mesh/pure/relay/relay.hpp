@@ -48,6 +48,21 @@ class Relay {
 
   explicit Relay(Reports& reports) : reports_(reports) {}
 
+  /// While it lives, a volunteer's next message names this NPC, so that the bridge can report whose call it refuses.
+  class Sender {
+   public:
+    Sender(Relay& relay, std::string npc) : relay_(relay) { relay_.sender_ = std::move(npc); }
+    Sender(const Sender&) = delete;
+    Sender& operator=(const Sender&) = delete;
+    ~Sender() { relay_.sender_.clear(); }
+
+   private:
+    Relay& relay_;
+  };
+
+  /// An NPC's map, a tab and its file.
+  std::function<std::string(const std::string& npc)> locate = [](const std::string&) { return "\t"; };
+
   /// Whether this map-server can act on a character now.
   std::function<bool(std::uint32_t)> has_character = [](std::uint32_t) { return true; };
 
@@ -167,7 +182,8 @@ class Relay {
 
   /// Also works before the map-server plays.
   bool write_variable(Topic topic, const std::string& key, std::string_view body, std::uint32_t seen_version) {
-    return has_hello_ && push({topic, Route::variable, 0, seen_version, 0, 0, 0, 0, {}, key, std::string(body)});
+    return has_hello_ &&
+           push({topic, Route::variable, 0, seen_version, 0, 0, 0, 0, take_sender(), key, std::string(body)});
   }
 
   /// Tells the operator about a call that could not reach its target. `map` is the calling NPC's.
@@ -309,8 +325,15 @@ class Relay {
   bool enqueue(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor, std::uint32_t request,
                bool has_effect = true) {
     if (!is_open_) return false;
+    const std::string sender = take_sender();
     if (to.route != Route::player && to.route != Route::shard) flush(true);
-    return push({topic, to.route, actor, request, 0, 0, 0, 0, {}, to.target, std::string(body)}, has_effect);
+    return push({topic, to.route, actor, request, 0, 0, 0, 0, sender, to.target, std::string(body)}, has_effect);
+  }
+
+  std::string take_sender() {
+    const std::string npc = std::exchange(sender_, {});
+    if (trust_class_ == 0 || npc.empty()) return {};
+    return (npc + '\t' + locate(npc)).substr(0, RelayMessage::longest_name);
   }
 
   bool push(const RelayMessage& message, bool has_effect = true) {
@@ -394,6 +417,7 @@ class Relay {
   }
 
   Reports& reports_;
+  std::string sender_;
   std::map<Topic, std::vector<Handler>> handlers_;
   std::map<Topic, std::function<bool(const RelayMessage&)>> postponers_;
   std::map<std::string, std::pair<Topic, std::string>> published_;

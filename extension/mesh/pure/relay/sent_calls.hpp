@@ -253,6 +253,7 @@ class SentCalls {
       conclude(index_.at(ticket), receiver, answers);
     };
     const Destination to = call.to.route == Route::all ? Destination::server(server) : call.to;
+    const Relay::Sender sender(relay_, call.npc);
     const std::uint32_t request = relay_.ask(call.topic, to, body, call.actor, done, longest_silence, call.has_effect);
     if (request == 0) return advance_at(now_ + refusal_pause), body.size() <= RelayMessage::longest_body;
     entry.is_repeated = true;

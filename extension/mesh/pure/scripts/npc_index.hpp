@@ -33,6 +33,7 @@ struct NpcDefinition {
   /// It has a label such as OnPCLoginEvent, which rAthena runs for players on any map.
   bool has_player_events = false;
   std::uint32_t file = 0;
+  std::uint32_t line = 0;
   /// The definition from its second field on.
   std::uint32_t start = 0;
   std::uint32_t length = 0;
@@ -73,7 +74,10 @@ class NpcIndex {
 
   void add_file(std::uint32_t file, std::string_view text) {
     for (const char* command : {"addtimer", "doevent"}) add_timer_labels(text, command);
-    for (std::size_t start = skip_blanks(text, 0); start < text.size();) {
+    std::uint32_t line_number = 1;
+    for (std::size_t counted = 0, start = skip_blanks(text, 0); start < text.size();) {
+      line_number += std::count(text.begin() + counted, text.begin() + start, '\n');
+      counted = start;
       std::size_t end = std::min(text.find('\n', start), text.size());
       const std::string_view line = text.substr(start, end - start);
       // Some forks allow several tabs between two fields.
@@ -82,7 +86,7 @@ class NpcIndex {
       if (begins(fields[1], "script") && !fields[3].empty()) end = std::max(end_of_block(text, fields[3]), start + 1);
       if (!fields[3].empty()) {
         const std::size_t second = start + fields[0].size() + 1;
-        add(fields, file, second, text.substr(second, end - second));
+        add(fields, file, line_number, second, text.substr(second, end - second));
       }
       start = skip_blanks(text, end);
     }
@@ -253,7 +257,7 @@ class NpcIndex {
     spawn_events_.push_back({std::string(map), std::string(event.substr(0, separator)), file});
   }
 
-  void add(const std::array<std::string_view, 4>& fields, std::uint32_t file, std::size_t start,
+  void add(const std::array<std::string_view, 4>& fields, std::uint32_t file, std::uint32_t line, std::size_t start,
            std::string_view text) {
     const std::string_view type = fields[1];
     add_bindings(text, file, fields[0] != "-");
@@ -274,6 +278,7 @@ class NpcIndex {
     definition.has_player_events = has_label(text, "OnPC") || has_label(text, "OnNPCKillEvent") ||
                                    text.find("OnWhisperGlobal:") != std::string_view::npos;
     definition.file = file;
+    definition.line = line;
     definition.start = static_cast<std::uint32_t>(start);
     definition.length = static_cast<std::uint32_t>(text.size());
     definition.digest = digest_of(text);

@@ -281,6 +281,7 @@ class ForwardedCommands : public Module {
   static void spread(const Order& order) {
     // Every shard runs the start-up events itself.
     if (!playing() || (order.script != nullptr && StartUp::is_common(*order.script))) return;
+    const Relay::Sender sender(context.relay, order.script != nullptr ? caller_of(*order.script) : "");
     context.relay.send(topic_of(order), Destination::all(), encode(order), actor_in(order));
   }
 
@@ -302,6 +303,7 @@ class ForwardedCommands : public Module {
         if (is_gone || !end(giver, found)) CommandAnswers::show_failure(giver, command);
       });
     };
+    const Relay::Sender sender(context.relay, order.script != nullptr ? caller_of(*order.script) : "");
     if (!context.relay.ask(topic_of(order), to, encode(order), actor_in(order), finish)) finish({});
   }
 

@@ -15,6 +15,7 @@ class CallDelivery : public Module {
   void install() override {
     context.calls.receivers_of = [this](const Destination& to) { return receivers_of(to); };
     context.calls.on_missed = [](const SentCall& call) { report_miss(call.npc, call.command, call.target); };
+    context.relay.locate = locate;
     context.receipts.is_running = [](std::uint64_t call) { return context.suspended_runs.has_event_of(call); };
     // `RemoteMaps` is installed earlier, so it has seen the message.
     for (const Topic topic : {Topic::map_rules, Topic::ready}) {
@@ -43,6 +44,18 @@ class CallDelivery : public Module {
   bool delays_exit() override { return context.relay.trust_class() != 0 && context.calls.has_attempts(); }
 
  private:
+  /// An NPC from `@loadnpc` is not in the index, and so has no line.
+  static std::string locate(const std::string& name) {
+    const npc_data* npc = npc_name2id(name.c_str());
+    const map_data* place = npc != nullptr && block(*npc).m >= 0 ? map_getmapdata(block(*npc).m) : nullptr;
+    const std::string start = std::string(place != nullptr ? place->name : "") + '\t';
+    const NpcIndex& index = context.other_shards.npcs();
+    const NpcDefinition* definition = index.find(name);
+    if (definition == nullptr) return start + (npc != nullptr && npc->path != nullptr ? npc->path : "");
+    const NpcDefinition& code = index.original_of(*definition);
+    return start + context.other_shards.file_of(code) + ':' + std::to_string(code.line);
+  }
+
   using Receivers = SentCalls::Receivers;
 
   static bool is_away(uint16 index) {

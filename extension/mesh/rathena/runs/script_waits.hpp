@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../pure/relay/sent_calls.hpp"
+#include "../scripts/other_shards.hpp"
 #include "script_runs.hpp"
 
 namespace mesh {
@@ -37,6 +38,7 @@ class ScriptWaits {
     ScriptRun& run = context.script_runs.of(*st);
     call.actor = actor_in(*st);
     call.is_awaited = true;
+    if (call.npc.empty()) call.npc = caller_of(*st);
     if (!has_called(st)) run.call = context.calls.add(std::move(call));
     const auto is_over = [&run] { return context.calls.is_answered(*run.call); };
     return suspend(run, run.shares_state(), is_over,

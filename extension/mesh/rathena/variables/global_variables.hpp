@@ -16,7 +16,10 @@ class GlobalVariables {
       const bool is_indirect = strcmp(name, "setd") == 0;
       wrap_script_command(name, [this, is_indirect](ScriptCommand original, script_state* st) {
         if (!playing() || is_reloading_) note_assignment(st, is_indirect);
-        return original(st);
+        assigner_ = st;
+        const int32 result = original(st);
+        assigner_ = nullptr;
+        return result;
       });
     }
   }
@@ -79,6 +82,9 @@ class GlobalVariables {
     write(variable, value);
     table_.note(variable);
   }
+
+  /// The script that is making an assignment now, if any.
+  const script_state* assigner() const { return assigner_; }
 
   /// A script has changed the variable.
   void note_change(Variable variable) { table_.note(variable); }
@@ -227,6 +233,7 @@ class GlobalVariables {
   /// A private table can be left from before a rollback, and a reload would bring its values back.
   const bool is_table_private_ = getenv("ATHENA_MESH_PRIVATE_DATABASE") != nullptr;
   bool has_operators_rows_ = false;
+  const script_state* assigner_ = nullptr;
   bool is_reloading_ = false;
 };
 

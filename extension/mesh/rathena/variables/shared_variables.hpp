@@ -23,13 +23,13 @@ class SharedVariables : public Module {
 
   void install() override {
     globals_.on_access = [this](int64 uid) {
-      if (is_watching_) touched_globals_.insert(uid);
+      if (is_watching_) touched_globals_.insert(uid), note_writer(uid);
     };
     scoped_.on_assignment = [this](const std::string& place, const std::string& owner, int64 uid) {
       if (is_own_access_ || !playing() || owner.front() == 'i') return;
       const npc_data* npc = owner.front() == 'n' && place.empty() ? npc_name2id(owner.c_str() + 1) : nullptr;
       if (npc != nullptr && is_nodes_own(*npc)) return;
-      if (place.empty() || exported_.count(owner) > 0) touched_.insert(key_of(owner, {uid}));
+      if (place.empty() || exported_.count(owner) > 0) touched_.insert(key_of(owner, {uid})), note_writer(uid);
     };
     context.shared_values.spell = [](const std::string& key) {
       return is_permanent(key) ? get_str(add_str(key.substr(0, key.find('[')).c_str())) : "";
@@ -327,6 +327,17 @@ class SharedVariables : public Module {
     }
   }
 
+  void note_writer(int64 uid) {
+    if (globals_.assigner() == nullptr || context.relay.trust_class() == 0) return;
+    writers_[script_getvarid(uid)] = globals_.assigner()->oid;
+  }
+
+  std::string last_writer(Variable variable) const {
+    const auto writer = writers_.find(script_getvarid(variable.uid));
+    const npc_data* npc = writer != writers_.end() ? map_id2nd(writer->second) : nullptr;
+    return npc != nullptr && npc != fake_nd ? npc->exname : "";
+  }
+
   void collect_globals() {
     for (const int64 uid : std::exchange(touched_globals_, {})) {
       std::string key = Variable{uid}.spelled();
@@ -359,6 +370,7 @@ class SharedVariables : public Module {
       const std::optional<Location> at = locate(key);
       if (!at || read(*at) == known) return;
       if (at->scope == nullptr) globals_.note_change(at->variable);
+      const Relay::Sender sender(context.relay, last_writer(at->variable));
       is_sent = context.shared_values.write(key, read(*at));
       if (!is_sent) apply(*at, context.shared_values.get(key));
     });
@@ -409,6 +421,8 @@ class SharedVariables : public Module {
   Values initial_;
   std::unordered_set<int64> touched_globals_;
   std::set<std::string> touched_;
+  /// On a volunteer, by the name of a variable: the NPC that has assigned it last.
+  std::unordered_map<int32, int32> writers_;
   std::unordered_set<std::string> recently_written_;
   std::unordered_set<std::string> exported_;
   bool has_compared_ = false;
