@@ -21,8 +21,7 @@ struct Shard {
   SharedValues values{relay, store, reports};
   /// What the listener was told to give the game.
   std::map<std::string, std::string> game = {};
-  WorldChanges changes{relay, values, store, reports,
-                       [this](const std::string& name) { game[name] = changes.get(name); }};
+  WorldChanges changes{relay, values, reports, [this](const std::string& name) { game[name] = changes.get(name); }};
 
   explicit Shard(std::uint8_t host_class) : trust_class(host_class) {}
 
@@ -46,12 +45,7 @@ struct Mesh {
 
   Shard& load(std::uint8_t trust_class, const Shard* earlier = nullptr) {
     Shard& shard = processes.emplace_back(trust_class);
-    if (earlier == nullptr) return shard;
-    serving.erase(std::find(serving.begin(), serving.end(), earlier));
-    for (const Key& key : earlier->store.keys(RecordType::world)) {
-      shard.store.load(key, *earlier->store.find(key));
-      if (WorldChanges::owns(key)) shard.changes.inherit(key, Reader(*earlier->store.find(key)));
-    }
+    if (earlier != nullptr) serving.erase(std::find(serving.begin(), serving.end(), earlier));
     return shard;
   }
 
@@ -99,7 +93,6 @@ TEST(the_first_start_up_of_class_0_counts_for_all_later_ones) {
   Mesh mesh;
   Shard& early_volunteer = mesh.start(1, "110");
   CHECK(early_volunteer.game["rate"] == "110");
-  early_volunteer.make("other", "1", play);
   Shard& first = mesh.start(0, "120");
   Shard& later = mesh.load(0);
   later.make("rate", "130", start_up);
@@ -107,7 +100,6 @@ TEST(the_first_start_up_of_class_0_counts_for_all_later_ones) {
   mesh.admit(later);
   for (Shard* shard : {&early_volunteer, &first, &later}) CHECK(shard->game["rate"] == "120");
   CHECK(later.game["only here"].empty());
-  CHECK(early_volunteer.game["other"] == "1" && first.game["other"].empty());
 }
 
 TEST(a_change_reaches_successors_until_it_ends) {
@@ -155,42 +147,19 @@ TEST(a_reload_of_edited_scripts_counts_as_their_start_up) {
   CHECK(mesh.start(0, "130", &second).game["rate"] == "130");
 }
 
-TEST(a_volunteers_change_stays_on_its_shard_and_with_volunteers) {
+TEST(a_gms_change_on_a_volunteer_holds_until_class_0_has_written_it) {
   Mesh mesh;
   Shard& home = mesh.start(0, "100");
-  Shard& first = mesh.start(1, "100");
-  first.make("rate", "700", play);
-  first.make("drop", "1", play);
+  Shard& volunteer = mesh.start(1, "100");
+  volunteer.make("rate", "700", play);
+  home.make("rate", "700", everywhere);
   mesh.run();
-  CHECK(home.game["rate"] == "100");
-  Shard& second = mesh.start(1, "100", &first);
-  CHECK(second.game["rate"] == "700");
+  CHECK(volunteer.changes.get("rate") == "700");
+  mesh.run(WorldChanges::wait_for_origin);
+  CHECK(mesh.start(1, "100").game["rate"] == "700");
   home.make("rate", "200", play);
   mesh.run();
-  CHECK(second.game["rate"] == "200");
-  Shard& third = mesh.start(0, "100", &second);
-  CHECK(third.game["rate"] == "200");
-  CHECK(third.game["drop"].empty());
-  CHECK(third.reports.take().size() == 1);
-  CHECK(third.store.keys(RecordType::world).empty());
-}
-
-TEST(volunteers_alone_keep_the_start_up_of_the_first_map_server) {
-  Mesh mesh;
-  Shard& second = mesh.start(1, "120", &mesh.start(1, "110"));
-  CHECK(second.game["rate"] == "110");
-  CHECK(mesh.start(1, "130", &second, edited_scripts).game["rate"] == "130");
-}
-
-TEST(script_text_does_not_pass_between_volunteers) {
-  const std::string name = DataSubject{DataSubject::Kind::item_script, 501, 0}.name();
-  Mesh mesh;
-  Shard& first = mesh.start(1, "");
-  first.make(name, "{ forged; }", play);
-  Shard& second = mesh.load(1, &first);
-  second.make(name, "{ own; }", start_up);
-  CHECK_THROWS(second.changes.inherit({RecordType::world, {}, "own change\t" + name}, Reader("")));
-  CHECK(mesh.admit(second).game[name] == "{ own; }");
+  CHECK(volunteer.game["rate"] == "200");
 }
 
 TEST(a_value_that_a_volunteer_has_written_is_no_change) {

@@ -9,13 +9,12 @@
 namespace mesh {
 
 /// The shared values hold what class 0 hosts have changed. A change of this shard counts in place of the shared one
-/// until somebody writes that again. Class 0 then writes it; a volunteer may not, and keeps it in a record.
+/// until somebody writes that again. Class 0 then writes it. A volunteer may not, and waits for class 0 to make the
+/// same change: it has only those of start-up and of GMs, which all shards make.
 class WorldChanges {
  public:
   /// The start-up group of the NPCs that every shard loads. Any other group is named after a map of its shard.
   static constexpr const char* common_group = "-";
-  /// Names that begin like this hold script text, which no host takes from a volunteer's records.
-  static constexpr const char* script_prefix = "script ";
   static constexpr std::size_t most_own = 20000;
   /// The shard that gave a command writes its changes first. The others step in if it is a volunteer.
   static constexpr std::int64_t wait_for_origin = 1000;
@@ -30,8 +29,8 @@ class WorldChanges {
   /// Told each name whose value may differ from what the game has.
   using Listener = std::function<void(const std::string& name)>;
 
-  WorldChanges(Relay& link, SharedValues& values, Store& store, Reports& warnings, Listener listener)
-      : relay_(link), values_(values), store_(store), reports_(warnings), listener_(std::move(listener)) {
+  WorldChanges(Relay& link, SharedValues& values, Reports& warnings, Listener listener)
+      : relay_(link), values_(values), reports_(warnings), listener_(std::move(listener)) {
     values_.on(change_prefix, [this](const std::string& key, const std::string&) {
       if (is_settled_) receive(key.substr(std::string_view(change_prefix).size()));
     });
@@ -69,18 +68,6 @@ class WorldChanges {
     own_[name] = {value, cause.group, is_initial, std::nullopt, due, cause.is_everywhere};
     if (is_settled_ && relay_.is_ready()) own_[name].replaced = stamp_of(name);
     if (value.empty() && (is_initial || (is_settled_ && shared(name).value.empty()))) own_.erase(name);
-    record(name);
-  }
-
-  static bool owns(const Key& key) { return begins_with(key.name, record_prefix) || key == manifest_key(); }
-
-  /// Takes a record of an earlier map-server. Throws `BadRecord`.
-  void inherit(const Key& key, const Reader& value) {
-    if (key == manifest_key()) return void(inherited_scripts_ = value.number(1));
-    require(inherited_.size() < most_own, "there are too many changes");
-    const std::string name = key.name.substr(std::string_view(record_prefix).size());
-    require(!begins_with(name, script_prefix), "it holds a script");
-    inherited_[name] = {std::string(value.bytes(1)), value.text(2, Key::longest_name), value.flag(3), value.number(4)};
   }
 
   /// Call at each `ready`. The first time, this decides whether the start-up of this process counts: only if no class 0
@@ -88,10 +75,7 @@ class WorldChanges {
   void settle(std::uint64_t scripts, const std::string& own_group) {
     const bool is_first = !std::exchange(is_settled_, true);
     std::set<std::string> touched = names({});
-    if (is_first) {
-      scripts_ = scripts;
-      take_inherited(touched);
-    }
+    if (is_first) scripts_ = scripts;
     for (auto own = own_.begin(); own != own_.end();) {
       touched.insert(own->first);
       if (!own->second.replaced) own->second.replaced = stamp_of(own->first);
@@ -99,16 +83,7 @@ class WorldChanges {
       own = yields || own->second.replaced != stamp_of(own->first) ? own_.erase(own) : std::next(own);
     }
     if (is_first && may_write()) start_world({common_group, own_group}, touched);
-    if (is_first && !may_write()) store_.put(manifest_key(), Writer().number(1, scripts_));
-    for (const std::string& name : touched) {
-      record(name);
-      listener_(name);
-    }
-  }
-
-  /// Whether a start-up event of the group has made a change that other shards do not get.
-  bool keeps_start_up_of(const std::string& group) const {
-    return std::any_of(own_.begin(), own_.end(), [&](const auto& own) { return own.second.group == group; });
+    for (const std::string& name : touched) listener_(name);
   }
 
   bool is_settled() const { return is_settled_; }
@@ -136,7 +111,6 @@ class WorldChanges {
  private:
   static constexpr const char* change_prefix = "change\t";
   static constexpr const char* start_up_prefix = "changes started\t";
-  static constexpr const char* record_prefix = "own change\t";
 
   struct Own {
     std::string value;
@@ -153,8 +127,6 @@ class WorldChanges {
     std::string value;
     std::string group;
   };
-
-  static Key manifest_key() { return {RecordType::world, {}, "own changes"}; }
 
   /// In a world without permits, the bridge lets a volunteer write any key.
   std::string_view trusted(const std::string& key) const {
@@ -197,38 +169,6 @@ class WorldChanges {
     values_.write(change_prefix + name, body_of(value, group), group.empty() ? 0 : scripts);
   }
 
-  void record(const std::string& name) {
-    if (!is_settled_ || begins_with(name, script_prefix)) return;
-    const Key key{RecordType::world, {}, record_prefix + name};
-    const auto found = own_.find(name);
-    if (found == own_.end() || may_write()) return store_.erase(key);
-    const Own& own = found->second;
-    store_.put(
-        key,
-        Writer().text(1, own.value).text(2, own.group).flag(3, own.is_initial).number(4, own.replaced.value_or(0)));
-  }
-
-  void take_inherited(std::set<std::string>& touched) {
-    const bool has_same_scripts = !may_write() && inherited_scripts_ == scripts_;
-    for (auto own = own_.begin(); own != own_.end();) {
-      touched.insert(own->first);
-      const bool is_recorded = has_same_scripts && !begins_with(own->first, script_prefix);
-      own = is_recorded && own->second.is_initial ? own_.erase(own) : std::next(own);
-    }
-    if (may_write()) store_.erase(manifest_key());
-    for (auto& [name, own] : std::exchange(inherited_, {})) {
-      touched.insert(name);
-      const auto present = own_.find(name);
-      if (may_write()) {
-        if (own.group.empty() && own.value != shared(name).value) {
-          reports_.add("Dropped the change '" + name + "': a class 0 host does not take it over from a volunteer");
-        }
-      } else if ((has_same_scripts || own.group.empty()) && (present == own_.end() || present->second.is_initial)) {
-        own_[name] = std::move(own);
-      }
-    }
-  }
-
   /// Puts this start-up in place of that of other scripts.
   void start_world(const std::set<std::string>& groups, const std::set<std::string>& known) {
     for (const std::string& name : known) {
@@ -252,7 +192,6 @@ class WorldChanges {
   void receive(const std::string& name) {
     const auto own = own_.find(name);
     if (own != own_.end() && own->second.replaced && own->second.replaced != stamp_of(name)) own_.erase(own);
-    record(name);
     listener_(name);
   }
 
@@ -267,14 +206,11 @@ class WorldChanges {
 
   Relay& relay_;
   SharedValues& values_;
-  Store& store_;
   Reports& reports_;
   Listener listener_;
   std::map<std::string, Own> own_;
-  std::map<std::string, Own> inherited_;
-  /// The checksums of the scripts with which this process and the earlier map-server started.
+  /// The checksum of the scripts with which this process started.
   std::uint64_t scripts_ = 0;
-  std::uint64_t inherited_scripts_ = 0;
   bool is_settled_ = false;
 };
 

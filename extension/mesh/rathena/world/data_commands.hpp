@@ -40,12 +40,10 @@ class DataCommands : public Module, public ChangedData {
     });
   }
 
-  void restore(Phase phase, Restoration& restoration) override {
+  /// Volunteers of earlier releases kept their changes in records.
+  void restore(Phase phase, Restoration&) override {
     if (phase != Phase::done) return;
-    for (const Key& key : context.records.keys(RecordType::world)) {
-      if (!WorldChanges::owns(key)) continue;
-      restoration.one(key, [this](const Key& found, const Reader& value) { changes_.inherit(found, value); });
-    }
+    for (const Key& key : context.records.keys_named(RecordType::world, "own change")) context.records.erase(key);
   }
 
   void before_timers(std::int64_t) override { data_.catch_up(); }
@@ -96,11 +94,7 @@ class DataCommands : public Module, public ChangedData {
   void make(const DataSubject& subject, const DataChange& change, script_state& st) {
     // An item's script runs whenever the stats are calculated.
     if (st.oid == 0 && data_.applied_value(subject.name()) == change.encoded()) return;
-    const Cause cause = cause_of(st);
-    make(subject, change, cause);
-    if (changes_.is_settled() && !changes_.may_write() && !cause.is_everywhere && context.other_shards.exist()) {
-      report_miss(caller_of(st), st.funcname, "all shards");
-    }
+    make(subject, change, cause_of(st));
   }
 
   void end(Kind kind, const Cause& cause) {
@@ -254,9 +248,6 @@ class DataCommands : public Module, public ChangedData {
     const bool is_first = !changes_.is_settled();
     changes_.settle(context.start_up.version(), OtherShards::own_map());
     if (is_first && changes_.may_write()) end_outdated_flags();
-    if (is_first && context.other_shards.are_expected() && changes_.keeps_start_up_of(OtherShards::own_map())) {
-      context.relay.miss("OnInit", "", OtherShards::own_map(), "the flags, drops or items of all shards");
-    }
     // Players enter next.
     data_.catch_up();
   }
@@ -270,7 +261,7 @@ class DataCommands : public Module, public ChangedData {
     }
   }
 
-  WorldChanges changes_{context.relay, context.shared_values, context.records, context.reports,
+  WorldChanges changes_{context.relay, context.shared_values, context.reports,
                         [this](const std::string& name) { data_.follow(name); }};
   GameData data_{changes_};
   /// The script that is giving an `@` command.
