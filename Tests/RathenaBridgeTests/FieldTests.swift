@@ -204,13 +204,9 @@ extension [UInt8] {
     #expect(rig.upstream == [save.with(UInt16(300), at: hotkeyLevel)])
   }
 
-  @Test func anItemAnnouncementNamesAKnownMonsterOrNone() throws {
-    let file = Array("Body:\n  - Id: 1002\n    Name: A\n#  - Id: 1003\n".utf8)
-    let monsters = try MonsterDatabase(isRenewal: true) { _ in MapList.Reading.found(file) }
-    var (rig, rules) = (stage(), WorldRules())
-    rules.permits = monsters.added(to: PermitTable([:]))
-    rig.handle(.worldRules(rules))
-    for (type, source) in [(1, 1_002), (1, 1_003), (2, 0)] as [(UInt8, UInt16)] {
+  @Test func anItemAnnouncementWithoutASourceGetsThePlayersName() {
+    var rig = stage()
+    for (type, source) in [(1, 1_002), (2, 0)] as [(UInt8, UInt16)] {
       let sent = Made.frame(0x3009, size: 35, u16: [8: source], u8: [10: type], text: [11: visitor.name])
       let plain = Made.frame(
         0x3009, size: 59, u16: [8: source], u8: [10: 2], text: [11: visitor.name, 35: visitor.name])
@@ -366,6 +362,13 @@ extension [UInt8] {
     #expect(rig.send(mail.with("X".utf8, at: 16)) == .denied(.wrongIdentity))
     #expect(line(.zeny, of: 2, in: rig)?.pending == 900)
     #expect(line(.items, of: 2, in: rig)?.pending == 20)
+  }
+
+  @Test(arguments: [1, 3] as [UInt64]) func onlyClassZeroChargesAScriptsGainToTheHostThatItNames(shard: UInt64) {
+    var rig = stage()
+    let gain = RecordFields(numbers: [1: 100, 2: 30, 17: 2])
+    rig.handle(.relay(RelayMessage(.restoredPickup, body: gain.encoded), StreamID(shard)))
+    #expect(line(.items, of: 2, in: rig)?.pending ?? 0 == (shard == 1 ? 30 : 0))
   }
 
   @Test(arguments: [1, 3] as [UInt64]) func onlyClassZeroChargesAPickUpToItsPredecessor(host: UInt64) {

@@ -29,9 +29,8 @@ import WorldData
   private static func analysis(of tree: ToyTree, _ cache: AnalysisCache) throws -> [String] {
     let scripts = try LoadedScripts(isRenewal: true, maps: Set(tree.maps), cache: cache, read: tree.read)
     let items = try DatabaseScripts(among: ["i.yml", "j.yml"], beside: scripts, cache: cache, read: tree.read)
-    let monsters = try MonsterDatabase(isRenewal: true, cache: cache, read: tree.read)
     let facts = try SaveFacts(isRenewal: true, cache: cache, read: tree.read)
-    return [dump(scripts), dump(items), dump(monsters), dump(facts)]
+    return [dump(scripts), dump(items), dump(facts)]
   }
 
   private static func reopened(_ cache: AnalysisCache) -> AnalysisCache {
@@ -71,7 +70,7 @@ import WorldData
       let path: String = pick(["i.yml", "j.yml"], &chance)
       files[path] = "Script: Pay; $a++;\nScript: \(pick(statements, &chance))\n"
     case 3:
-      let path: String = pick(["db/mob_db.yml", "db/skill_db.yml"], &chance)
+      let path: String = pick(["db/quest_db.yml", "db/skill_db.yml"], &chance)
       files[path] = "Body:\n  - Id: \(chance.below(2))\n    Name: SG_FEEL\n    MaxLevel: 3\n"
     default: files[script] = (0..<3).map { _ in definition(&chance) }.joined()
     }

@@ -14,6 +14,18 @@ struct BatchTests {
   func play() {
     game.test("batches.ground-item") { try withPlayers(1) { try dropAndPickUp($0[0]) } }
     game.test("batches.trade") { try withPlayers(2) { try trade(from: $0[0], to: $0[1]) } }
+    game.test("unknown-monster") { try withPlayers(1) { try announceUnknownMonster(to: $0[0]) } }
+  }
+
+  /// It would crash a plain map-server. Type 1 names a monster, and type 2 no source.
+  private func announceUnknownMonster(to player: GameClient) throws {
+    bench.node.deliver(GamePacket(variable: 0x3809, .u32(BatchTests.item), .u16(999), .u8(1), .text("Ann", size: 24)))
+    var types: [Int] = []
+    try player.wait(for: "the announcement") {
+      types += player.takeAll { $0.id == 0x07fd ? $0.u8(at: 4) : nil }
+      return !types.isEmpty
+    }
+    try expect(types, [2], "the announcement's type")
   }
 
   private func dropAndPickUp(_ player: GameClient) throws {

@@ -89,7 +89,8 @@ final class ScriptedNode: LoopGuest {
     do { try body() } catch { problems.append("\(error)") }
   }
 
-  private func deliver(_ frame: GamePacket) {
+  /// As if the char-server had sent it.
+  func deliver(_ frame: GamePacket) {
     guard let admitted, !admitted.isClosed else { return }
     if isWelcomed { return admitted.deliver(frame) }
     guard frame.id == RathenaProtocol.Command.welcome else { return }

@@ -35,7 +35,6 @@ final class GeneratedFrameRun {
 
   private let game: Game
   private let dialect: LinkDialect
-  private let monsters: Set<UInt16>
   private let saveFacts: [[Int]]
   private let link: GameConnection
   private var consoles: Consoles = Consoles()
@@ -54,8 +53,6 @@ final class GeneratedFrameRun {
     let dialect = LinkDialect(
       toCharServer: profile.toCharServer, toMapServer: profile.toMapServer, layout: profile.layout)
     self.dialect = dialect
-    let folder = TreeFolder(root: game.single.rathena.tree.root, sizeLimit: ScriptSource.fileSizeLimit)
-    monsters = try MonsterDatabase(isRenewal: profile.isRenewal, read: folder.read).ids
     let sources = TreeFolder(root: game.mesh.rathena.tree.root, sizeLimit: ScriptSource.fileSizeLimit)
     let facts = try SaveFacts(isRenewal: profile.isRenewal, read: sources.read).lists
     guard facts.allSatisfy({ !$0.isEmpty }) else { throw LabError("the tree's limits for saves cannot be read") }
@@ -90,7 +87,7 @@ final class GeneratedFrameRun {
     let (stage, place) = (game.single, PlayChecks.Town.prontera.place)
     var witness = try newWitness()
     let visits = try GeneratedVisits(
-      dialect, seed: game.options.seed, foreignIDs: Bystanders.ids, monsters: monsters, saveFacts: saveFacts,
+      dialect, seed: game.options.seed, foreignIDs: Bystanders.ids, saveFacts: saveFacts,
       exchange: exchange)
     var entered = 0
     // Stays during the next visit, so that its timers run without a wait.

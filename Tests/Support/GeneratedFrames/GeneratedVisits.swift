@@ -25,7 +25,7 @@ package final class GeneratedVisits {
   private var queries: (sent: UInt32, answered: UInt32) = (0x7654_0000, 0)
 
   package init(
-    _ dialect: LinkDialect, seed: UInt64, foreignIDs: [Int64], monsters: Set<UInt16>, saveFacts: [[Int]],
+    _ dialect: LinkDialect, seed: UInt64, foreignIDs: [Int64], saveFacts: [[Int]],
     exchange: @escaping Exchange
   ) throws {
     (bridge, generator, chance) = (VolunteerBridge(dialect), FrameGenerator(dialect, seed: seed), Chance(seed: ~seed))
@@ -33,13 +33,15 @@ package final class GeneratedVisits {
     generator.foreignIDs = foreignIDs
     bridge.toCharServer = { [unowned self] in
       passed[Command.of($0), default: 0] += 1
+      // Only the extension checks an announced monster, and this char-server has a plain map-server.
+      if Command.of($0) == Command.itemAnnouncement, $0[10] == 1 { return }
       unsent += dialect.storage.written($0, table: dialect.toCharServer) ?? Array($0)
     }
     bridge.toMapServer = { [unowned self] in
       generator.learn(answer: $0)
       if $0.command == Command.nameAnswer, let number = try? $0.u32(at: 2) { queries.answered = number }
     }
-    bridge.start(monsters: monsters, saveFacts: saveFacts)
+    bridge.start(saveFacts: saveFacts)
     while !bridge.isServing { try pump() }
   }
 

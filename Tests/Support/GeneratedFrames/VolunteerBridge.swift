@@ -23,11 +23,10 @@ package final class VolunteerBridge {
   package var isServing: Bool { multiplexer.isLinked && multiplexer.server(of: reign.shard) != nil }
 
   /// The shard has Prontera and castle 1. The char-server sends clients to a map-server that has connected earlier.
-  package func start(monsters: Set<UInt16>? = nil, saveFacts: [[Int]] = []) {
+  package func start(saveFacts: [[Int]] = []) {
     guard let map = LinkMapName("prontera") else { preconditionFailure("the name fits") }
     let address = LinkAddress(ipv4: 0x7f00_0001, port: 1)
     var rules = WorldRules(castles: [1: map])
-    rules.monsters = monsters
     rules.saveLimits = SaveLimits(lists: saveFacts)
     let inputs: [MultiplexerInput] = [
       .dialect(dialect), .world([ServedShard(shard: reign.shard, maps: [map])]),

@@ -19,8 +19,6 @@ struct WorldScripts {
   let grouper: ScriptGrouper?
   private let scripts: LoadedScripts
   private let databases: DatabaseScripts
-  /// `nil` if the monsters come from SQL.
-  private let monsters: MonsterDatabase?
   private let saveFacts: SaveFacts
   private let playerGroups: PlayerGroups
   private let ties: ScriptTies
@@ -43,7 +41,7 @@ struct WorldScripts {
     func location(_ path: String) -> String {
       // `db_path` moves the first file of each database, but not its imports.
       let isMoved =
-        ["db/instance_db.yml", "db/castle_db.yml", "db/mob_db.yml"].contains(path) || SaveFacts.databases.contains(path)
+        ["db/instance_db.yml", "db/castle_db.yml"].contains(path) || SaveFacts.databases.contains(path)
       return isMoved ? dataFolder + path.dropFirst(2) : path
     }
     func knownFile(_ path: String) -> AnalysisCache.KnownFile? {
@@ -57,11 +55,9 @@ struct WorldScripts {
       if case .failed = reading { return .missing }
       return reading
     }
-    let tables = SideThread<(MonsterDatabase?, SaveFacts), ScriptFailure> { () throws(ScriptFailure) in
-      try saved.withCache("tables") { (cache: AnalysisCache) throws(ScriptFailure) -> (MonsterDatabase?, SaveFacts) in
-        let saveFacts = try SaveFacts(isRenewal: isRenewal, cache: cache, read: read)
-        if case .found = read(StaticTableDump.path) { return (nil, saveFacts) }
-        return (try MonsterDatabase(isRenewal: isRenewal, cache: cache, read: read), saveFacts)
+    let tables = SideThread<SaveFacts, ScriptFailure> { () throws(ScriptFailure) in
+      try saved.withCache("tables") { (cache: AnalysisCache) throws(ScriptFailure) -> SaveFacts in
+        try SaveFacts(isRenewal: isRenewal, cache: cache, read: read)
       }
     }
     let programQueries = SideThread<[MapList.Place], Fault> { () throws(Fault) in
@@ -92,7 +88,7 @@ struct WorldScripts {
       }
       ties = ScriptTies(scripts, instances: instances, maps: maps, tree: tree)
       facts = try gameFacts.value()
-      (monsters, saveFacts) = try tables.value()
+      saveFacts = try tables.value()
       var found = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
       try saved.withCache("queries") { (cache: AnalysisCache) throws(ScriptFailure) -> Void in
         try found.addDatabases(among: files, cache: cache, read: read)
@@ -134,8 +130,7 @@ struct WorldScripts {
       let table: PermitTable = saved.withCache("permits") { (cache: AnalysisCache) -> PermitTable in
         PermitTable(scripts, databases, shards: shards, instanceMaps: ties.instanceMaps, cache: cache)
       }
-      guard let permits = WorldPermits(playerGroups.added(to: saveFacts.added(to: monsters?.added(to: table) ?? table)))
-      else {
+      guard let permits = WorldPermits(playerGroups.added(to: saveFacts.added(to: table))) else {
         let reason = "the permits of the scripts exceed \(WorldPermits.packedSizeLimit >> 10) KiB; use fewer shards"
         throw Fault(.worldInput, ["reason": reason])
       }

@@ -52,24 +52,22 @@ enum Corrections {
     switch frame.command {
     case Command.saveBonusScripts: ofBonusScripts(frame, judgement)
     case Command.saveCharacter: ofCharacter(frame, over: stored, judgement)
-    case Command.itemAnnouncement: ofItemAnnouncement(frame, monsters: judgement.policy.rules.monsters)
+    case Command.itemAnnouncement: ofItemAnnouncement(frame)
     default: nil
     }
   }
 
-  /// Every map-server crashes at an unknown monster or an empty name. Type 1 names a monster. Type 2 names no source, and
-  /// its receiver reads the name from a second field, which rAthena's own sender leaves uninitialised.
-  private static func ofItemAnnouncement(_ frame: Frame, monsters: Set<UInt16>?) -> Correction? {
-    guard frame.count >= 35, let source = try? frame.u16(at: 8), let type = try? frame.u8(at: 10) else { return nil }
+  /// Every map-server crashes at an empty name. Type 2 names no source, and its receiver reads the name from a second
+  /// field, which rAthena's own sender leaves uninitialised. The receiving extension checks the monster of type 1.
+  private static func ofItemAnnouncement(_ frame: Frame) -> Correction? {
+    guard frame.count >= 35, let type = try? frame.u8(at: 10) else { return nil }
     var bytes = [UInt8](frame.bytes.prefix(35))
-    let isUnknown = type == 1 && monsters?.contains(source) == false
-    guard isUnknown || type == 2 || bytes[11] == 0 else { return nil }
+    guard type == 2 || bytes[11] == 0 else { return nil }
     if bytes[11] == 0 { bytes.overwrite(at: 11) { $0.linkText("?", size: 24) } }
     let name = Array(bytes[11...])
     bytes += name
     bytes[10] = 2
     bytes.overwrite(at: 2) { $0.u16(59) }
-    // A deploy may have removed the monster since its death.
     return (bytes, nil)
   }
 

@@ -23,14 +23,11 @@ package struct WorldRules: Sendable {
   package var bonusScripts: Set<[UInt8]>
   package var permits: PermitTable? {
     didSet {
-      monsters = permits?.lists(named: "monster ids").first.map { Set($0.map { UInt16(clamping: $0) }) }
       saveLimits = SaveLimits(lists: permits?.lists(named: "save limits") ?? [])
       let groups: [Int]? = permits?.lists(named: "player groups").first
       playerGroups = groups.map { Set($0.map { UInt32(clamping: $0) }) } ?? WorldRules.stockPlayerGroups
     }
   }
-  /// The ids of the monster database. Nil if the world does not list them.
-  package var monsters: Set<UInt16>?
   package var saveLimits: SaveLimits = SaveLimits(lists: [])
   /// The rAthena groups without GM powers. Upstream's, in a world that does not list them.
   private(set) var playerGroups: Set<UInt32> = WorldRules.stockPlayerGroups

@@ -35,6 +35,7 @@ enum : std::uint16_t {
   save_items = 0x308b,
   load_homunculus = 0x3091,
   variables = 0x3804,
+  item_announcement = 0x3809,
   guild_storage = 0x3818,
   guild_storage_saved = 0x3819,
   party = 0x3821,

@@ -29,8 +29,11 @@ struct Status {
   bool is_safe_for(bl_type holder) const {
     const StatusRules::Rule& rule = StatusRules::of(type);
     const auto holds = [&](const auto& limit) {
-      return values[limit.index] >= limit.low && values[limit.index] <= limit.high;
+      const int32 value = values[limit.index];
+      return (value >= limit.low && value <= limit.high) || (value == 0 && limit.may_be_zero);
     };
+    const int32 level = rule.skill ? values[*rule.skill + 1] : 0;
+    if (level < 0 || (rule.skill && level > highest_safe_level(values[*rule.skill]))) return false;
     return status_db.exists(type) && (holder == BL_PC || !rule.needs_player) &&
            std::all_of(rule.limits.begin(), rule.limits.end(), holds);
   }

@@ -13,12 +13,22 @@ inline std::optional<int32> script_constant(const std::string& name) {
   return script_get_constant(name.c_str(), &value) ? std::optional(static_cast<int32>(value)) : std::nullopt;
 }
 
+/// The level of some skills indexes a table that ends at `MaxLevel`. None of them can be copied, and a copy of a
+/// monster's skill may have a higher level. 0 for an unknown skill.
+inline int32 highest_safe_level(int32 skill) {
+  const auto definition = skill > 0 && skill <= UINT16_MAX ? skill_db.find(static_cast<uint16>(skill)) : nullptr;
+  if (definition == nullptr) return 0;
+  return std::max<int32>(definition->max, definition->copyable.option != 0 ? MAX_SKILL_LEVEL : 0);
+}
+
 class StatusRules {
  public:
   struct Limit {
     std::size_t index;
     int32 low;
     int32 high;
+    /// A script may start the status without this value.
+    bool may_be_zero = false;
   };
 
   struct Rule {
@@ -28,6 +38,8 @@ class StatusRules {
     std::string_view roles;
     bool needs_player = false;
     std::vector<Limit> limits;
+    /// The index of a value that is a skill, which rAthena casts with the next value as its level.
+    std::optional<std::size_t> skill;
   };
 
   /// Call after the script constants are loaded.
@@ -97,6 +109,11 @@ class StatusRules {
           "UPHEAVAL WATER_DROP WATER_SCREEN WILD_STORM WIND_CURTAIN WIND_STEP");
     limit(4, shortest, most, "BERSERK SATURDAYNIGHTFEVER");
     limit(1, 0, 10, "FRESHSHRIMP");
+    each("POISONINGWEAPON", [](Rule& rule) { rule.limits.push_back({1, SC_TOXIN, SC_LEECHESEND, true}); });
+    limit(1, WLS_FIRE, WLS_STONE, "SPHERE_1 SPHERE_2 SPHERE_3 SPHERE_4 SPHERE_5");
+    each("AUTOSPELL", [](Rule& rule) { rule.skill = 1; });
+    each("MAXSPELLBOOK PROPERTYWALK SPELLBOOK1 SPELLBOOK2 SPELLBOOK3 SPELLBOOK4 SPELLBOOK5 SPELLBOOK6 _AUTOSHADOWSPELL",
+         [](Rule& rule) { rule.skill = 0; });
   }
 
   void omit(const char* names) { tie({}, names); }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../crashes/containment.hpp"
+#include "../crashes/frame_guard.hpp"
 #include "../crashes/suspects.hpp"
 #include "../forwarding/forwarding_code.hpp"
 #include "../modules.hpp"
@@ -12,6 +13,7 @@ namespace mesh {
 void Modules::add_guards() {
   add<Suspects>(In::guards);
   add<Containment>(In::guards);
+  add<FrameGuard>(In::guards);
   add<VariableSql>(In::guards);
 }
 
