@@ -197,6 +197,13 @@ struct ReceiptTests {
     #expect([rig.count(other), rig.count(write)] == [2, 2])
   }
 
+  @Test("home checks the statements of a script that class 0 continues for a volunteer")
+  func continuedScript() {
+    rig.approved[write] = write
+    Server(rig, host: 1).run("mesh-volunteer " + write, "mesh-volunteer " + other)
+    #expect([rig.count(write), rig.count(other), rig.count("mesh-volunteer " + other)] == [1, 0, 0])
+  }
+
   @Test("a volunteer cannot make class 0 skip a write by the receipt of an earlier owner", arguments: [false, true])
   func earlierOwner(isRedeemed: Bool) {
     rig.approved[write] = write

@@ -13,8 +13,8 @@ import WorldData
 private let script: String = """
   map1,1,1,1|script|Bank|1,{ end; OnInit: .prize = 501; end; OnReward: getitem .prize, 1; end; OnDead: end; }
   map1,2,1,1|script|Clerk|1,{ .secret = 1; $vault = 1; addtimer 5, "Bank::OnReward"; }
-  -|script|Exchange|-1,{ end; OnInit: .price = 10; end; OnPay: sleep2 5; getitem .@item, 1; end; }
-  -|script|Guide|-1,{ end; OnGo: sleep2 5; dispbottom "here"; end; }
+  -|script|Exchange|-1,{ end; OnInit: .price = 10; end; OnPay: sleep2 5; getitem .@item, 1, .@account; end; }
+  -|script|Guide|-1,{ end; OnGo: sleep2 5; getitem 501, 1; end; }
   map2,1,1,1|script|Scout|1,{
     $visits[1]++; set getvariableofnpc(.guests, "Bank"), 1;
     monster "map1", 0, 0, "A b", 1002, .@n, "Bank::OnDead"; end;
@@ -196,12 +196,29 @@ extension Rig {
     #expect(rig.relay(spawn()) == [1, 3])
   }
 
-  @Test(arguments: [1, 3] as [UInt64]) func classZeroContinuesNoScriptThatPays(destination: UInt64) throws {
+  @Test(arguments: [1, 3] as [UInt64]) func classZeroContinuesNoScriptThatPaysOthers(destination: UInt64) throws {
     var rig = try Rig.permitStage()
     rig.login(Person.visitor)
     let scripts = ["Exchange", "Guide"].map { fields([2: [call("sleep2", ["5"], by: $0)]]) }
     let arrived = try rig.carry(fields([5: [fields([1: scripts])]]), from: 2, to: destination)
     #expect(try arrived.message(5).lists[1] == (destination == 1 ? [scripts[1]] : scripts))
+  }
+
+  @Test func aVolunteerCannotBlameItsCarriedScriptsOnAnother() throws {
+    var rig = try Rig.permitStage()
+    rig.login(Person.visitor)
+    #expect(try rig.carry(RecordFields(numbers: [10: 3]).encoded, from: 2, to: 1).numbers[10] == 2)
+  }
+
+  @Test func classZeroLearnsWhichVolunteerHasLeftTheShardsScripts() throws {
+    var rig = try Rig.permitStage()
+    let (reign, stream) = (Made.reign(2, host: 1, epoch: 2), StreamID(9))
+    rig.handle(.owner(reign.shard, reign))
+    rig.handle(.streamOpened(stream, reign, process: ProcessNumber(9), door: Made.door(9)))
+    rig.up(stream, reign, Made.login(Made.door(8)))
+    rig.up(stream, reign, Made.mapList(Rig.shardMaps(2)))
+    rig.handle(.streamExtended(stream, isLogged: true))
+    #expect(rig.relays[stream]?.first { $0.topic == RelayTopic.hello.rawValue }?.body == [2, 0, 0, 0, 0, 0, 0, 0])
   }
 
   @Test(arguments: [true, false]) func aTimerThatPaysLeavesAVolunteerOnlyIfItCameWithThePlayer(came: Bool) throws {

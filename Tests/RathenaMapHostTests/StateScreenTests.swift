@@ -62,6 +62,11 @@ import Wire
     #expect(screened(.waitingScript, "A\t0", nested([1, 5, 2, 2], "Bank::OnReward")) == [StateScreen.refused])
   }
 
+  @Test func aWaitingRunNamesOnlyItsScriptsEvents() {
+    #expect(screened(.world, "sql run\t1", nested([7, 1, 5, 2, 2], "A::OnDead")).isEmpty)
+    #expect(screened(.world, "sql run\t1", nested([7, 1, 5, 2, 2], "Bank::OnReward")) == [[]])
+  }
+
   @Test func aDialogueNamesOnlyItsScriptsEvents() {
     let table = PermitTable([Permit(.timer, TextPattern("A::OnRing".utf8)): .all])
     let key = MapRecordKey(.waitingScript, map: Array("@dialogue".utf8), name: [1])

@@ -281,6 +281,11 @@ struct Suite {
         VolunteerDialogueTests(game: game).play()
         DialogueDeployTests(game: game).play()
       },
+      Suite("volunteer-scripts", .quick) { _ in
+        VolunteerScriptTests.plan
+      } play: { game in
+        try VolunteerScriptTests(game: game).play()
+      },
       Suite("network", .quick) { _ in
         NetworkScenes.plan
       } play: { game in

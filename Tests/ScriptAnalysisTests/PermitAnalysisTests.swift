@@ -64,24 +64,32 @@ import WorldData
   func writes(code: String, key: String, expected: String) throws { #expect(try shards(code, .write, key) == expected) }
 
   @Test(arguments: [
-    ("getitem 1,1; sleep2 1; heal 1,1;", true), ("sleep2 1; Zeny += 1;", false), ("sleep2 1; heal 1,1,.@id;", false),
-    (#"L: query_sql "DO 1"; sleep2 1; goto L;"#, false),
-    ("sleep2 1; end; OnA: progressbar_npc 0,1; getitem 1,1;", false),
+    ("sleep2 1; getitem 1,1; Zeny += 1; getexp 1,1;", true), (#"L: query_sql "DO 1"; sleep2 1; goto L;"#, true),
+    (#"atcommand "@heal"; sleep2 1; makeitem 1,1,"this",1,1; instance_enter "T";"#, true),
+    (#"sleep2 1; setd "$a" + .@i, getd(".@b" + .@i); callfunc "Fill", $x; consumeitem 501;"#, true),
+    (#"sleep2 1; .@a = getvariableofnpc(.x, instance_npcname("B1")); savepoint "aa",1,1,2,2;"#, true),
+    ("sleep2 1; heal 1,1,.@id;", false), ("sleep2 1; getitem 1,1,.@id;", false), ("sleep2 1; attachrid .@id;", false),
+    (#"L: atcommand "@heal"; sleep2 1; goto L;"#, false), (#"sleep2 1; setbattleflag "a",1;"#, false),
+    (#"sleep2 1; end; OnA: progressbar_npc 0,1; mail 1,"a","b","c";"#, false),
+    ("sleep2 1; setd .@name$, 1;", false), (#"sleep2 1; set getd("$" + .@name$), 1;"#, false),
+    (#"sleep2 1; callfunc "F" + .@name$;"#, false), ("sleep2 1; consumeitem .@id;", false),
+    ("sleep2 1; .@a = getvariableofnpc(.x, .@npc$);", false), (#"sleep2 1; autobonus .@code$,1,1;"#, false),
   ])
-  func classZeroResumesOnlyHarmlessCode(code: String, resumes: Bool) throws {
+  func classZeroResumesOnlyCodeThatItCanCharge(code: String, resumes: Bool) throws {
     #expect(try shards(code, .resumeWithPlayer, "A").isEmpty != resumes)
   }
 
   @Test(arguments: [
     (#"end; OnPCDieEvent: set a$, getsavepoint(0); savepoint "aa",rand(4,5),7; end; OnA: getitem 1,1;"#, "aa bb cc"),
-    ("end; OnPCDieEvent: getitem 1,1;", ""), ("end; OnA: end;", ""),
+    ("end; OnPCDieEvent: getitem 1,1;", "aa bb cc"), ("end; OnPCDieEvent: getitem 1,1,.@id;", ""),
+    (#"end; OnPCDieEvent: query_sql "DO 1";"#, ""), ("end; OnA: end;", ""),
   ])
   func aHarmlessPlayerEventMayTravelAsATimer(code: String, expected: String) throws {
     #expect(try shards(code, .timer, "A::OnPCDieEvent") == expected)
     #expect(try shards(code, .timer, "A::OnA") == "")
   }
 
-  @Test(arguments: [("points++;", "aa"), ("getitem 1,1;", "")])
+  @Test(arguments: [("points++;", "aa"), ("getitem 1,1;", "aa"), (#"atcommand "@heal";"#, "")])
   func aHarmlessQueuedEventMayLeaveItsShardAsATimer(code: String, expected: String) throws {
     #expect(try shards(#"doevent "A::OnA"; end; OnA: "# + code, .timer, "A::OnA") == expected)
   }

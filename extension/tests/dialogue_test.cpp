@@ -1,12 +1,10 @@
 #include "../mesh/pure/players/dialogue_page.hpp"
-#include "../mesh/pure/scripts/command_uses.hpp"
 #include "check.hpp"
 
 namespace {
 
 using mesh::DialoguePage;
 using Lines = std::deque<std::string>;
-using Kind = mesh::Instruction::Kind;
 
 DialoguePage restored(const DialoguePage& page) {
   const std::string bytes = page.encode().bytes();
@@ -20,16 +18,6 @@ bool is_refused(const mesh::Writer& value) {
   } catch (const mesh::BadRecord&) {
     return true;
   }
-}
-
-/// One character for each instruction, in the order of `Kind`. The operand is the offset in the text.
-std::vector<mesh::CommandUse> uses_in(std::string_view code) {
-  constexpr std::string_view symbols = "n(it:)-+?=;c";
-  std::vector<mesh::Instruction> instructions;
-  for (const char symbol : code) {
-    instructions.push_back({static_cast<Kind>(symbols.find(symbol)), static_cast<std::int64_t>(instructions.size())});
-  }
-  return mesh::command_uses(instructions);
 }
 
 }  // namespace
@@ -76,17 +64,4 @@ TEST(a_damaged_page_is_refused) {
   CHECK(is_refused(mesh::Writer().number(2, 3)));
   CHECK(is_refused(mesh::Writer().message(5, mesh::Writer().number(1, 4))));
   CHECK(is_refused(mesh::Writer().message(5, mesh::Writer().integer(2, -1))));
-}
-
-TEST(command_uses_know_how_each_argument_begins) {
-  // f("text", g(-1), a ? 1 : 2); h("text" + a); k();
-  const auto uses = uses_in("n(tn(i-)nii?);n(tn+);n();");
-  CHECK(uses.size() == 4);
-  CHECK(uses[0].command == 3 && uses[0].arguments.size() == 1 && !uses[0].arguments[0].is_plain);
-  const auto& outer = uses[1].arguments;
-  CHECK(uses[1].command == 0 && outer.size() == 3 && outer[0].is_plain && outer[0].start.operand == 2);
-  CHECK(outer[1].start.kind == Kind::computed && outer[2].start.kind == Kind::computed);
-  CHECK(uses[2].arguments.size() == 1 && !uses[2].arguments[0].is_plain);
-  CHECK(uses[2].arguments[0].start.kind == Kind::text);
-  CHECK(uses[3].arguments.empty());
 }

@@ -24,12 +24,12 @@
 #include "../mesh/pure/reloads/reload_request.hpp"
 #include "../mesh/pure/reloads/typed_reload.hpp"
 #include "../mesh/pure/scripts/call_site.hpp"
-#include "../mesh/pure/scripts/command_uses.hpp"
 #include "../mesh/pure/scripts/far_sources.hpp"
 #include "../mesh/pure/scripts/npc_index.hpp"
 #include "../mesh/pure/scripts/renames.hpp"
 #include "../mesh/pure/scripts/script_lines.hpp"
 #include "../mesh/pure/scripts/script_outlook.hpp"
+#include "../mesh/pure/scripts/volunteer_mark.hpp"
 #include "../mesh/pure/sql/sql_channel.hpp"
 #include "../mesh/pure/sql/sql_statement.hpp"
 #include "../mesh/pure/sql/sql_turn.hpp"
@@ -89,7 +89,6 @@ inline void parse_script_state(std::string_view bytes) {
   }
   const auto call = mesh::call_ending_at(code, static_cast<std::int32_t>(code.size()));
   expect(!call || call->command.kind == mesh::Instruction::Kind::name);
-  for (const mesh::CommandUse& use : mesh::command_uses(code)) expect(use.arguments.size() < code.size());
   unless_refused([&] {
     const std::string page = mesh::DialoguePage::decode(mesh::Reader(bytes)).encode().bytes();
     expect(mesh::DialoguePage::decode(mesh::Reader(page)).encode().bytes() == page);
@@ -193,6 +192,7 @@ inline void parse_relay(std::string_view bytes) {
 }
 
 inline void parse_calls(std::string_view bytes) {
+  unless_refused([&] { mesh::VolunteerMark::in(mesh::Reader(bytes)); });
   unless_refused([&] { mesh::SqlTurn::decode(mesh::Reader(bytes)).next_repetition(); });
   mesh::Reports reports;
   mesh::Store store;

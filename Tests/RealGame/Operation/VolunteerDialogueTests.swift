@@ -43,12 +43,12 @@ struct VolunteerDialogueTests {
       try mesh.move(shard, to: mesh.home)
       try mesh.wait(for: "the players' return") { zip([plain, staff], loads).allSatisfy { $0.client.loads > $1 } }
 
-      let before = try items(createdBy: volunteer)
+      let before = try mesh.items(createdBy: volunteer)
       let pages = try plain.finish(answers: 2)
       let count = try game.meshed.number(plain.client, "count \(VolunteerDialogueTests.reward)")
       guard count == VolunteerDialogueTests.amount else { throw LabError("\(count) rewards after \(pages)") }
       try game.loop.wait(for: "the reward in the ledger of \(volunteer.name)", every: 0.5) {
-        try items(createdBy: volunteer) == before + Int64(count)
+        try mesh.items(createdBy: volunteer) == before + Int64(count)
       }
 
       let window = try staff.glance()
@@ -65,9 +65,12 @@ struct VolunteerDialogueTests {
     try talker.begin(at: trader)
     return talker
   }
+}
 
-  private func items(createdBy host: Host) throws -> Int64 {
-    let status: FirewallReply = try mesh.home.ask(.firewall(.status))
+extension Mesh {
+  /// According to the firewall.
+  func items(createdBy host: Host) throws -> Int64 {
+    let status: FirewallReply = try home.ask(.firewall(.status))
     let line = status.hosts.first { $0.host.name == host.name }?.ledger.first { $0.asset == "items" }
     return line.map { $0.total + $0.pending } ?? 0
   }

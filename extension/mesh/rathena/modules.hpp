@@ -38,6 +38,7 @@ struct Modules : ModuleList {
     add_scheduler();
     add_sales();
     add_forwarding();
+    add_restraints();
     add_variables();
     add_reloads();
     add_locks();
@@ -65,6 +66,8 @@ struct Modules : ModuleList {
   void add_scheduler();
   void add_sales();
   void add_forwarding();
+  /// They see a command before it is forwarded.
+  void add_restraints();
   void add_variables();
   void add_reloads();
   void add_locks();

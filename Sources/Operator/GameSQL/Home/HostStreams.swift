@@ -18,6 +18,8 @@ final class HostStreams {
   }
 
   static let volunteerSizeLimit: Int = 64 << 10
+  /// The extension puts it before the statements of a script that class 0 continues for a volunteer.
+  private static let volunteerMark: [UInt8] = Array("mesh-volunteer ".utf8)
   private static let uncheckedLimit: Int = 512
   private static let backlogLimit: Int = 2 * SQLResult.sizeLimit
   /// Every owner of a shard may read it, because rAthena itself does.
@@ -117,13 +119,15 @@ final class HostStreams {
       peer.unchecked = peer.unchecked.filter { $0.value.turn != turn }
       peer.unopened.remove(turn)
     }
-    guard case .run(let request) = message, !peer.host.isTrusted else {
-      return scheduler.handle(message, from: peer.host)
+    guard case .run(let request) = message else { return scheduler.handle(message, from: peer.host) }
+    var text = request.statement.bytes(characterSet: "binary")
+    if peer.host.isTrusted {
+      guard text.starts(with: HostStreams.volunteerMark) else { return scheduler.handle(message, from: peer.host) }
+      text.removeFirst(HostStreams.volunteerMark.count)
     }
     guard peer.unchecked.count < HostStreams.uncheckedLimit else { return reject(request, of: peer, .crowded) }
     lastCheck += 1
     peer.unchecked[lastCheck] = request
-    let text = request.statement.bytes(characterSet: "binary")
     machine.tell(.check(id: lastCheck, id, request.shard, isLog: request.isLog, text: text))
   }
 

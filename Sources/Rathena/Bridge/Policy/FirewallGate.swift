@@ -69,13 +69,13 @@ struct FirewallGate {
 
   mutating func noteUnbooked(_ refunds: Range<Int>) { unbooked += refunds }
 
-  /// An item from restored map state has left the ground. Only class 0 is believed: a volunteer could blame its own
-  /// items on its predecessor.
+  /// An item from restored map state has left the ground, or a volunteer's script has given something. Only class 0 is
+  /// believed: a volunteer could blame its own items on its predecessor.
   mutating func charge(pickup: RelayMessage, at reign: Reign, _ policy: Policy, _ shards: ShardTable, now: Now) {
-    guard !policy.isVolunteer(reign.host), let author = shards[reign.shard].formerHost, policy.isVolunteer(author),
-      let item = try? RecordFields(bytes: pickup.body).numbers
+    guard !policy.isVolunteer(reign.host), let item = try? RecordFields(bytes: pickup.body).numbers,
+      let author = item[17].map(HostID.init(rawValue:)) ?? shards[reign.shard].formerHost, policy.isVolunteer(author)
     else { return }
-    // A dialogue can give more than items.
+    // A script can give more than items.
     let others: [(Asset, UInt64?)] = [
       (.zeny, item[13]), (.cash, item[14]), (.experience, item[15]), (.levels, item[16]),
     ]

@@ -38,6 +38,8 @@ struct Relay {
   private var gate: ScriptGate = ScriptGate()
   /// The class of the host whose map-server was last admitted for each shard.
   private var classes: [ShardID: UInt8] = [:]
+  /// The last volunteer that has written the state of each shard.
+  private var volunteers: [ShardID: HostID] = [:]
   private var kept: KeptMessages = KeptMessages()
   private(set) var variables: SharedVariables = SharedVariables()
   /// For each member that has not got all pages of variables yet.
@@ -89,6 +91,8 @@ struct Relay {
 
   /// Tells the host who has written the state that it is about to restore.
   mutating func admit(_ stream: Downstream, joining joined: [ShardID], trustClass: UInt8, _ step: inout Step) {
+    let inherited: HostID? = ([stream.reign.shard] + joined).first { classes[$0] ?? 0 > 0 }.flatMap { volunteers[$0] }
+    if let host = trustClass > 0 ? stream.reign.host : inherited { volunteers[stream.reign.shard] = host }
     let authors: [UInt8?] = [classes.updateValue(trustClass, forKey: stream.reign.shard)] + joined.map { classes[$0] }
     guard !authors.contains(nil), let last = authors.compactMap(\.self).max(), gate.hasPermits else { return }
     var author = RelayMessage(.stateAuthor)
@@ -124,6 +128,9 @@ struct Relay {
     for id in new {
       var hello = RelayMessage(.hello)
       (hello.source, hello.trustClass) = (id.relayNumber, rank(id).0)
+      if hello.trustClass == 0, let volunteer = servers[id].flatMap({ volunteers[$0.reign.shard] }) {
+        hello.body = withUnsafeBytes(of: volunteer.rawValue.littleEndian) { [UInt8]($0) }
+      }
       let values = variables.shelf.singles.filter { !$0.value.isEmpty }.map {
         hello.trustClass == 0 ? $0.message(checkedBy: gate, at: step.time) : $0.message
       }

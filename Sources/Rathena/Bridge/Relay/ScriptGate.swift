@@ -53,6 +53,7 @@ struct ScriptGate {
       // Whatever its topic, a carried message can be repeated as a session.
       if message.route == .carry, hasPermits { try screenTimers(&message, from: reign.shard, at: time, &objections) }
       guard message.trustClass > 0, message.route != .reply else { return message }
+      if message.route == .carry { try sign(&message, by: reign.host) }
       switch RelayTopic(rawValue: message.topic) {
       case .call: return admit(message.body, from: reign, at: time, &objections) ? message : nil
       case .startUpCalls:
@@ -92,6 +93,14 @@ struct ScriptGate {
     if carried.lists[5] != nil { carried.lists[5] = [kept.encoded] }
     message.body = carried.encoded
     return removed
+  }
+
+  /// Class 0 counts what the carried scripts and timers give against this host.
+  private func sign(_ message: inout RelayMessage, by host: HostID) throws(WireError) {
+    var carried = try RecordFields(bytes: message.body)
+    (carried.numbers[10], carried.lists[10]) = (host.rawValue, nil)
+    message.body = carried.encoded
+    guard message.body.count <= RelayMessage.bodyLimit else { throw .tooLarge }
   }
 
   private mutating func screenTimers(

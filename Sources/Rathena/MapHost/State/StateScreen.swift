@@ -60,9 +60,13 @@ package struct StateScreen {
     case (.world, "guest"): return erase(unless: permits.allows(.copy, name, on: shard))
     // They would go out again as calls of class 0. The map-server publishes its own instead.
     case (.world, "start-up calls"): return erase(unless: false)
-    case (.world, "sql run") where fields.lists[5] != nil:
-      // A refused waiting script lets the same loop of the new start-up go on.
+    case (.world, "sql run"):
+      // The extension checks the place of the run itself.
       let npc = try fields.message(1)
+      let events = try ScriptStack.events(in: try fields.message(7), besides: npc.text(2))
+      if !events.allSatisfy(isEvent) { fields.lists[7] = nil }
+      guard fields.lists[5] != nil else { break }
+      // A refused waiting script lets the same loop of the new start-up go on.
       let sleeper = MapRecordKey(
         .waitingScript, map: Array(npc.text(1).prefix(100)), name: npc.text(2).prefix(100) + [Self.tab])
       fields.lists[5] = nil

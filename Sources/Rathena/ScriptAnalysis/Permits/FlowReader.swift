@@ -112,6 +112,11 @@ struct FlowReader {
         outputs.insert(range.lowerBound)
       }
     }
+    if PermitCommands.namingCommands.contains(name),
+      PermitCommands.computesName(name, parser.arguments(at: index).map { tokens[$0] })
+    {
+      add(.command(name + PermitCommands.computed, []), at: index)
+    }
     if flow.spans[name] != nil {
       let caller = [index - 1, index - 2].first { $0 > 0 && tokens[$0].isSymbol("callsub") } ?? index
       let references = parser.arguments(at: caller).compactMap { target(at: $0.lowerBound) }

@@ -206,6 +206,11 @@ private struct PermitCollector {
     run(start, of: npc).map { !tracer.needsClassZero($0) } ?? true
   }
 
+  /// Class 0 counts the gains of a queued event against the volunteer, but checks none of its commands.
+  private mutating func mayBeQueued(_ label: String, of npc: Int) -> Bool {
+    run(.label(label), of: npc).map { !tracer.endsOnClassZero($0) && !tracer.usesSQL($0) } ?? true
+  }
+
   private mutating func candidates(named name: String, label: String) -> [Int] {
     if let found = atlas.npcs(like: name) { return found }
     guard NamePattern.isExact(label) else { return [] }
@@ -223,19 +228,19 @@ private struct PermitCollector {
     for label in ["onpc", "onnpckill"].flatMap({ labels(of: npc, like: $0 + NamePattern.anything) }) {
       visit(npc, .label(label), on: .all)
       // rAthena turns an event that has waited for another script into a timer of the player.
-      if self.isHarmless(.label(label), of: npc) { grant(.timer, name(npc) + "::" + label, .all) }
+      if mayBeQueued(label, of: npc) { grant(.timer, name(npc) + "::" + label, .all) }
     }
-    var isHarmless: [Pause: Bool] = [:]
+    var goesOn: [Pause: Bool] = [:]
     for pause in Pause.allCases where view.can(pause, in: body) {
       let run: Int = tracer.run(.after(pause), in: body, by: npc)
       let followsPlayer = pause == .sleepWithPlayer || pause == .attachment
       add(run, of: npc, on: followsPlayer ? .all : home)
       if followsPlayer { copy(npc, to: .all) }
-      isHarmless[pause] = !tracer.needsClassZero(run)
+      goesOn[pause] = !tracer.endsOnClassZero(run)
     }
     // A record of either kind may stand at `progressbar_npc`.
     for (kind, pause) in [(Permit.Kind.resume, Pause.sleep), (.resumeWithPlayer, .sleepWithPlayer)]
-    where Set([pause, .progress].compactMap { isHarmless[$0] }) == [true] {
+    where Set([pause, .progress].compactMap { goesOn[$0] }) == [true] {
       grant(kind, name(npc), .all)
     }
   }
@@ -434,12 +439,14 @@ private struct PermitCollector {
     }
     switch row.name {
     case "bindatcmd": break
-    case "addtimer", "doevent":
+    case "addtimer":
       let isHarmless =
         !handlers.isEmpty && handlers.allSatisfy { self.isHarmless(.label($0.label), of: $0.npc) }
-      // The event of `doevent` waits for its script, and becomes a timer if that script warps.
-      let isQueued = row.name == "doevent"
-      for event in events where isHarmless || !isQueued { grant(.timer, event, isHarmless && !isQueued ? .all : scope) }
+      for event in events { grant(.timer, event, isHarmless ? .all : scope) }
+    case "doevent":
+      // The event waits for its script, and becomes a timer if that script warps.
+      guard !handlers.isEmpty, handlers.allSatisfy({ mayBeQueued($0.label, of: $0.npc) }) else { return }
+      for event in events { grant(.timer, event, scope) }
     default:
       for event in events { grant(.event, event, place) }
       // Without a player, the copy passes the event to the original, under any label of that place.

@@ -16,7 +16,7 @@ enum Pause: CaseIterable {
 enum PermitCommands {
   static let rows: [String: [CommandTable.Row]] = Dictionary(grouping: CommandTable.scriptRows, by: \.name)
   static let all: Set<String> = Set(rows.filter { $0.value.contains { $0.method != .none } }.keys)
-    .union(privileged).union(Pause.allCases.flatMap(\.commands))
+    .union(privileged).union(unchargeable).union(Pause.allCases.flatMap(\.commands))
     .union(["setd", "rand", "duplicate", "npcshopattach", "attachnpctimer"]).union(teams)
 
   /// They create a battleground team, whose events are their fourth and fifth arguments.
@@ -53,7 +53,7 @@ enum PermitCommands {
   }
 
   /// Whether class 0 ends a script that a volunteer has left when it comes to this command: its effect can be neither
-  /// counted against the volunteer nor held to its rights. `volunteer_commands.hpp` enforces the same set.
+  /// counted against the volunteer nor held to its rights. `volunteer_rules.hpp` enforces the same set.
   static func endsOnClassZero(_ name: String, argumentCount: Int) -> Bool {
     if unchargeable.contains(name) || name.hasSuffix(computed) { return true }
     if name == "instance_enter" { return argumentCount > 3 }
@@ -70,9 +70,26 @@ enum PermitCommands {
   /// Follows the name of a command with which forged variables could choose code or a shared variable.
   static let computed: String = " with a computed name"
 
+  static let namingCommands: Set<String> = [
+    "callfunc", "bonus_script", "consumeitem", "getvariableofnpc", "setd", "getd",
+  ]
+
+  /// Whether a call of one of the `namingCommands` is such a command.
+  static func computesName(_ command: String, _ arguments: [ArraySlice<Token>]) -> Bool {
+    guard let name = arguments.dropFirst(command == "getvariableofnpc" ? 1 : 0).first, let first = name.first
+    else { return false }
+    if name.count == 1, first.kind == .string || first.kind == .number { return false }
+    switch command {
+    case "setd", "getd": return first.kind != .string || first.text.allSatisfy("$@".contains) && first.text != "@"
+    case "getvariableofnpc": return first.text != "instance_npcname" && first.text != "strnpcinfo"
+    default: return true
+    }
+  }
+
   private static let unchargeable: Set<String> = [
     "query_sql_async", "query_logsql_async", "atcommand", "charcommand", "useatcmd", "attachrid", "addrid", "mail",
-    "makepet", "marriage", "party_addmember", "bg_join",
+    "makepet", "marriage", "party_addmember", "bg_join", "autobonus", "autobonus2", "autobonus3", "petautobonus",
+    "petautobonus2", "petautobonus3",
   ]
 
   /// False for the many statements that concern only the attached player.

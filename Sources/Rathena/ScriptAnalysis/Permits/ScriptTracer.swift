@@ -15,6 +15,8 @@ struct ScriptTracer {
   private let view: ScriptActs
   private var entries: [Int: [Start: RunGraph<ScriptActs>.Entry]] = [:]
   private var privileged: Set<Int> = []
+  private var ending: Set<Int> = []
+  private var querying: Set<Int> = []
   private var random: Set<Int> = []
 
   init(_ view: ScriptActs, npcs: [NPC]) { (self.view, graph) = (view, RunGraph(view, npcs: npcs)) }
@@ -27,13 +29,24 @@ struct ScriptTracer {
     entries[body, default: [:]][start] = entry
     let (node, graph) = (graph.run(entry, by: npc), graph)
     graph.edges.extend(&privileged, from: first) { graph.acts[$0].contains { Self.needsClassZero($0.act) } }
-    graph.edges.extend(&random, from: first) {
-      graph.acts[$0].contains { if case .command("rand", _, _) = $0.act { true } else { false } }
+    func extend(_ nodes: inout Set<Int>, where matches: (String, Int) -> Bool) {
+      graph.edges.extend(&nodes, from: first) {
+        graph.acts[$0].contains {
+          if case .command(let name, let values, _) = $0.act { matches(name, values.count) } else { false }
+        }
+      }
     }
+    extend(&ending, where: PermitCommands.endsOnClassZero)
+    extend(&querying) { name, _ in name.hasPrefix("query_") }
+    extend(&random) { name, _ in name == "rand" }
     return node
   }
 
   func needsClassZero(_ run: Int) -> Bool { privileged.contains(run) }
+
+  func endsOnClassZero(_ run: Int) -> Bool { ending.contains(run) }
+
+  func usesSQL(_ run: Int) -> Bool { querying.contains(run) }
 
   func isRandom(_ run: Int) -> Bool { random.contains(run) }
 

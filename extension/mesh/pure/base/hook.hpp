@@ -31,7 +31,7 @@ class Hook<Result (*)(Arguments...)> {
   }
 
  private:
-  static constexpr std::size_t capacity = 392;
+  static constexpr std::size_t capacity = 576;
 
   [[noreturn]] static void fail(const char* reason) {
     std::fprintf(stderr, "athena-mesh: %s\n", reason);

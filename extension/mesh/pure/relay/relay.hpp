@@ -111,6 +111,8 @@ class Relay {
   std::uint32_t self() const { return self_; }
   /// Of this host.
   std::uint8_t trust_class() const { return trust_class_; }
+  /// The host id of the last volunteer that has run this shard, or 0 if the bridge knows of none.
+  std::uint64_t last_volunteer() const { return last_volunteer_; }
 
   /// Returns false if the message is too large, or if the map-server is not playing or has no link to its node.
   bool send(Topic topic, const Destination& to, std::string_view body, std::uint32_t actor = 0) {
@@ -207,6 +209,9 @@ class Relay {
     if (message->topic == Topic::hello) {
       has_hello_ = true;
       trust_class_ = message->trust_class;
+      if (const std::string_view host = message->body; host.size() == 8) {
+        last_volunteer_ = std::uint64_t{read_little_endian(host.substr(4))} << 32 | read_little_endian(host);
+      }
     }
     bool is_taken = true;
     guarded(message->topic, [&] { is_taken = first_reader(*message); });
@@ -439,6 +444,7 @@ class Relay {
   bool is_leader_ = false;
   std::uint32_t self_ = 0;
   std::uint8_t trust_class_ = 0;
+  std::uint64_t last_volunteer_ = 0;
 };
 
 }  // namespace mesh

@@ -28,7 +28,8 @@ struct Instruction {
   };
 
   Kind kind;
-  /// The name's id, the integer, the text's offset or the label's position.
+  /// The name's id, the integer, the text's offset or the label's position. The result of a call has the id of the
+  /// name that is its first argument, such as the array of an element.
   std::int64_t operand = 0;
   /// The position of the following instruction.
   std::int32_t next = 0;
@@ -71,12 +72,15 @@ inline std::optional<StackShape> shape_at(const std::vector<Instruction>& code, 
         open_calls.push_back(stack.size() - 1);
         stack.push_back(instruction);
         break;
-      case Kind::call:
+      case Kind::call: {
         if (open_calls.empty()) return std::nullopt;
+        const std::size_t first = open_calls.back() + 2;
+        const std::int64_t name = first < stack.size() && stack[first].kind == Kind::name ? stack[first].operand : 0;
         stack.resize(open_calls.back());
         open_calls.pop_back();
-        if (!open_calls.empty()) stack.push_back({Kind::computed});
+        if (!open_calls.empty()) stack.push_back({Kind::computed, name});
         break;
+      }
       case Kind::unary:
         if (!compute(1)) return std::nullopt;
         break;

@@ -88,6 +88,15 @@ inline SqlKind kind_of_sql(std::string_view statement) {
 /// The node's own statements are for this host's database.
 inline bool is_nodes_sql(std::string_view statement) { return begins_with(statement, "/*mesh-local*/"); }
 
+/// Precedes a statement that home is to check as a volunteer's. No database would run it in this form.
+inline constexpr const char* volunteer_sql_mark = "mesh-volunteer ";
+
+/// Whether a volunteer's host would run it without asking home.
+inline bool reads_no_table(std::string_view statement) {
+  const std::string text = lower_case(statement);
+  return begins_with(text, "set names ") || (begins_with(text, "select ") && text.find("from") == std::string::npos);
+}
+
 /// Whether a standby may run it.
 inline bool is_harmless_sql(std::string_view statement) {
   const SqlKind kind = kind_of_sql(statement);

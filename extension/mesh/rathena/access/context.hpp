@@ -37,6 +37,7 @@ class SharedVariables;
 class SqlLink;
 class StartUp;
 class SuspendedRuns;
+class VolunteerScripts;
 struct FarInstance;
 
 struct WarpGoal {
@@ -89,6 +90,7 @@ struct Context {
   ScriptRuns& script_runs;
   StartUp& start_up;
   GuestNpcs& guests;
+  VolunteerScripts& volunteer_scripts;
   /// By id.
   std::map<int32, FarInstance>& far_instances;
 

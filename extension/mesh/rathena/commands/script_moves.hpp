@@ -94,7 +94,7 @@ class ScriptMoves {
     const Call call = TravellingScript::call_in(body);
     if (!accepts(call)) return nullptr;
     TravellingScript::results_in(body).restore();
-    return TravellingScript::build(body, call);
+    return TravellingScript::build(body, call, VolunteerMark::in(body));
   }
 };
 

@@ -3,7 +3,7 @@
 
 #include "../../pure/players/dialogue_page.hpp"
 #include "../runs/suspended_runs.hpp"
-#include "possessions.hpp"
+#include "../scripts/volunteer_scripts.hpp"
 #include "shop_window.hpp"
 
 namespace mesh {
@@ -102,35 +102,26 @@ class Dialogue {
                          : has_changed_ || possessions_ != possessions_fingerprint(sd);
   }
 
-  void set_shop(std::optional<ShopWindow> shop) {
+  void set_shop(std::optional<ShopWindow> shop, VolunteerScripts::Mark mark = std::nullopt) {
+    // The choice between buying and selling opens the same shop again.
+    if (mark || !shop || !shop_ || shop->shop_id() != shop_->shop_id()) shop_mark_ = mark;
     shop_ = shop;
     is_stale_ = true;
   }
 
   const std::optional<ShopWindow>& shop() const { return shop_; }
+  /// Set if a volunteer has left the shop open, or its script has opened it.
+  const VolunteerScripts::Mark& shop_mark() const { return shop_mark_; }
 
   void set_trading(bool is_trading) {
     is_trading_ = is_trading;
     is_stale_ = true;
   }
 
-  /// From now on, the player's gains count against the volunteer that has left the dialogue.
-  void begin_charging(const map_session_data& sd) { charged_.emplace(sd); }
-  bool is_from_volunteer() const { return charged_.has_value(); }
-
-  void charge(const map_session_data& sd) {
-    if (!charged_) return;
-    const Possessions before = std::exchange(*charged_, Possessions(sd));
-    for (const Writer& gain : charged_->gains_since(before)) {
-      context.relay.send(Topic::restored_pickup, Destination::server(0), gain.bytes());
-    }
-  }
-
   /// Brings the record up to date. Returns whether anything is still open.
   bool record(map_session_data& sd, NpcDirectory& directory) {
-    charge(sd);
+    context.volunteer_scripts.charge(block(sd).id);
     if (shop_ && !shop_->is_open(sd)) set_shop(std::nullopt);
-    if (script_of(sd) == nullptr && !shop_) charged_.reset();
     if (is_trading_ && !sd.state.trading) set_trading(false);
     if (is_changing_maps(sd) || (last_speaker_ && last_speaker_->map != block(sd).m)) {
       page_.close_window();
@@ -212,7 +203,8 @@ class Dialogue {
     if (shop != nullptr && has_name(*shop)) value.message(field::shop, shop_->encode(sd, directory));
     for (const std::string& event : recorded_events_) value.text(field::queued_event, event);
     value.number(field::step, static_cast<std::uint8_t>(step)).flag(field::is_trading, is_trading_);
-    return value.flag(field::is_from_volunteer, is_from_volunteer());
+    const auto mark = script_of(sd) != nullptr ? context.volunteer_scripts.mark_of(*script_) : std::nullopt;
+    return VolunteerMark::add(value, mark ? mark : shop_mark_);
   }
 
   static bool has_name(const npc_data& npc) { return is_script_owned(npc) || map_id2nd(npc.src_id) != nullptr; }
@@ -254,8 +246,8 @@ class Dialogue {
   std::optional<std::uint64_t> possessions_;
   bool has_changed_ = false;
   std::optional<ShopWindow> shop_;
+  VolunteerScripts::Mark shop_mark_;
   bool is_trading_ = false;
-  std::optional<Possessions> charged_;
   DialogueStep recorded_step_ = DialogueStep::none;
   std::vector<std::string> recorded_events_;
   bool is_stale_ = true;

@@ -22,7 +22,8 @@ enum : std::uint32_t {
   has_changed,
   step,
   touches,
-  is_from_volunteer,
+  /// A volunteer may have written it, and no host of class 0 has checked it yet.
+  is_unchecked,
   forbids_commands,
   blocked_actions,
   queued_event,

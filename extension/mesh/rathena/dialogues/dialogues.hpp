@@ -16,7 +16,7 @@ namespace mesh {
 class Dialogues : public Module, public DialogueProgress {
  public:
   Dialogues(ScriptParts& scripts, DoorChanges& doors) : scripts_(scripts) {
-    doors.before_crossing = [this](map_session_data& sd) { put_aside(sd, false); };
+    doors.before_crossing = [this](map_session_data& sd) { put_aside(sd); };
   }
 
   void install() override {
@@ -36,13 +36,14 @@ class Dialogues : public Module, public DialogueProgress {
     if (phase != Phase::players) return;
     for (const Key& key : context.records.keys(RecordType::waiting_script, WaitingScripts::dialogue_group)) {
       restoration.one(key, [&](const Key&, const Reader&) {
-        const std::string record = *context.records.find(key);
-        const bool is_screened = scripts_.may_be_from_volunteer();
-        absent_.emplace(key, Absent{{record, is_screened}, gettick() + longest_absence});
+        std::string record = *context.records.find(key);
         // The next map-server must not take it for this one's.
-        if (is_screened) {
-          context.records.put(key, record + Writer().flag(dialogue_field::is_from_volunteer, true).bytes());
+        if (scripts_.may_be_from_volunteer()) {
+          Writer origin = Writer().flag(dialogue_field::is_unchecked, true);
+          record += VolunteerMark::add(origin, VolunteerScripts::of_predecessor()).bytes();
+          require(context.records.put(key, record), "it is too large");
         }
+        absent_.emplace(key, Absent{ReturningDialogue(record), gettick() + longest_absence});
       });
     }
   }
@@ -134,7 +135,7 @@ class Dialogues : public Module, public DialogueProgress {
     // The shop of a script that sleeps and stays is simply closed.
     if (npcs.count(npc) == 0 && (!loses_shop || (st != nullptr && sd.st != st))) return;
     const PacketTap silence(sd.fd);
-    if (put_aside(sd, true)) reloaded_[block(sd).id] = npc;
+    if (put_aside(sd)) reloaded_[block(sd).id] = npc;
   }
 
   /// Continues those dialogues whose code has not changed, and closes the others.
@@ -171,7 +172,7 @@ class Dialogues : public Module, public DialogueProgress {
   };
 
   /// Ends here what the player has open, and keeps its record for later. Returns whether there was anything.
-  bool put_aside(map_session_data& sd, bool stays) {
+  bool put_aside(map_session_data& sd) {
     Dialogue* dialogue = open_.find(sd);
     if (dialogue == nullptr) return false;
     // rAthena cancels the trade of a player who leaves the map, and tells the client.
@@ -179,9 +180,7 @@ class Dialogues : public Module, public DialogueProgress {
     dialogue->record(sd, scripts_.directory());
     const std::string* record = context.records.find(dialogue->key());
     if (record == nullptr) return false;
-    Absent absent{{*record, false}, gettick() + longest_absence};
-    absent.dialogue.keep_author();
-    if (!stays) end_volunteers_sleeper(*dialogue, sd);
+    Absent absent{ReturningDialogue(*record), gettick() + longest_absence};
     if (dialogue->shop()) dialogue->shop()->forget(sd);
     absent_.insert_or_assign(dialogue->key(), std::move(absent));
     open_.release(sd);
@@ -195,19 +194,7 @@ class Dialogues : public Module, public DialogueProgress {
 
   void let_leave(map_session_data& sd) {
     replaced_ids_.forget(sd);
-    Dialogue* dialogue = open_.find(sd);
-    if (dialogue == nullptr) return;
-    dialogue->charge(sd);
-    end_volunteers_sleeper(*dialogue, sd);
-  }
-
-  /// It would arrive as a script of class 0.
-  static void end_volunteers_sleeper(const Dialogue& dialogue, const map_session_data& sd) {
-    script_state* st = dialogue.is_from_volunteer() ? dialogue.script_of(sd) : nullptr;
-    if (st == nullptr || !WaitingScripts::is_in_sleep(*st)) return;
-    report(std::string("Ended a sleeping script of ") + sd.status.name + ": it was left by a volunteer");
-    st->rid = 0;
-    cancel_sleep(*st);
+    context.volunteer_scripts.let_leave(sd);
   }
 
   /// Returns false while the player is not ready.

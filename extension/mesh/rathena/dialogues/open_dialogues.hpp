@@ -61,7 +61,11 @@ class OpenDialogues {
       map_session_data* sd = map_id2sd(st->rid);
       if (result != SCRIPT_CMD_SUCCESS || sd == nullptr || st->state == RERUNLINE) return result;
       const int32 choice = script_hasdata(st, 3) ? script_getnum(st, 3) : 0;
-      note_shop(*sd, sd->npc_shopid, choice == 1 ? Shop::buying : choice == 2 ? Shop::selling : Shop::choice);
+      note_shop(*sd, sd->npc_shopid,
+                choice == 1   ? Shop::buying
+                : choice == 2 ? Shop::selling
+                              : Shop::choice,
+                context.volunteer_scripts.mark_of(*st));
       return result;
     });
   }
@@ -98,7 +102,7 @@ class OpenDialogues {
       wrap_client_packet(handler, [this](PacketHandler original, int32 fd, map_session_data* sd) {
         const int32 account = block(*sd).id;
         original(fd, sd);
-        charge(account);
+        context.volunteer_scripts.charge(account);
       });
     }
     wrap_client_packet(&clif_parse_TradeAck, [this](PacketHandler original, int32 fd, map_session_data* sd) {
@@ -154,11 +158,13 @@ class OpenDialogues {
     });
   }
 
-  /// Rewards are charged before any packet can pass them on.
   void end_round() {
     for (auto& [account, entry] : dialogues_) {
       entry.dialogue.note_progress();
-      if (entry.dialogue.is_from_volunteer()) charge(account);
+      const auto& mark = entry.dialogue.shop_mark();
+      if (const map_session_data* sd = mark ? map_id2sd(account) : nullptr) {
+        context.volunteer_scripts.watch(*sd, mark->host);
+      }
     }
   }
 
@@ -201,14 +207,10 @@ class OpenDialogues {
     return packet_id({reinterpret_cast<const char*>(session[fd]->wdata) + written, 2}) == choice;
   }
 
-  void charge(int32 account) {
-    const map_session_data* sd = map_id2sd(account);
-    if (Dialogue* dialogue = sd != nullptr ? find(*sd) : nullptr) dialogue->charge(*sd);
-  }
-
-  void note_shop(const map_session_data& sd, int32 id, Shop kind) {
+  void note_shop(const map_session_data& sd, int32 id, Shop kind, VolunteerScripts::Mark mark = std::nullopt) {
     const npc_data* shop = map_id2nd(id);
-    if (shop != nullptr && (is_shop(*shop) || shop->subtype == NPCTYPE_BARTER)) of(sd).set_shop({{sd, *shop, kind}});
+    if (shop != nullptr && (is_shop(*shop) || shop->subtype == NPCTYPE_BARTER))
+      of(sd).set_shop({{sd, *shop, kind}}, mark);
   }
 
   /// `note(dialogue, script, player)` runs after the command.
@@ -234,7 +236,14 @@ class OpenDialogues {
 
   void started(const script_state& st) {
     const map_session_data* sd = st.oid != 0 && st.rid != 0 ? map_id2sd(st.rid) : nullptr;
-    if (sd != nullptr) scripts_[st.id] = {possessions_fingerprint(*sd), {}};
+    if (sd == nullptr) return;
+    scripts_[st.id] = {possessions_fingerprint(*sd), {}};
+    const Dialogue* dialogue = find(*sd);
+    const npc_data* shop =
+        dialogue != nullptr && dialogue->shop_mark() ? map_id2nd(dialogue->shop()->shop_id()) : nullptr;
+    if (shop == nullptr || shop->master_nd == nullptr || block(*shop->master_nd).id != st.oid) return;
+    context.volunteer_scripts.adopt(st, dialogue->shop_mark());
+    context.volunteer_scripts.wake(st);
   }
 
   void forget_script(uint32 id) {

@@ -3,15 +3,15 @@
 
 #include "../script_state/script_parts.hpp"
 #include "../script_state/waiting_scripts.hpp"
+#include "../scripts/volunteer_stacks.hpp"
 #include "open_dialogues.hpp"
-#include "volunteer_dialogues.hpp"
 
 namespace mesh {
 
 class ReturningDialogue {
  public:
-  /// Throws `BadRecord`. With `is_screened`, this is a class 0 host and the record's author may be a volunteer.
-  ReturningDialogue(std::string record, bool is_screened) : record_(std::move(record)), is_screened_(is_screened) {
+  /// Throws `BadRecord`.
+  explicit ReturningDialogue(std::string record) : record_(std::move(record)) {
     namespace field = dialogue_field;
     const Reader value(record_);
     step_ = static_cast<DialogueStep>(value.number(field::step, 0, static_cast<std::uint8_t>(DialogueStep::ended)));
@@ -26,11 +26,10 @@ class ReturningDialogue {
     has_changed_ = value.flag(field::has_changed);
     is_trading_ = value.flag(field::is_trading);
     ignores_timeout_ = value.flag(field::ignores_timeout);
-    was_from_volunteer_ = value.flag(field::is_from_volunteer);
+    is_unchecked_ = value.flag(field::is_unchecked) && context.relay.trust_class() == 0;
+    mark_ = VolunteerMark::in(value);
+    if (is_unchecked_ && !mark_) mark_.emplace();
   }
-
-  /// The dialogue has not left this map-server, which goes on counting its gains against the volunteer.
-  void keep_author() { is_screened_ = std::exchange(was_from_volunteer_, false); }
 
   bool is_sleeping() const { return step_ == DialogueStep::sleeping; }
 
@@ -88,30 +87,25 @@ class ReturningDialogue {
     for (auto& slot : sd.eventqueue) {
       if (slot[0] != '\0' || event == events_.end()) continue;
       context.guests.want(*event);
+      if (is_unchecked_) context.volunteer_scripts.expect(sd, *event, mark_->host);
       safestrncpy(slot, (event++)->c_str(), sizeof slot);
     }
     if (sd.npc_id == 0 && !events_.empty()) npc_event_dequeue(&sd);
   }
 
  private:
-  void check_author() const {
-    require(!was_from_volunteer_ || is_screened_ || context.relay.trust_class() != 0,
-            "it was left by a volunteer two map-servers ago");
-  }
-
   void ask_again(map_session_data& sd, OpenDialogues& open, ScriptParts& scripts) const {
     namespace field = dialogue_field;
-    check_author();
     const Reader value(record_);
     npc_data& npc = value.has(field::item) ? *fake_nd : require_partner(value.message(field::npc), scripts.directory());
     script_code& root = root_of(npc, value.number<t_itemid>(field::item));
     CompiledScripts compiled;
     const StackPlan plan(value, root, compiled,
                          {std::begin(OpenDialogues::questions), std::end(OpenDialogues::questions)}, true);
-    if (is_screened_) {
-      if (&npc != fake_nd) VolunteerDialogues::check_npc(npc);
-      VolunteerDialogues::check_code(root, compiled);
-      require(!plan.has_chosen_global(), "it was left by a volunteer, and holds a computed reference to a $ variable");
+    if (is_unchecked_) {
+      VolunteerStacks::check_npc(npc);
+      VolunteerStacks::check_references(plan);
+      VolunteerStacks::check_rest(plan);
     }
     const bool has_bar = plan.stands_at("progressbar");
     const Reader bar = value.message(field::progress_bar);
@@ -134,6 +128,8 @@ class ReturningDialogue {
       StackPlan::push_argument(*st, {StackValue::integer, std::max<int64>((left + 999) / 1000, 1)});
     }
     st->rid = block(sd).id;
+    context.volunteer_scripts.adopt(*st, mark_);
+    context.volunteer_scripts.wake(*st);
     st->freeloop = is_free_loop;
     st->mes_active = has_window;
     st->npc_item_flag = allows_items;
@@ -145,7 +141,6 @@ class ReturningDialogue {
     // rAthena ignores answers to an NPC that is out of sight, and a crash may have lost the player's last steps.
     if (&npc != fake_nd && npc_checknear(&sd, &block(npc)) == nullptr) sd.state.using_fake_npc = 1;
     open.adopt(*st, sd, page_, has_changed_);
-    if (is_screened_) open.of(sd).begin_charging(sd);
     if (has_bar) sd.progressbar.timeout = gettick() + left;
     sd.state.disable_atcommand_on_npc &= forbids_commands;
     restore_rules(sd);
@@ -195,23 +190,15 @@ class ReturningDialogue {
 
   void reopen_shop(map_session_data& sd, OpenDialogues& open, ScriptParts& scripts) const {
     try_or_report(std::string("Did not reopen a shop for ") + sd.status.name, [&] {
-      check_author();
       const Reader value = Reader(record_).message(dialogue_field::shop);
       npc_data& shop = ShopWindow::shop_in(value, scripts.directory());
-      if (is_screened_) {
-        VolunteerDialogues::check_npc(shop);
-        CompiledScripts compiled;
-        const npc_data* master = shop.master_nd;
-        if (master != nullptr && has_code(*master)) VolunteerDialogues::check_code(*master->u.scr.script, compiled);
-      }
-      const ShopWindow window = ShopWindow::reopen(sd, shop, value);
-      open.of(sd).set_shop(window);
-      if (is_screened_) open.of(sd).begin_charging(sd);
+      if (is_unchecked_) VolunteerStacks::check_npc(shop);
+      open.of(sd).set_shop(ShopWindow::reopen(sd, shop, value), mark_);
+      if (mark_) context.volunteer_scripts.watch(sd, mark_->host);
     });
   }
 
   std::string record_;
-  bool is_screened_;
   DialogueStep step_;
   NpcName npc_;
   DialoguePage page_;
@@ -222,7 +209,8 @@ class ReturningDialogue {
   bool has_changed_;
   bool is_trading_;
   bool ignores_timeout_;
-  bool was_from_volunteer_;
+  bool is_unchecked_;
+  VolunteerScripts::Mark mark_;
 };
 
 }  // namespace mesh

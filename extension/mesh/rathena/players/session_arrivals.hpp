@@ -7,8 +7,20 @@
 namespace mesh {
 
 namespace carry_field {
-enum : std::uint32_t { session = 1, player, checks_cell, online_friends, scripts, author, output, receipts, runs };
-}
+/// The bridge adds `host` to a volunteer's message.
+enum : std::uint32_t {
+  session = 1,
+  player,
+  checks_cell,
+  online_friends,
+  scripts,
+  author,
+  output,
+  receipts,
+  runs,
+  host
+};
+}  // namespace carry_field
 
 /// Who has written the session in a `carry` message. A player who crosses again at once takes along the one that came.
 namespace carry_author {
@@ -107,6 +119,7 @@ class SessionArrivals {
     value.bytes(carry_field::online_friends);
     value.bytes(carry_field::scripts);
     value.bytes(carry_field::output);
+    value.number(carry_field::host);
     Arrival arrival{{value.bytes(carry_field::session), source}, message.body, gettick() + longest_entry, is_repeated};
     carried_.erase(message.actor);
     carried_.emplace(message.actor, std::move(arrival));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../npcs/guest_npcs.hpp"
+#include "../scripts/volunteer_scripts.hpp"
 #include "../social/channel_definition.hpp"
 #include "attached_timer.hpp"
 #include "fork_timers.hpp"
@@ -37,9 +38,9 @@ class SessionState {
       const TimerData* running = get_timer(sd.eventtimer[slot]);
       const char* event = running != nullptr ? reinterpret_cast<const char*>(running->data) : nullptr;
       if (event == nullptr || strlen(event) >= EVENT_NAME_LENGTH || begins_with(event, "MeshEntry::")) continue;
-      value.message(timer, Writer().text(1, event).number(2, to_unix(running->tick)));
+      add_timer_entry(value, Writer().text(1, event).number(2, to_unix(running->tick)), sd);
     }
-    if (const auto attached = AttachedTimer::encode(sd)) value.message(timer, *attached);
+    if (const auto attached = AttachedTimer::encode(sd)) add_timer_entry(value, *attached, sd);
     value.text(own_timers, timers.bytes());
     const std::string own_values = encode_own_fields(sd);
     const std::size_t used = value.size() + own_values.size();
@@ -134,10 +135,12 @@ class SessionState {
     has_logged_out_ = value.flag(logout);
     expiry_ = value.number<std::uint32_t>(expiry);
     for (const Reader& entry : value.messages(timer, MAX_EVENTTIMER + 1)) {
+      const std::string event = context.renames.apply(entry.text(1, EVENT_NAME_LENGTH - 1));
+      marks_.emplace_back(event, VolunteerMark::in(entry));
       if (AttachedTimer::describes(entry)) {
         attached_timer_.emplace(entry);
       } else {
-        timers_.emplace_back(context.renames.apply(entry.text(1, EVENT_NAME_LENGTH - 1)), entry.time(2));
+        timers_.emplace_back(event, entry.time(2));
       }
     }
     if (value.has(captcha)) captcha_.emplace(value.message(captcha));
@@ -189,8 +192,13 @@ class SessionState {
     if (const Stay* same_map = stay_of(sd)) same_map->npc_contacts().apply(sd);
   }
 
-  /// When the player is on the map.
-  void apply_on_map(map_session_data& sd, SessionFights& fights) const {
+  /// When the player is on the map. Unless the session is believed, its timers' gains count against `volunteer`.
+  void apply_on_map(map_session_data& sd, SessionFights& fights, std::uint64_t volunteer) const {
+    for (const auto& [event, mark] : marks_) {
+      if (!is_believed(source_) || mark) {
+        context.volunteer_scripts.expect(sd, event, is_believed(source_) ? mark->host : volunteer);
+      }
+    }
     fights.arrive(sd, fights_, source_);
     switches_.apply_on_map(sd, source_);
     const std::int64_t now = unix_now();
@@ -242,6 +250,11 @@ class SessionState {
     std::optional<ChannelDefinition> definition;
   };
 
+  static void add_timer_entry(Writer& value, Writer entry, const map_session_data& sd) {
+    const auto mark = context.volunteer_scripts.mark_of_event(sd, Reader(entry.bytes()).bytes(1));
+    value.message(timer, VolunteerMark::add(entry, mark));
+  }
+
   static std::string encode_own_fields(const map_session_data& sd) {
     return encode_fork_fields<carried::Player>(sd).bytes();
   }
@@ -275,6 +288,8 @@ class SessionState {
   time_t expiry_ = 0;
   bool has_logged_out_ = false;
   std::vector<std::pair<std::string, std::int64_t>> timers_;
+  /// For the event of each timer.
+  std::vector<std::pair<std::string, VolunteerScripts::Mark>> marks_;
   std::vector<Membership> channels_;
 };
 

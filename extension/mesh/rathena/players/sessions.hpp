@@ -154,6 +154,8 @@ class Sessions : public Module {
 
  private:
   static constexpr std::size_t character_offset = 25 + entry_frame_shift;
+  /// Of a field in a `carry` message, and of the one that the bridge adds.
+  static constexpr std::size_t framing = 24;
   /// Switches and channels are recorded once a second.
   static constexpr std::uint32_t turns = 10;
 
@@ -223,6 +225,7 @@ class Sessions : public Module {
     value.element(carry_field::session, departure.session);
     const bool is_own = !session.arrival || is_believed(session.arrival->state.source());
     value.number(carry_field::author, is_own ? carry_author::sender : carry_author::volunteer);
+    if (!is_own) value.number(carry_field::host, volunteer_of(*session.arrival));
     if (sd.state.pc_loaded) {
       value.message(carry_field::player, departure.player ? *departure.player : PlayerState::encode(sd));
     }
@@ -232,10 +235,11 @@ class Sessions : public Module {
     // Only class 0 continues a run, and only that of class 0.
     if (context.relay.trust_class() == 0 && !departure.player &&
         RemoteMaps::is_operators(mapindex_id2name(sd.mapindex))) {
-      value.text(carry_field::runs, context.take_runs(sd, RelayMessage::longest_body - 16 - value.size()).bytes());
+      value.text(carry_field::runs,
+                 context.take_runs(sd, RelayMessage::longest_body - 2 * framing - value.size()).bytes());
     }
-    value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - 8 - value.size()));
-    const std::size_t room = RelayMessage::longest_body - std::min(value.size() + 8, RelayMessage::longest_body);
+    value.message(carry_field::scripts, CarriedScripts::take(sd, RelayMessage::longest_body - framing - value.size()));
+    const std::size_t room = RelayMessage::longest_body - std::min(value.size() + framing, RelayMessage::longest_body);
     value.text(carry_field::output, output_.take(sd, carried_output(session), room).bytes());
     context.relay.send(Topic::session, Destination::carry(), value.bytes(), sd.status.char_id);
   }
@@ -245,6 +249,12 @@ class Sessions : public Module {
     const std::uint32_t account = answer.u32(2), login_id1 = answer.u32(6);
     if (const auto entry = present_.find(account); entry != present_.end()) entry->second.crossing.reset();
     if (login_id1 != 0) arrivals_.release(SessionArrivals::key_of(account, answer.u32(14), login_id1));
+  }
+
+  /// For a session that is not believed.
+  static std::uint64_t volunteer_of(const Arrival& arrival) {
+    if (is_record(arrival.state.source())) return context.relay.last_volunteer();
+    return Reader(arrival.message).number(carry_field::host);
   }
 
   static Packets carried_output(const Session& session) {
@@ -361,7 +371,8 @@ class Sessions : public Module {
     Session& session = entry->second;
     session.is_on_map = session.is_due = true;
     if (!session.arrival) return true;
-    session.arrival->state.apply_on_map(sd, fights_);
+    const std::uint64_t volunteer = volunteer_of(*session.arrival);
+    session.arrival->state.apply_on_map(sd, fights_, volunteer);
     quiet_.withhold_friend_notices(sd, true);
     quiet_.withhold_party_notice(sd);
     const Stay* stay = session.arrival->state.stay_of(sd);
@@ -371,7 +382,8 @@ class Sessions : public Module {
     returned_.push_back(sd.status.char_id);
     const bool is_trusted = session.arrival->state.source() == SessionSource::trusted_shard;
     const std::string_view sleepers = Reader(session.arrival->message).bytes(carry_field::scripts);
-    CarriedScripts::resume_soon(sd, std::string(sleepers), is_trusted);
+    CarriedScripts::resume_soon(sd, std::string(sleepers),
+                                is_trusted ? std::nullopt : std::optional(VolunteerMark{volunteer}));
     if (const std::string runs(Reader(session.arrival->message).bytes(carry_field::runs));
         is_trusted && !runs.empty()) {
       run_later(0, [runs] {

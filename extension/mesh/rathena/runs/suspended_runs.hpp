@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../access/client_holds.hpp"
+#include "../scripts/volunteer_scripts.hpp"
 #include "run_context.hpp"
 
 namespace mesh {
@@ -263,6 +264,7 @@ class SuspendedRuns {
     script_state* st = wait.run->st;
     RunContext saved = wait.context;
     wait.is_woken = true;
+    context.volunteer_scripts.wake(*st);
     saved.restore_results();
     saved.exchange();
     delete_timer(st->sleep.timer, run_script_timer);

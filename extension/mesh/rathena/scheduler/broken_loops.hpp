@@ -1,4 +1,4 @@
-// Runs that cannot go on, such as a volunteer's on class 0: tells the operator, and keeps their loops going if that is safe.
+// Runs that cannot go on: tells the operator, and keeps their loops going if that is safe.
 #pragma once
 
 #include "../runs/suspended_runs.hpp"
@@ -49,8 +49,8 @@ class BrokenLoops {
     if (!is_kept) return value;
     if (sd == nullptr && run.began_at(EventKind::npc_timer)) {
       value.flag(timer_field, may_skip_to(run, *run.start, &restarts_timer));
-    } else if (const std::optional<Writer> sleep = run.sleep ? next_sleep(run) : std::nullopt) {
-      value.message(sleep_field, *sleep);
+    } else if (std::optional<Writer> sleep = run.sleep ? next_sleep(run) : std::nullopt) {
+      value.message(sleep_field, VolunteerMark::add(*sleep, context.volunteer_scripts.mark_of(*run.st)));
     }
     return value;
   }

@@ -18,7 +18,7 @@ class RecordedRuns : public Module {
   void install() override {
     context.take_runs = [this](const map_session_data& sd, std::size_t room) { return take(sd, room); };
     context.continue_runs = [this](const Reader& list) {
-      for (const Reader& value : list.messages(1, RelayMessage::longest_body)) rebuild(value);
+      for (const Reader& value : list.messages(1, RelayMessage::longest_body)) rebuild(value, false);
     };
   }
 
@@ -49,7 +49,7 @@ class RecordedRuns : public Module {
         report("A script was unloaded just after it had begun to wait, and has been ended");
       }
     }
-    continue_all(keys, true, "its NPC was unloaded");
+    continue_all(keys, false, "its NPC was unloaded");
     return false;
   }
 
@@ -61,7 +61,7 @@ class RecordedRuns : public Module {
         keys.push_back(key);
       }
     }
-    continue_all(keys, !scripts_.may_be_from_volunteer(), "its map-server ended");
+    continue_all(keys, scripts_.may_be_from_volunteer(), "its map-server ended");
   }
 
  private:
@@ -90,6 +90,7 @@ class RecordedRuns : public Module {
     reserved,
     locked,
     surroundings,
+    awaits_effect,
   };
 
   static Key key_of(std::uint64_t run) { return {RecordType::world, {}, BrokenLoops::prefix + std::to_string(run)}; }
@@ -125,10 +126,17 @@ class RecordedRuns : public Module {
     value.flag(has_written, run.has_written).number(statements, run.statements).message(turn, run.turn.encode());
     value.flag(has_taken, dialogues_.may_have_taken(run));
     if (run.call) value.message(call, run.call->encode());
+    value.flag(awaits_effect, has_open_effect(run));
+    VolunteerMark::add(value, context.volunteer_scripts.mark_of(st));
     value.message(callers, run.callers.encode());
     value.text(reserved, run.variables.reserved.within_limit().encoded());
     value.text(locked, run.variables.locked.within_limit().encoded());
     return value.message(surroundings, context.suspended_runs.context_of(run).encode());
+  }
+
+  static bool has_open_effect(const ScriptRun& run) {
+    const SentCall* open = run.call ? context.calls.find(*run.call) : nullptr;
+    return open != nullptr && open->has_effect;
   }
 
   /// For rAthena's own crossings, such as a knock-back into a portal. A run that is bound to this shard stays.
@@ -141,8 +149,7 @@ class RecordedRuns : public Module {
     Writer list;
     for (ScriptRun* run : runs) {
       const npc_data* owner = run->npc();
-      const SentCall* open = run->call ? context.calls.find(*run->call) : nullptr;
-      const bool is_bound = (open != nullptr && open->has_effect) || context.suspended_runs.has_event_of(run->id) ||
+      const bool is_bound = has_open_effect(*run) || context.suspended_runs.has_event_of(run->id) ||
                             (owner != nullptr && context.other_shards.npcs().find(owner->exname) == nullptr);
       if (is_bound) continue;
       try_or_report("A waiting script stays on the shard that its player has left", [&] {
@@ -160,7 +167,7 @@ class RecordedRuns : public Module {
   }
 
   /// In their order. The next checkpoint records them again.
-  void continue_all(const std::vector<Key>& keys, bool is_trusted, const std::string& cause) {
+  void continue_all(const std::vector<Key>& keys, bool is_from_volunteer, const std::string& cause) {
     std::multimap<std::uint64_t, std::string> records;
     for (const Key& key : keys) {
       if (const std::string* value = context.records.find(key)) {
@@ -171,9 +178,8 @@ class RecordedRuns : public Module {
     for (const auto& [place, bytes] : records) {
       const Reader value(bytes);
       try {
-        require(is_trusted, "it was left by a volunteer");
         if (!value.has(run_field)) throw BadRecord(value.text(problem_field, Reports::longest));
-        rebuild(value.message(run_field));
+        rebuild(value.message(run_field), is_from_volunteer);
       } catch (const BadRecord& error) {
         const std::string reason = error.what();
         try_or_report("Dropped a waiting script", [&] { loops_.end_run(value, reason.empty() ? cause : reason); });
@@ -186,14 +192,29 @@ class RecordedRuns : public Module {
     context.calls.abandon([&](const Ticket& ticket) { return awaited.count(ticket) == 0; });
   }
 
+  /// Only a player's run is worth the risk. The volunteer's calls, locks and results of commands are not taken over.
+  static void screen(const Reader& value, const npc_data& owner, const StackPlan& plan, ScriptRun& run) {
+    require(value.number(character) != 0, "it was left by a volunteer");
+    require(!value.flag(awaits_effect), "it was left by a volunteer, and its call to another shard may have run");
+    require(value.message(surroundings).bytes(1).empty(), "it was left by a volunteer, and uses a command's results");
+    VolunteerStacks::check_npc(owner);
+    VolunteerStacks::check_references(plan);
+    VolunteerStacks::check_outside_start_up(owner, plan);
+    run.call.reset();
+    run.callers = {};
+    run.variables.let_go();
+  }
+
   /// Throws `BadRecord`.
-  void rebuild(const Reader& value) {
+  void rebuild(const Reader& value, bool is_from_volunteer) {
     require(!context.suspended_runs.is_full(), "50,000 scripts are waiting");
     npc_data& owner = value.has(npc) ? require_partner(value.message(npc), scripts_.directory()) : *fake_nd;
     CompiledScripts own;
     CompiledScripts& compiled = &owner != fake_nd ? scripts_.waiting().compiled() : own;
     const StackPlan plan(value, root_of(owner, value.number<t_itemid>(item)), compiled, {}, true);
     ScriptRun run = decode(value);
+    if (is_from_volunteer) screen(value, owner, plan, run);
+    const auto mark = is_from_volunteer ? VolunteerScripts::of_predecessor() : VolunteerMark::in(value);
     const auto player = value.number<std::uint32_t>(character, 0, INT32_MAX);
     const int32 player_account = player != 0 ? value.number<int32>(account, 1) : 0;
     RunContext saved(player_account, value.message(surroundings));
@@ -211,6 +232,7 @@ class RecordedRuns : public Module {
     ScriptRun& placed = context.script_runs.of(*st) = std::move(run);
     RunScheduler::insert_pause(*st);
     run_script_main(st);
+    context.volunteer_scripts.adopt(*st, mark);
     context.suspended_runs.restore(placed, player, player_account, std::move(saved));
     recorded_.erase(placed.id);
   }

@@ -1,11 +1,11 @@
 // The module that follows the runs of scripts, queues them behind suspended ones, and continues those.
 #pragma once
 
-#include "../dialogues/possessions.hpp"
 #include "../players/session_listeners.hpp"
 #include "../runs/script_runs.hpp"
 #include "../script_state/travelling_script.hpp"
 #include "../scripts/call_arguments.hpp"
+#include "../scripts/possessions.hpp"
 #include "broken_loops.hpp"
 
 namespace mesh {

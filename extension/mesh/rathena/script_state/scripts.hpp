@@ -93,7 +93,7 @@ class Scripts : public ScriptParts {
       commands_.restore(restoration, world_);
       markets_.restore(restoration, world_);
     } else if (phase == Phase::scripts) {
-      waiting_.restore(restoration, world_, earlier_startup_checksums_);
+      waiting_.restore(restoration, world_, earlier_startup_checksums_, may_be_from_volunteer());
       instances_.initialise_new_npcs();
       write_manifest();
     }

@@ -5,7 +5,8 @@
 #include "../scripts/call_arguments.hpp"
 #include "../scripts/command_results.hpp"
 #include "../scripts/outlooks.hpp"
-#include "../scripts/script_stack.hpp"
+#include "../scripts/volunteer_scripts.hpp"
+#include "../scripts/volunteer_stacks.hpp"
 
 namespace mesh {
 
@@ -26,6 +27,7 @@ class TravellingScript {
       call.npc = npc->exname;
       context.shared_variables->export_npc(*npc);
       body.message(9, CommandResults::of(context.outlooks.results_read(st, true)).encode());
+      VolunteerMark::add(body, context.volunteer_scripts.mark_of(st));
       return body.message(2, call.encode()).flag(3, st.freeloop).flag(4, st.mes_active).bytes();
     } catch (const BadRecord& error) {
       report(std::string("A script of '") + (npc != nullptr ? npc->exname : "") +
@@ -40,16 +42,18 @@ class TravellingScript {
   static CommandResults results_in(const Reader& body) { return CommandResults::decode(body.message(9)); }
 
   /// Call outside scripts, and pass the result to `run_script_main`. Throws `BadRecord`.
-  static script_state* build(const Reader& body, const Call& call) {
+  static script_state* build(const Reader& body, const Call& call, const VolunteerScripts::Mark& mark) {
     const bool is_free_loop = body.flag(3);
     const bool has_dialog = body.flag(4);
     const npc_data* npc = context.guests.load(call.npc);
     require(npc != nullptr && has_code(*npc), "the NPC does not exist");
     CompiledScripts scripts;
     const StackPlan plan(body, *npc->u.scr.script, scripts, {call.command.c_str()});
+    if (VolunteerScripts::is_forged(mark)) VolunteerStacks::check_references(plan);
     is_building_ = true;
     script_state* st = plan.build(block(*npc).id);
     is_building_ = false;
+    context.volunteer_scripts.adopt(*st, mark);
     script_removetop(st, -1, 0);
     for (const Argument& argument : call.arguments) push_value(st, argument);
     st->freeloop = is_free_loop;

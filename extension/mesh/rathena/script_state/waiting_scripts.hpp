@@ -5,7 +5,8 @@
 #include "../access/wrap.hpp"
 #include "../npcs/npc_timer.hpp"
 #include "../scripts/npc_directory.hpp"
-#include "../scripts/script_stack.hpp"
+#include "../scripts/volunteer_scripts.hpp"
+#include "../scripts/volunteer_stacks.hpp"
 #include "../variables/scoped_variables.hpp"
 
 namespace mesh {
@@ -14,6 +15,7 @@ class WaitingScripts {
  public:
   /// In a key, this takes the place of the map for the records of `Dialogues`.
   static constexpr const char* dialogue_group = "@dialogue";
+  static constexpr const char* commands[] = {"sleep", "sleep2", "sleep3", "progressbar_npc"};
 
   WaitingScripts(NpcDirectory& directory, ScopedVariables& variables) : directory_(directory), variables_(variables) {}
 
@@ -64,15 +66,23 @@ class WaitingScripts {
   }
 
   /// `earlier_checksums` are those of the scripts that the earlier map-server's start-up left waiting.
-  void restore(Restoration& restoration, World world, const std::set<std::uint64_t>& earlier_checksums) {
+  void restore(Restoration& restoration, World world, const std::set<std::uint64_t>& earlier_checksums,
+               bool may_be_from_volunteer) {
     std::vector<uint32> own;
-    for (const auto& entry : entries_) own.push_back(entry.first);
+    std::set<int32> looping;
+    for (const auto& entry : entries_) {
+      own.push_back(entry.first);
+      if (const script_state* st = state_of(entry.first)) looping.insert(st->oid);
+    }
     std::set<int32> resumed;
     std::set<int32> dropped;
     for (const Key& key : context.records.keys(RecordType::waiting_script)) {
       if (key.map == dialogue_group) continue;
       npc_data* npc = directory_.find({key.map, key.name.substr(0, key.name.find('\t'))});
-      const bool is_resumed = restoration.one(key, [&](const Key&, const Reader& value) { resume(key, npc, value); });
+      const bool is_resumed = restoration.one(key, [&](const Key&, const Reader& value) {
+        resume(key, npc, value, may_be_from_volunteer ? VolunteerScripts::of_predecessor() : VolunteerMark::in(value),
+               npc != nullptr && looping.count(block(*npc).id) > 0);
+      });
       if (npc != nullptr) (is_resumed ? resumed : dropped).insert(block(*npc).id);
     }
     // The earlier map-server has run these, or has just handed them over. One that is new or edited goes on.
@@ -104,7 +114,9 @@ class WaitingScripts {
   }
 
   /// Starts the script that `encode_sleeper` has described. Throws `BadRecord`.
-  void add_sleeper(npc_data& npc, const Reader& value) { resume(free_key(directory_.name_of(npc)), &npc, value); }
+  void add_sleeper(npc_data& npc, const Reader& value) {
+    resume(free_key(directory_.name_of(npc)), &npc, value, VolunteerMark::in(value), false);
+  }
 
   /// Of NPCs and functions. It is cleared when they are reloaded.
   CompiledScripts& compiled() { return scripts_; }
@@ -132,7 +144,6 @@ class WaitingScripts {
  private:
   static constexpr std::size_t most_scripts = 20000;
 
-  static constexpr const char* commands[] = {"sleep", "sleep2", "sleep3", "progressbar_npc"};
   /// rAthena ends a script that wakes without its player, so a restored one waits this long for the re-entry.
   static constexpr t_tick longest_hold = 30000;
 
@@ -170,6 +181,7 @@ class WaitingScripts {
         value.number(3, entry.held_wake ? to_unix(*entry.held_wake) : timer_deadline(st->sleep.timer));
       }
       if (st->rid != 0) value.number(5, st->rid).number(6, st->sleep.charid);
+      VolunteerMark::add(value, context.volunteer_scripts.mark_of(*st));
       if (!entry.key) entry.key = free_key(directory_.name_of(*npc));
       if (!context.records.put(*entry.key, value)) entry.key.reset();
     } catch (const BadRecord& error) {
@@ -195,7 +207,9 @@ class WaitingScripts {
     return key;
   }
 
-  void resume(const Key& key, npc_data* npc, const Reader& value) {
+  /// `has_own_loop`: this process's start-up has left a script of the NPC waiting, which goes on if this one does not.
+  void resume(const Key& key, npc_data* npc, const Reader& value, const VolunteerScripts::Mark& mark,
+              bool has_own_loop) {
     require(npc != nullptr && has_script(*npc), "the NPC does not exist or has no script");
     require(entries_.size() < most_scripts, "too many scripts are waiting");
     const auto duration = value.number<int32>(2, 1);
@@ -207,6 +221,12 @@ class WaitingScripts {
     const auto character = has_player ? value.number<int32>(6, 1) : 0;
     const char* command = value.flag(7) ? "sleep3" : has_player ? "sleep2" : "sleep";
     const StackPlan plan(value, *npc->u.scr.script, scripts_, {command, "progressbar_npc"});
+    if (VolunteerScripts::is_forged(mark)) {
+      VolunteerStacks::check_references(plan);
+      // A statement that home refuses would end the loop for good.
+      require(has_player || !has_own_loop || !VolunteerStacks::may_query(plan),
+              "it was left by a volunteer and uses SQL, so its loop starts again");
+    }
     const bool has_window = value.flag(8);
     const Reader bar = value.message(9);
     const std::string colour = bar.text(3, Key::longest_name);
@@ -232,6 +252,7 @@ class WaitingScripts {
     settick_timer(st->sleep.timer, has_player ? std::max(wake, gettick() + longest_hold) : wake);
     entries_[st->id] = {key, {}, {}};
     touched_.insert(st->id);
+    context.volunteer_scripts.adopt(*st, mark);
     if (!has_player) return show_bar(*st, wake);
     st->rid = account;
     st->sleep.charid = const_cast<TimerData*>(get_timer(st->sleep.timer))->id = character;

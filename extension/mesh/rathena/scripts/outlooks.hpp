@@ -85,6 +85,13 @@ class Outlooks {
     return names;
   }
 
+  /// The command that the script is executing, as its code has it.
+  Step running_call(const script_state& st) {
+    const Steps& code = steps(*st.script);
+    const auto step = Outlook::step_after(code, st.pos - 1);
+    return step != code.end() && step->next == st.pos ? *step : Step{};
+  }
+
   bool ends_after_command(const script_state& st) {
     if (st.script->script_size == 0) return false;
     const Steps& code = steps(*st.script);

@@ -185,6 +185,12 @@ class StackPlan {
   /// Whether the record refers to a `$` variable that the code does not name at that place.
   bool has_chosen_global() const { return has_chosen_global_; }
 
+  /// Calls `visit(code, position)` for each frame, the outermost first.
+  template <typename Visit>
+  void each_place(Visit visit) const {
+    for (const Frame& frame : frames_) visit(frame.code, frame.position);
+  }
+
   /// Calls `visit(name, code)` for each function on the stack.
   template <typename Visit>
   void each_function(CompiledScripts& scripts, Visit visit) const {
@@ -257,11 +263,13 @@ class StackPlan {
     const bool waits =
         std::any_of(commands_.begin(), commands_.end(), [&](const char* command) { return is_command(call, command); });
     require(is_innermost ? waits || commands_.empty() : !call.arguments.empty(), "the script cannot wait there");
-    const auto is_computed = [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; };
-    const std::size_t computed = std::count_if(call.pending.begin(), call.pending.end(), is_computed);
+    std::vector<Instruction> sources;
+    std::copy_if(call.pending.begin(), call.pending.end(), std::back_inserter(sources),
+                 [](const Instruction& entry) { return entry.kind == Instruction::Kind::computed; });
+    const std::size_t computed = sources.size();
     const std::size_t arguments = is_innermost ? 0 : call.arguments.size() - 1;
     for (const Reader& entry : value.messages(4, computed)) {
-      frame.computed.push_back(decode(entry, frames_.size(), {Instruction::Kind::computed}, *frame.code));
+      frame.computed.push_back(decode(entry, frames_.size(), sources[frame.computed.size()], *frame.code));
     }
     for (const Reader& entry : value.messages(6, arguments)) {
       const Instruction& source = call.arguments[frame.arguments.size() + 1];
@@ -296,7 +304,7 @@ class StackPlan {
     require(is_named || source.kind == Instruction::Kind::computed, "the stack does not match the code");
     require(is_named || trusts_references_ || value.content.find_first_of(".$'") == 0,
             "it refers to a player's variable");
-    has_chosen_global_ |= !is_named && value.content.front() == '$';
+    has_chosen_global_ |= value.content.front() == '$' && source.operand != (value.number & UINT32_MAX);
     require(value.owner == 0 || value.content.front() == '.', "the variable's name is invalid");
     require(value.owner == 0 || begins_with(value.content, ".@") == (value.owner % 2 == 1),
             "the variable's name is invalid");

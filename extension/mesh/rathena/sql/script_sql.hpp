@@ -27,7 +27,8 @@ class ScriptSql : public Module {
         // A fork on trial has this module from its template.
         if (!SqlLink::is_offered()) return original(st);
         const bool is_mistake = (is_for_logs && !log_config.sql_logs) || !SqlResults::has_valid_targets(st);
-        return is_mistake || is_nodes_sql(script_getstr(st, 2)) ? original(st) : query(*st, is_for_logs);
+        const bool is_local = is_nodes_sql(script_getstr(st, 2)) && !context.volunteer_scripts.may_be_forged(*st);
+        return is_mistake || is_local ? original(st) : query(*st, is_for_logs);
       });
     }
     // A successor would draw other numbers, and send other statements.
@@ -116,6 +117,11 @@ class ScriptSql : public Module {
     });
   }
 
+  static bool needs_approval(const script_state& st, const std::string& statement) {
+    if (!context.volunteer_scripts.may_be_forged(st)) return false;
+    return !reads_no_table(statement) || context.outlooks.running_call(st).text != statement;
+  }
+
   /// After a lost turn, its statements go first.
   int32 send(ScriptRun& run, Query next, bool blocks) {
     const SqlStep* earlier = run.turn.next_repetition();
@@ -124,6 +130,7 @@ class ScriptSql : public Module {
     }
     const SqlStep& step = earlier != nullptr ? *earlier : next.step;
     SqlQuery request{caller_of(*run.st), step.statement, step.is_for_logs, blocks};
+    if (needs_approval(*run.st, step.statement)) request.statement.insert(0, volunteer_sql_mark);
     const bool is_starting = context.other_shards.is_starting();
     if (!is_starting && blocks && earlier == nullptr) request.mark = mark_of(run);
     const bool has_ticket = request.mark.empty() && step.ticket != 0;

@@ -9,6 +9,7 @@
 #include "../runs/script_waits.hpp"
 #include "../runs/start_up.hpp"
 #include "../runtime.hpp"
+#include "../scripts/volunteer_scripts.hpp"
 #include "../start/game_template.hpp"
 
 namespace mesh {
@@ -31,6 +32,7 @@ Context::Context()
       script_runs(*new ScriptRuns),
       start_up(*new StartUp),
       guests(*new GuestNpcs),
+      volunteer_scripts(*new VolunteerScripts),
       far_instances(*new std::map<int32, FarInstance>) {}
 
 Context context;
