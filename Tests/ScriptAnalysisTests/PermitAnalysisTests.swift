@@ -1,3 +1,4 @@
+import Foundation
 import ScriptAnalysis
 import ScriptPermits
 import Testing
@@ -77,6 +78,14 @@ import WorldData
   ])
   func classZeroResumesOnlyCodeThatItCanCharge(code: String, resumes: Bool) throws {
     #expect(try shards(code, .resumeWithPlayer, "A").isEmpty != resumes)
+  }
+
+  @Test func theAnalysisKnowsEachCommandThatTheExtensionCannotCharge() throws {
+    let header: URL = CommandFile.root.appending(path: "extension/mesh/pure/commands/volunteer_rules.hpp")
+    let list = try #require(String(contentsOf: header, encoding: .utf8).firstMatch(of: /\[\] = \{([^}]*)\}/)).1
+    let names: [Substring] = list.matches(of: /\w+/).map(\.output)
+    #expect(names.contains("atcommand"))
+    for name in names { #expect(try shards("sleep2 1; \(name) 1;", .resumeWithPlayer, "A") == "", "\(name)") }
   }
 
   @Test(arguments: [

@@ -115,6 +115,7 @@ struct FlowReader {
     if PermitCommands.namingCommands.contains(name),
       PermitCommands.computesName(name, parser.arguments(at: index).map { tokens[$0] })
     {
+      addTrust(of: name + PermitCommands.computed, [], at: index)
       add(.command(name + PermitCommands.computed, []), at: index)
     }
     if flow.spans[name] != nil {
