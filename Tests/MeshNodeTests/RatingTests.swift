@@ -1,5 +1,4 @@
 import Control
-import MeshNode
 import NodeRuntime
 import Testing
 import Wire
@@ -53,23 +52,5 @@ import Wire
     #expect(rating(records).score == 60)
     look(&records, at: 14 * 86_400, [])
     #expect(rating(records).score == 80)
-  }
-
-  @Test func playerHoursAreTotalsByDay() {
-    var hours = PlayerHours(run: 7)
-    func count(at second: UInt64) {
-      hours.count(
-        [hosts[0]: 3, hosts[1]: 1], now: Now(monotonic: Nanoseconds.seconds(second), wall: Nanoseconds.seconds(second)))
-    }
-    func totals() -> [[UInt64]] {
-      hours.lines { $0 == hosts[0] ? 2_000_001 : nil }.compactMap {
-        if case .hours(let line) = $0 { [line.day.seconds / 86_400, line.playerSeconds] } else { nil }
-      }
-    }
-    // The pause before the last two is a stall.
-    for second: UInt64 in [86_385, 86_390, 86_395, 86_400, 90_000, 90_005] { count(at: second) }
-    #expect(totals() == [[0, 30], [1, 30]])
-    count(at: 2 * 86_400)
-    #expect(totals() == [[1, 30]])
   }
 }

@@ -22,6 +22,23 @@ import Testing
   @Test("player-hours count once")
   func playerHours() throws { try withFile { try $0.playerHours() } }
 
+  @Test("player-hours are read back for the import, and a damaged row is named")
+  func storedHours() throws {
+    let folder = try ScratchFolder()
+    let path = folder.path + "/summaries.sqlite"
+    let file = try SQLiteConnection(path: path)
+    defer { file.close() }
+    #expect(try PlayerHoursTable.rows(inSQLiteFile: path).isEmpty)
+    let row = SummaryLine.Hours(
+      host: Samples.id(1), account: 2_000_001, day: Timestamp(seconds: 20_000 * 86_400), run: Samples.id(2),
+      playerSeconds: 3_922)
+    try SummaryStore(file).write([.hours(row)], now: Samples.now)
+    #expect(try PlayerHoursTable.rows(inSQLiteFile: path) == [row])
+    try file.execute("UPDATE p2p_player_hours SET day = 'soon'")
+    let failure = #expect(throws: DatabaseFailure.self) { try PlayerHoursTable.rows(inSQLiteFile: path) }
+    #expect(failure?.description.contains("2000001, soon") == true)
+  }
+
   @Test("a day of measurements, thirty days of hours and hosts")
   func forgetting() throws { try withFile { try $0.forgetting() } }
 

@@ -55,6 +55,18 @@ struct StoreChecks {
     }
     try withStore { try $0.write([hours(100, run: 1), hours(3_000, run: 1), hours(3_000, run: 1)], now: Samples.now) }
     try withStore { try $0.write([hours(600, run: 2)], now: Samples.now) }
+    let game = try open()
+    defer { game.close() }
+    var other = SummaryLine.Hours(
+      host: Samples.id(2), account: 7, day: Samples.now, run: Samples.id(1), playerSeconds: 5)
+    _ = try HourTotals(writing: [other], to: game)
+    other.playerSeconds = 1
+    let late = other
+    other.host = Samples.id(3)
+    let read = try HourTotals(writing: [late, other], to: game).hours(of: late.host, account: 7)
+    #expect(read == HostHours(playerSeconds: 5, contributorSeconds: 6), "a late write lowers nothing")
+    #expect(try rows("SELECT COUNT(*) FROM p2p_hours_paid") == [["0"]])
+    try execute("DELETE FROM p2p_player_hours WHERE account_id = 7")
     let totals = try rows("SELECT account_id, day, SUM(player_seconds) FROM p2p_player_hours GROUP BY 1, 2")
     #expect(totals == [["2000001", "2026-05-04", "3600"]])
     #expect(try rows("SELECT version FROM p2p_schema") == [["1"]], "an older bridge still writes")

@@ -47,7 +47,8 @@ final class Services: ShellServices {
     placement.lacksSandbox = { mapServers.lacksSandbox }
     let drains = OrderService(shell, orders: orders, placement: placement, mapServers: mapServers)
     let shards = ShardService(shell, placement: placement, orders: drains)
-    let rating = RatingService(shell, attendance: parts.attendance, records: parts.records)
+    let hours = HoursService(shell, shared: shared)
+    let rating = RatingService(shell, hours: hours, attendance: parts.attendance, records: parts.records)
     let doctor = DoctorService(shell, machine: HostFindings(shell, machine: machine, mapServers: mapServers))
     let (bridge, firewall) = (BridgeService(shell, mapServers: mapServers), try FirewallService(shell))
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
@@ -79,7 +80,7 @@ final class Services: ShellServices {
       ShopUploader(shell), ShopPublisher(shell), saves, TablePublisher(shell),
       TableFollower(shell, mapServers: mapServers),
       health, InterfaceService(shell),
-      SummaryService(shell, placement: placement, machines: machine), callSites, crashes,
+      hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
       aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
@@ -87,7 +88,8 @@ final class Services: ShellServices {
     ]
     routes = ControlDesk.Routes(
       status: StatusService(
-        shell, placement: placement, census: census, worlds: worlds, extensions: extensions, sources: all),
+        shell, placement: placement, census: census, worlds: worlds, extensions: extensions, rating: rating,
+        sources: all),
       members: MembersService(shell, placement: placement, machines: machine, rating: rating), doctor: doctor,
       shards: shards, worlds: WorldService(shell, voters: voters, deploy: deploy), voters: voters,
       takeovers: TakeoverService(shell, placement: placement, waits: waits), bridge: bridge, firewall: firewall)

@@ -52,7 +52,7 @@ struct MeshCtlCommand: ParsableCommand {
       CommandGroup(
         name: "Volunteer",
         subcommands: [
-          FirewallCommand.self, SQLCommand.self, RatingsCommand.self,
+          FirewallCommand.self, SQLCommand.self, RatingsCommand.self, RewardsCommand.self,
         ]),
       CommandGroup(
         name: "Manual setup",

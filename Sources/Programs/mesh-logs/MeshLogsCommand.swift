@@ -4,6 +4,7 @@ import Database
 import GameLogs
 import Glibc
 import RathenaTree
+import Summary
 import SystemPackage
 import Wire
 
@@ -58,6 +59,9 @@ struct MeshLogsCommand: ParsableCommand {
   @Flag(help: "Write the shared `$` variables to the operator's table.")
   var writeMapreg: Bool = false
 
+  @Flag(help: "Write the hosts' player-hours to the operator's table.")
+  var writeHours: Bool = false
+
   func validate() throws {
     guard collect ?? 0 >= 0 else { throw ValidationError("--collect needs a number from 0") }
     guard ownHost.map({ HostID($0) != nil }) ?? true else { throw ValidationError("--own-host needs a host's id") }
@@ -75,6 +79,7 @@ struct MeshLogsCommand: ParsableCommand {
       let writer = MapregWriter { () throws(DatabaseFailure) in try openGame().map { ($0, $1.tableName, $1.codePage) } }
       return try serve { writer.store(try MapregChanges($0)).bytes }
     }
+    if writeHours { return try serve { JSONLine.encode(storeHours($0)) } }
     if readShops {
       let source = ShopSource { () throws(DatabaseFailure) in try openGame().map { ($0, $1.codePage ?? .utf8mb4) } }
       return try serve { source.report(try ShopReceipt($0)).bytes }
@@ -127,6 +132,19 @@ struct MeshLogsCommand: ParsableCommand {
       return VariableAnswer(.current)
     } catch {
       return VariableAnswer(.failed, problem: error.description)
+    }
+  }
+
+  private func storeHours(_ message: [UInt8]) -> HourTotals {
+    guard let rows = JSONLine.decode([SummaryLine.Hours].self, from: message) else {
+      return HourTotals(problem: "malformed rows")
+    }
+    do throws(DatabaseFailure) {
+      guard let (database, _) = try openGame() else { throw DatabaseFailure("home's tree has no map_server_ip") }
+      defer { database.close() }
+      return try HourTotals(writing: rows, to: database)
+    } catch {
+      return HourTotals(problem: error.description)
     }
   }
 

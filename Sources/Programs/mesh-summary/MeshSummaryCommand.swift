@@ -1,7 +1,9 @@
 import ArgumentParser
+import Configuration
 import Control
 import Database
 import Glibc
+import RathenaTree
 import Summary
 
 @main
@@ -27,6 +29,9 @@ struct MeshSummaryCommand: ParsableCommand {
   @Option(help: ArgumentHelp("A file with that user's password, mode 0600.", valueName: "file"))
   var passwordFile: String?
 
+  @Option(help: ArgumentHelp("If it is this tree's database, use the tree's address and account.", valueName: "folder"))
+  var rathena: String?
+
   func run() throws {
     guard let address = DatabaseAddress(database, user: user, passwordFile: passwordFile) else {
       throw ValidationError(
@@ -40,12 +45,22 @@ struct MeshSummaryCommand: ParsableCommand {
     // journald and mesh-node sort by the number; people do not need it.
     let isTerminal = isatty(STDERR_FILENO) == 1
     let isComplete = SummaryRun.run(
-      input: STDIN_FILENO, connect: { () throws(DatabaseFailure) in try address.connect() },
+      input: STDIN_FILENO, connect: { [self] () throws(DatabaseFailure) in try connect(to: address) },
       say: { importance, text in
         let line = (isTerminal ? "" : "<\(importance.rawValue)>") + text.printable(limit: 2_000) + "\n"
         _ = Array(line.utf8).withUnsafeBytes { write(STDERR_FILENO, $0.baseAddress, $0.count) }
       })
     // Not exit(): the database's library may still be waiting for an answer on the other thread.
     _exit(isComplete ? 0 : 1)
+  }
+
+  private func connect(to address: DatabaseAddress) throws(DatabaseFailure) -> any DatabaseConnection {
+    guard let rathena, let setting = SummaryDatabase(text: database) else { return try address.connect() }
+    let login: GameDatabase.Login?
+    do throws(Fault) { login = try GameDatabase.login(for: setting, in: rathena) } catch {
+      throw DatabaseFailure(error.sentence)
+    }
+    guard let login else { return try address.connect() }
+    return try login.connect()
   }
 }

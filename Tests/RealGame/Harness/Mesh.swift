@@ -30,6 +30,8 @@ final class Mesh {
   private let loop: GameLoop
   /// See `GamePlan.hasOneToken`.
   private var sharedToken: String?
+  /// The accounts of those hosts whose contributor plays.
+  private var contributors: [String: Int] = [:]
 
   init(_ rathena: Rathena, plan: GamePlan, release: String, draws: [String], game: String? = nil, loop: GameLoop) throws
   {
@@ -40,6 +42,7 @@ final class Mesh {
   }
 
   var home: Host { activeHome ?? hosts[0] }
+  var ownHosts: [Host] { hosts.filter { $0.trustClass == 0 } }
   private var passphraseFile: String { hosts[0].machine.folder + "/passphrase" }
   var passphrase: [String] { ["--passphrase-file", passphraseFile] }
   private var settings: [String] { plan.settings.flatMap { ["--set", $0] } }
@@ -58,16 +61,17 @@ final class Mesh {
   }
 
   @discardableResult
-  func join(_ machine: Machine, trustClass: Int, key: [String]? = nil) throws -> Host {
+  func join(_ machine: Machine, trustClass: Int, contributor: Int? = nil, key: [String]? = nil) throws -> Host {
     let host = try Host(on: machine, trustClass: trustClass, release: release, draws: draws, game: game, loop: loop)
     hosts.append(host)
+    contributors[host.name] = contributor
     try invite(host, key: key)
     return host
   }
 
   /// - Parameter key: the options that unlock the operator key, if it is not in home's folder.
   func invite(_ host: Host, key: [String]? = nil) throws {
-    let number = 3_000_000 + (hosts.firstIndex { $0 === host } ?? 0)
+    let number = contributors[host.name] ?? 3_000_000 + (hosts.firstIndex { $0 === host } ?? 0)
     let terms = host.trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(number)"]
     let count: [String] = plan.hasOneToken ? ["--hosts", "\(plan.hosts.count)"] : []
     let token: String =

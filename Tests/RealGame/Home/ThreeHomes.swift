@@ -28,7 +28,7 @@ final class ThreeHomes {
 
   private var mesh: Mesh { game.mesh }
   var key: [String] { ["--operator-key", keyFile] + mesh.passphrase }
-  var replicas: [Host] { mesh.hosts.filter { $0 !== mesh.home } }
+  var replicas: [Host] { mesh.ownHosts.filter { $0 !== mesh.home } }
   var enabling: [String] { ["home", "enable", "--yes"] + replicas.map(\.name) + key + administrator }
   var undoing: [String] { ["home", "undo", "--yes"] + key + administrator }
 
@@ -41,7 +41,7 @@ final class ThreeHomes {
   /// The game has three homes now.
   func adopt() throws {
     game.meshed.loginDoors = doors
-    setLiving(mesh.hosts)
+    setLiving(mesh.ownHosts)
     try awaitWhole()
   }
 
@@ -93,12 +93,12 @@ final class ThreeHomes {
 
   /// Until each host could take over, and each shard has its replicas.
   func awaitWhole() throws {
-    try awaitHome(among: mesh.hosts)
+    try awaitHome(among: mesh.ownHosts)
     func obstacles() -> [String] {
-      mesh.hosts.flatMap { status(at: $0)?.warnings.map(\.sentence) ?? ["\($0.name) is silent"] }
+      mesh.ownHosts.flatMap { status(at: $0)?.warnings.map(\.sentence) ?? ["\($0.name) is silent"] }
     }
     try game.loop.wait(for: "three fit hosts (\(obstacles()))", upTo: 240, every: 0.3) { obstacles().isEmpty }
-    try awaitHome(among: mesh.hosts)
+    try awaitHome(among: mesh.ownHosts)
     try mesh.settle()
   }
 

@@ -3,14 +3,17 @@ import MeshLab
 import Wire
 
 /// Runs the operator's commands in a seeded order and on seeded hosts, while players earn. After each, the books and
-/// logouts must be right, and every host must have the same pins, setting and script.
+/// logouts must be right, every host must have the same pins, setting and script, and a volunteer's hours must be
+/// counted. At the end they are paid.
 final class RandomCommands {
   private enum Action: String, CaseIterable {
     case enable, move, undo, deploy, rollback, join, replace, backup, restore, stop, pin, set
   }
 
   static var plan: GamePlan {
-    GamePlan(shards: ShardLayout.towns, contents: [Earners.content, SmokeRounds.content, content], hasSingle: false)
+    GamePlan(
+      shards: ShardLayout.towns, contents: [Earners.content, SmokeRounds.content, PaidVolunteer.content, content],
+      hasSingle: false)
   }
 
   private static let editionPath: String = "npc/edition.txt"
@@ -24,6 +27,7 @@ final class RandomCommands {
   private let game: Game
   private let homes: ThreeHomes
   private let earners: Earners
+  private let volunteer: PaidVolunteer
   private var chance: Chance
   private var steps: Int = 0
   /// The name of each pinned shard's host.
@@ -38,11 +42,22 @@ final class RandomCommands {
   init(_ game: Game) throws {
     (self.game, homes, chance) = (game, try ThreeHomes(game), Chance(seed: mix64(game.options.seed)))
     earners = try Earners(game.meshed, places: [.prontera, .geffen, .payon, .prontera, .geffen, .payon])
+    volunteer = try PaidVolunteer(game, contributor: game.meshed.players[0])
   }
 
   func play() throws {
+    try giveTownToVolunteer()
     // Every later command must keep these.
     for action in [Action.pin, .set] + Action.allCases.shuffled(using: &chance) { try play(action) }
+    try mesh.home.control(["rewards", "enable", "--yes"] + mesh.passphrase)
+    // This also waits until the NPC's shard is on the volunteer, to which it is pinned.
+    try mesh.settle()
+    game.record("rewards", problems: try volunteer.collect(), tolerating: RandomCommands.changeOfHome)
+  }
+
+  private func giveTownToVolunteer() throws {
+    try mesh.pin(PaidVolunteer.town, to: volunteer.host)
+    pins[PaidVolunteer.town] = volunteer.host.name
   }
 
   private static func script(_ edition: Int) -> String { "function\tscript\tEdition\t{ return \(edition); }\n" }
@@ -54,7 +69,7 @@ final class RandomCommands {
     if action == .rollback, editions.count == 1 { try play(.deploy) }
     if action == .enable, hasFailover { return }
     steps += 1
-    let host: Host = any(of: mesh.hosts)
+    let host: Host = any(of: mesh.ownHosts)
     Report.note("\(action) begins at \(host.name)")
     try earners.earn()
     try carryOut(action, at: host)
@@ -65,8 +80,9 @@ final class RandomCommands {
     let problems: [String] =
       try earners.audit() + SmokeRounds.lostVisits(in: mesh.rathena).map { "character and lost logout events: \($0)" }
       + Set(live).subtracting(["\(editions[editions.count - 1])"]).map { "a shard has the edition \($0)" }
-      + mesh.hosts.flatMap(differences)
-    game.record("\(steps).\(action)", problems: problems, tolerating: RandomCommands.changeOfHome)
+      + mesh.ownHosts.flatMap(differences)
+    game.record(
+      "\(steps).\(action)", problems: try problems + volunteer.audit(), tolerating: RandomCommands.changeOfHome)
   }
 
   private func carryOut(_ action: Action, at host: Host) throws {
@@ -90,7 +106,7 @@ final class RandomCommands {
       try withTree.control(["deploy", "--rollback", "--yes"] + mesh.passphrase)
       editions.removeLast()
     case .join: try joinAndRevoke(at: host)
-    case .replace: try replace(any(of: Array(mesh.hosts.dropFirst())))
+    case .replace: try replace(any(of: Array(mesh.ownHosts.dropFirst())))
     case .backup:
       try host.control(["backup"])
       try game.loop.wait(for: "the backup's copies", upTo: 120, every: 1) {
@@ -101,9 +117,10 @@ final class RandomCommands {
     case .stop:
       try host.control(["stop", "--yes", "--in", "2s"])
       try earners.compareDatabase()
-      try any(of: mesh.hosts).control(["start"])
+      try any(of: mesh.ownHosts).control(["start"])
     case .pin:
-      let (shard, owner): (String, Host) = (any(of: ShardLayout.townNames), any(of: mesh.hosts))
+      let towns: [String] = ShardLayout.townNames.filter { $0 != PaidVolunteer.town }
+      let (shard, owner): (String, Host) = (any(of: towns), any(of: mesh.ownHosts))
       try host.control(["pin", shard, owner.name, "--yes"])
       pins[shard] = owner.name
     case .set:
@@ -113,12 +130,12 @@ final class RandomCommands {
   }
 
   private func joinAndRevoke(at host: Host) throws {
-    let volunteer: Host = try mesh.join(game.network.addMachine("guest\(steps)"), trustClass: 1)
+    let guest: Host = try mesh.join(game.network.addMachine("guest\(steps)"), trustClass: 1)
     try mesh.settle()
-    try host.control(["drain", volunteer.name, "--yes", "--for", "300s"])
+    try host.control(["drain", guest.name, "--yes", "--for", "300s"])
     try host.control(
-      ["revoke", volunteer.name, "--reason", "retired", "--confirm", volunteer.name] + mesh.passphrase)
-    try mesh.remove(volunteer)
+      ["revoke", guest.name, "--reason", "retired", "--confirm", guest.name] + mesh.passphrase)
+    try mesh.remove(guest)
   }
 
   private func replace(_ lost: Host) throws {
@@ -128,10 +145,10 @@ final class RandomCommands {
     try mesh.remove(lost)
     // A client would take a minute to notice that its door is gone.
     for player in game.meshed.players { player.disconnect() }
-    let survivor: Host = any(of: mesh.hosts)
+    let survivor: Host = any(of: mesh.ownHosts)
     if hasFailover {
-      homes.doors.set(mesh.hosts.map(\.machine.address))
-      try homes.awaitHome(among: mesh.hosts)
+      homes.doors.set(mesh.ownHosts.map(\.machine.address))
+      try homes.awaitHome(among: mesh.ownHosts)
     }
     try earners.earn()
     let successor: Host = try mesh.join(game.network.addMachine("new\(steps)"), trustClass: 0)
@@ -139,7 +156,7 @@ final class RandomCommands {
     pins = pins.mapValues { $0 == lost.name ? successor.name : $0 }
     if hasFailover { try homes.adopt() }
     let voters: [String?] = (try survivor.ask(.word(.voters)) as VotersReply).voters.map(\.host.name)
-    guard Set(voters) == Set(mesh.hosts.map(\.name)) else { throw LabError("the voters are \(voters)") }
+    guard Set(voters) == Set(mesh.ownHosts.map(\.name)) else { throw LabError("the voters are \(voters)") }
   }
 
   /// The other hosts join again with new keys, so only home's pins stay.
@@ -153,6 +170,7 @@ final class RandomCommands {
     try mesh.restore(backup.path, options: mesh.passphrase + ["--address", first.machine.address])
     for host in mesh.hosts.dropFirst() { try mesh.invite(host) }
     pins = pins.filter { $0.value == first.name }
+    try giveTownToVolunteer()
   }
 
   private func differences(at host: Host) throws -> [String] {

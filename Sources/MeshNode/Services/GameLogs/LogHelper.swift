@@ -1,6 +1,9 @@
+import Configuration
 import EventLoop
 import GameLogs
 import KeyStore
+import NodeCore
+import NodeRuntime
 import Wire
 
 /// A `mesh-logs` process, started on demand, that answers one message at a time.
@@ -50,5 +53,15 @@ final class LogHelper {
   func stop() {
     waiting = nil
     child.kill()
+  }
+}
+
+extension Service {
+  /// Where a bridge's `LogHelper` finds the game's database.
+  var gameDatabase: (tree: String, inter: String)? {
+    guard let rathena = shell.rathena, rathena.duties.bridge != nil else { return nil }
+    let (tree, file) = (settings.operatorTree, settings.bridge.logConfiguration)
+    guard !tree.isEmpty || !file.isEmpty else { return nil }
+    return (tree, !tree.isEmpty && rathena.hasOperatorDatabase ? "" : file)
   }
 }

@@ -5,21 +5,40 @@ import MapShard
 import NodeCore
 import NodeRuntime
 import SecureChannel
+import Summary
 import Wire
 
-/// Watches how reliable the other hosts are, and rates them for the steward and for `members`.
+struct HostStanding: Codable {
+  let host: String
+  let rating: HostRating?
+  let hours: HostHours?
+}
+
+/// Watches how reliable the other hosts are, because this host may come to rate them. The serving bridge tells its
+/// ratings and the hours, so that all screens and the steward have the same.
 final class RatingService: Service {
+  typealias Verdicts = (observer: HostID, standings: [HostID: HostStanding])
+
+  private static let topic: UInt8 = 58
+  /// Of the hosts in one message, each of which takes up to 500 bytes.
+  private static let hostLimit: Int = 500
   /// The records are written at every so many reports to the steward.
   private static let storePeriod: UInt64 = 120
 
   unowned let shell: Shell
+  private let hours: HoursService
+  private var latest: Verdicts?
   private var attendance: Attendance
   private var records: HostRecords
 
-  init(_ shell: Shell, attendance: Attendance, records: HostRecords) {
-    self.shell = shell
+  init(_ shell: Shell, hours: HoursService, attendance: Attendance, records: HostRecords) {
+    (self.shell, self.hours) = (shell, hours)
     (self.attendance, self.records) = (attendance, records)
   }
+
+  /// They stay while no bridge serves.
+  var told: Verdicts? { latest?.observer == shell.roles.bridge ?? latest?.observer ? latest : nil }
+  var current: Verdicts { told ?? (identity.host, measured) }
 
   func tick(_ count: UInt64) {
     guard count % StewardReporter.period == 0 else { return }
@@ -32,8 +51,15 @@ final class RatingService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    guard case .channel(.violation(let host, let violation, _)) = event else { return }
-    records.noteViolation(of: host, points: violation.points)
+    switch event {
+    case .channel(.violation(let host, let violation, _)): records.noteViolation(of: host, points: violation.points)
+    case .rathena(.reply(RatingService.topic, let bytes)):
+      guard let bridge = shell.roles.bridge, let list = JSONLine.decode([HostStanding].self, from: bytes) else {
+        return
+      }
+      latest = (bridge, Dictionary(list.compactMap { standing in HostID(standing.host).map { ($0, standing) } }) { $1 })
+    default: break
+    }
   }
 
   private func rate() {
@@ -49,21 +75,35 @@ final class RatingService: Service {
       return HostRecords.Sighting(view.host, state, roundTrip: view.roundTrip.map { Double($0) / 1e9 }, loss: view.loss)
     }
     records.look(at: sightings, monotonic: loop.now.monotonic)
+    if shell.isActiveBridge, shell.ending.phase != .closing { publish() }
     // Only a voter can become the steward.
     if shell.stewardship.voters.contains(identity.host) {
-      command(.steward(.grades(ratings(of: others).mapValues { HostGrade(score: $0.score) })))
+      command(.steward(.grades(current.standings.compactMapValues { $0.rating.map { HostGrade(score: $0.score) } })))
     }
   }
 
-  /// Of the other hosts that are still members.
-  func ratings(of views: [MemberView]) -> [HostID: HostRating] {
-    let uptimes = attendance.uptimes
-    var ratings: [HostID: HostRating] = [:]
-    for view in views where view.host != identity.host && view.status != .revoked {
-      ratings[view.host] = records.rating(
-        of: view.host, uptime: uptimes[view.host] ?? 1_000,
-        isQuarantined: shell.stewardship.quarantined.contains(view.host))
+  private func publish() {
+    let standings: [HostID: HostStanding] = measured
+    let all: [UInt8] = JSONLine.encode(
+      standings.sorted { $0.key < $1.key }.prefix(RatingService.hostLimit).map(\.value))
+    for host in shell.linkedHosts + [identity.host] {
+      let isTrusted: Bool = identity.roster.certificate(of: host)?.trustClass == 0
+      let bytes: [UInt8] = isTrusted ? all : JSONLine.encode([standings[host]].compactMap(\.self))
+      gather(.rathena(.reply(topic: RatingService.topic, to: host, bytes)))
     }
-    return ratings
+  }
+
+  /// Of the hosts that are still members. This host does not rate itself.
+  private var measured: [HostID: HostStanding] {
+    let (uptimes, quarantined) = (attendance.uptimes, shell.stewardship.quarantined)
+    var standings: [HostID: HostStanding] = [:]
+    for host in memberViews.filter({ $0.status != .revoked }).map(\.host) {
+      let rating = records.rating(of: host, uptime: uptimes[host] ?? 1_000, isQuarantined: quarantined.contains(host))
+      let account: UInt32? = identity.roster.certificate(of: host)?.contributor
+      standings[host] = HostStanding(
+        host: host.description, rating: host == identity.host ? nil : rating,
+        hours: account.flatMap { hours.totals?.hours(of: host.description, account: $0) })
+    }
+    return standings
   }
 }

@@ -1,4 +1,3 @@
-import Configuration
 import EventLoop
 import GameLogs
 import NodeCore
@@ -24,12 +23,7 @@ final class ShopPublisher: Service {
   init(_ shell: Shell) { self.shell = shell }
 
   func start() {
-    guard let rathena = shell.rathena, rathena.duties.bridge != nil else { return }
-    let (hasTree, file) = (!settings.operatorTree.isEmpty, settings.bridge.logConfiguration)
-    guard hasTree || !file.isEmpty else { return }
-    helper = ShopHelper(
-      shell, tree: settings.operatorTree, inter: hasTree && rathena.hasOperatorDatabase ? "" : file,
-      option: "--write-shops")
+    helper = gameDatabase.map { ShopHelper(shell, tree: $0.tree, inter: $0.inter, option: "--write-shops") }
   }
 
   func tick(_ count: UInt64) {

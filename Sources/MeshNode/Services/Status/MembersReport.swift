@@ -26,18 +26,20 @@ final class MembersService: Service {
     let now = SystemClock.now
     let owned = placement.mapsOwned()
     let views = memberViews
-    let ratings = rating.ratings(of: views)
+    let (observer, standings) = rating.current
     let traffic = LinkTraffic(links: shell.links.traffic, hosts: views.filter(\.status.isLive).map(\.endpoint))
-    return MembersReply(
+    var reply = MembersReply(
       at: Timestamp(nanoseconds: now.wall), network: shell.networkName,
       members: views.map { view in
         var report = report(view, now: now)
-        report.rating = ratings[view.host]
+        (report.rating, report.hours) = (standings[view.host]?.rating, standings[view.host]?.hours)
         report.maps = owned.map { $0[view.host] ?? 0 }
         (report.cores, report.memoryBytes, report.uplinkBitsPerSecond) = machines.machine(of: view.host)
         if view.status.isLive, !report.isSelf { report.linkBytes = traffic.bytes(with: view.endpoint) }
         return report
       })
+    reply.ratedBy = hostName(observer)
+    return reply
   }
 
   private func report(_ view: MemberView, now: Now) -> MemberReport {

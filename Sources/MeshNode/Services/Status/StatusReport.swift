@@ -17,18 +17,20 @@ final class StatusService: Service {
   private let placement: PlacementService
   private let worlds: WorldWarnings
   private let extensions: ExtensionReports
+  private let rating: RatingService
   private let sources: [any Service]
   private let players: PlayStatus
   private let game: GameFolder
 
   init(
     _ shell: Shell, placement: PlacementService, census: CensusService, worlds: WorldWarnings,
-    extensions: ExtensionReports, sources: [any Service]
+    extensions: ExtensionReports, rating: RatingService, sources: [any Service]
   ) {
     self.shell = shell
     self.placement = placement
     self.worlds = worlds
     self.extensions = extensions
+    self.rating = rating
     self.sources = sources
     game = GameFolder(shell.options.nodeDirectory)
     players = PlayStatus(shell, placement: placement, census: census)
@@ -99,6 +101,8 @@ final class StatusService: Service {
       residentBytes: shell.host.residentBytes, receivedBytes: datagrams.bytesReceived &+ streams.bytesReceived,
       sentBytes: datagrams.bytesSent &+ streams.bytesSent, sessions: shell.channel.sessionCount,
       links: shell.links.count)
+    let standing: HostStanding? = rating.told?.standings[identity.host]
+    (own.rating, own.hours) = (standing?.rating, standing?.hours)
     own.longestTurnSeconds = shell.host.longestTurn.map { Double($0.length) / 1e9 }
     own.longestTurnCause = shell.host.longestTurn?.cause
     return own

@@ -18,16 +18,19 @@ final class SummaryService: Service {
   unowned let shell: Shell
   private let placement: PlacementService
   private let machines: MachineService
+  private let hours: HoursService
   /// At the bridge only.
   private var summaries: SummaryProcess?
   private var summaryMemory = SummaryMemory()
-  private var playerHours = PlayerHours(run: .random(in: 0 ... .max))
 
-  init(_ shell: Shell, placement: PlacementService, machines: MachineService) {
+  init(_ shell: Shell, placement: PlacementService, machines: MachineService, hours: HoursService) {
     self.shell = shell
     self.placement = placement
     self.machines = machines
+    self.hours = hours
   }
+
+  static func file(in settings: Settings) -> String { settings.node.dataDirectory + "/summaries.sqlite" }
 
   /// Everything is told so often. What has changed is told with the next report to the steward, which is as soon as this
   /// host can know.
@@ -42,7 +45,6 @@ final class SummaryService: Service {
     let isWhole = tick % SummaryService.summaryTicks == 0 || process.isNew
     guard isWhole || tick % StewardReporter.period == 0 else { return }
     if isWhole { summaryMemory.measure(bytes: carriedBytes, at: loop.now.monotonic) }
-    playerHours.count(shell.roles.connectedPlayers, now: loop.now)
     let lines = summaryLines()
     let news = summaryMemory.news(in: lines)
     process.tell(isWhole ? lines + hourLines : news)
@@ -55,16 +57,20 @@ final class SummaryService: Service {
     summaries.end()
   }
 
-  private var hourLines: [SummaryLine] { playerHours.lines { identity.roster.certificate(of: $0)?.contributor } }
+  private var hourLines: [SummaryLine] { hours.counted.rows.map(SummaryLine.hours) }
 
   private func summaryProcess() -> SummaryProcess {
+    // `home enable` moves the game's database, and gives the other homes no password file.
+    let followsGame: Bool =
+      settings.hasOperatorTree && (settings.home.isEnabled || settings.bridge.databasePasswordFile.isEmpty)
     let database: [String] =
       switch settings.bridge.database {
-      case .sqlite: ["sqlite:\(settings.node.dataDirectory)/summaries.sqlite"]
+      case .sqlite: ["sqlite:" + SummaryService.file(in: settings)]
       case .mariadb:
         [settings.bridge.database.text, "--user", settings.bridge.databaseUser]
           + (settings.bridge.databasePasswordFile.isEmpty
             ? [] : ["--password-file", settings.bridge.databasePasswordFile])
+          + (followsGame ? ["--rathena", settings.operatorTree] : [])
       }
     let plan = ChildPlan(ProgramFolder.path + "/mesh-summary", ["--database"] + database)
     return SummaryProcess(loop, plan) { [weak self] level, text in

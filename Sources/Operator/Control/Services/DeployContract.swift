@@ -3,7 +3,8 @@ extension ServiceContract {
   static let deploy: ServiceContract = ServiceContract(
     requests: [GameFilesRequest.self, LoadFilesRequest.self, DeployCostRequest.self],
     replies: [
-      ReplySchema(DeployReply.self, "deploy"), ReplySchema(GameFilesReply.self), ReplySchema(DeployCostReply.self),
+      ReplySchema(DeployReply.self, "deploy", "rewards enable", "rewards disable"), ReplySchema(GameFilesReply.self),
+      ReplySchema(DeployCostReply.self),
     ],
     errors: [
       .deployBlocked, .trialFailed, .deployInterrupted, .rollOutFailed, .releaseRefused, .copyFailed, .cannotStart,

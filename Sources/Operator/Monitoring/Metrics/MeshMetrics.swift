@@ -107,7 +107,7 @@ package struct MeshMetrics {
     out.gauge("mesh_host_rtt_seconds", "The round trip from this node.", live(\.rttSeconds))
     out.gauge("mesh_host_loss_ratio", "The share of recent probes from this node that were lost.", live(\.lossRatio))
     out.gauge(
-      "mesh_host_rating", "The score that this node gives the host, 0 to 100.", live { $0.rating?.score.metric })
+      "mesh_host_rating", "The score that home gives the host, 0 to 100.", live { $0.rating?.score.metric })
     out.gauge("mesh_host_maps", "Maps that the host owns.", live { $0.maps?.metric })
     out.gauge(
       "mesh_host_certificate_expiry_timestamp_seconds", "When the host's certificate expires.",

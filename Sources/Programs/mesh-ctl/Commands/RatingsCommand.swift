@@ -3,11 +3,12 @@ import Control
 
 struct RatingsCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "ratings", abstract: "Score the other hosts by uptime, latency, failures and violations.",
+    commandName: "ratings", abstract: "Show the hosts' scores and player-hours.",
     discussion: """
         mesh-ctl ratings
 
-      Each node measures the others itself. Placement uses the steward's scores, so run this at home. \
+      Home measures the other hosts, and counts the hours that players spend on them. TOTAL has the hours of all \
+      hosts of that contributor. A volunteer sees only its own line. \
       --json prints the same as `members --json`.
       """)
 

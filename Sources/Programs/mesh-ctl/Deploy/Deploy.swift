@@ -17,10 +17,10 @@ struct Deploy {
   private let network: Network
   private let store: ReleaseStore
   private let memo: FileMemo
-  private let root: String
+  let root: String
   private let inter: String
   /// The newest one.
-  private let world: World
+  let world: World
   private let guarantees: GameGuarantees
   private let earlyUnlock: SideThread<OperatorSigner, Fault>?
 
