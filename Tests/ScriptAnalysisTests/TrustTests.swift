@@ -12,7 +12,7 @@ import WorldData
     let scripts = try tree.scripts()
     return try ScriptTrust(
       scripts, DatabaseScripts(among: ["db/items.yml"], beside: scripts, read: tree.read),
-      instances: InstanceDatabase(isRenewal: true, read: tree.read), maps: Set(tree.maps), instanceMaps: [],
+      instances: InstanceDatabase(isRenewal: true, read: tree.read), maps: Set(tree.maps),
       castles: Set(castles.map { MapName($0)! }))
   }
 
@@ -99,8 +99,7 @@ import WorldData
   @Test func theLayoutGathersTheMapsThatNeedClassZero() throws {
     let monsters = ["aa", "bb", "cc", "dd"].map { "\($0),0,0|monster|A|1002,1\n" }.joined()
     let tree = ToyTree(portal("aa", "bb") + portal("cc", "dd") + monsters)
-    let trusted = Set(["aa", "cc"].map { MapName($0)! })
-    let grouper = try ScriptGrouper(tree.ties(), trusted: trusted, monsterMaps: trust(tree).monsterMaps)
+    let grouper = try ScriptGrouper(tree.ties(), trust: trust(tree, castles: ["aa"]), queries: [MapName("cc")!])
     let groups = grouper.groups(of: Array(tree.maps.prefix(4)), count: 2)
     #expect(groups.map { $0.map(\.text).sorted() } == [["aa", "cc"], ["bb", "dd"]])
   }

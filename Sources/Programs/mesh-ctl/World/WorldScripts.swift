@@ -81,24 +81,24 @@ struct WorldScripts {
       playerGroups = try PlayerGroups(isRenewal: isRenewal, read: read)
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       databases = try itemScripts.value()
+      facts = try gameFacts.value()
+      let needs = SideThread<ScriptTrust, ScriptFailure> { [databases, facts] () throws(ScriptFailure) in
+        ScriptTrust(scripts, databases, instances: instances, maps: maps, castles: Set(facts.castles.values))
+      }
       var tree = TreeTraits()
       (tree.items, tree.barters) = (databases, try BarterShops(isRenewal: isRenewal, read: read))
       if case .found(let header) = read("src/map/searchstore.hpp") {
         tree.searchesAllMaps = header.firstRange(of: "mapid".utf8) == nil
       }
       ties = ScriptTies(scripts, instances: instances, maps: maps, tree: tree)
-      facts = try gameFacts.value()
       saveFacts = try tables.value()
       var found = ScriptQueries(scripts, instanceMaps: ties.instanceMaps)
       try saved.withCache("queries") { (cache: AnalysisCache) throws(ScriptFailure) -> Void in
         try found.addDatabases(among: files, cache: cache, read: read)
       }
       queries = found
-      trust = ScriptTrust(
-        scripts, databases, instances: instances, maps: maps, instanceMaps: ties.instanceMaps,
-        castles: Set(facts.castles.values))
-      let trusted: Set<MapName> = trust.maps.union(found.maps)
-      grouper = scripts.hasNPCs ? ScriptGrouper(ties, trusted: trusted, monsterMaps: trust.monsterMaps) : nil
+      trust = try needs.value()
+      grouper = scripts.hasNPCs ? ScriptGrouper(ties, trust: trust, queries: found.maps) : nil
       fileCount = scripts.fileCount
       notes = scripts.notes + instances.notes
     } catch {

@@ -18,7 +18,8 @@ package struct ScriptGrouper: MapGrouper {
   private static let trustedMonsterPercent: Int = 25
 
   private let graph: MapGraph
-  private let trusted: Set<Int>
+  /// Each set of maps needs class 0, unless its group has all the targets.
+  private let needs: [(maps: [Int], targets: [Int])]
   private let monsterMaps: Set<Int>
   private let certain: [[Int]]
   /// The maps of each computed tie, smallest first.
@@ -26,7 +27,8 @@ package struct ScriptGrouper: MapGrouper {
   /// Smallest first. They are kept while the group stays small.
   private let preferred: [[Int]]
 
-  package init(_ ties: ScriptTies, trusted: Set<MapName> = [], monsterMaps: Set<MapName> = []) {
+  /// - Parameter queries: the maps with SQL of their own.
+  package init(_ ties: ScriptTies, trust: ScriptTrust? = nil, queries: Set<MapName> = []) {
     let graph = ties.graph
     func lists(_ sets: some Sequence<Set<MapName>>) -> [[Int]] {
       Set(sets).map { $0.compactMap { graph.index[$0] }.sorted() }.sorted {
@@ -34,10 +36,13 @@ package struct ScriptGrouper: MapGrouper {
       }
     }
     self.graph = graph
-    self.trusted = Set(trusted.compactMap { graph.index[$0] })
-    self.monsterMaps = Set(monsterMaps.compactMap { graph.index[$0] })
+    func indices(_ maps: Set<MapName>?) -> [Int] { (maps ?? []).compactMap { graph.index[$0] } }
+    let causes: [ScriptTrust.Need] = trust?.needs ?? []
+    needs = causes.map { (indices($0.maps), indices($0.targets)) } + [(indices(queries), [])]
+    monsterMaps = Set(indices(trust?.monsterMaps))
+    let reaching: [Set<MapName>] = causes.filter { !$0.targets.isEmpty }.compactMap { $0.maps?.union($0.targets) }
     certain = lists(ties.ties.filter { $0.isRequired || $0.kind != .computed }.map(\.maps)) + graph.templates
-    computed = lists(ties.ties.filter { !$0.isRequired && $0.kind == .computed }.map(\.maps))
+    computed = lists(ties.ties.filter { !$0.isRequired && $0.kind == .computed }.map(\.maps) + reaching)
     preferred = lists(ties.preferences)
   }
 
@@ -56,11 +61,12 @@ package struct ScriptGrouper: MapGrouper {
 
   private func load(of node: [Int]) -> Int { node.reduce(0) { $0 + graph.loads[$1] } }
 
+  private static func nodeOfMap(_ nodes: [[Int]]) -> [Int: Int] {
+    Dictionary(uniqueKeysWithValues: nodes.enumerated().flatMap { node, maps in maps.map { ($0, node) } })
+  }
+
   private func edges(_ edges: [MapGraph.Edge], between nodes: [[Int]]) -> [MapGraph.Edge] {
-    var nodeOfMap: [Int: Int] = [:]
-    for (node, members) in nodes.enumerated() {
-      for map in members { nodeOfMap[map] = node }
-    }
+    let nodeOfMap: [Int: Int] = Self.nodeOfMap(nodes)
     return edges.compactMap {
       guard let one = nodeOfMap[$0.one], let other = nodeOfMap[$0.other] else { return nil }
       return MapGraph.Edge(one: one, other: other, weight: $0.weight)
@@ -78,7 +84,12 @@ package struct ScriptGrouper: MapGrouper {
 
   /// Those that need class 0, and the clusters that save the most crossings for each map with monsters by joining them.
   private func trustedNodes(among nodes: [[Int]]) -> [Bool] {
-    var isTrusted: [Bool] = nodes.map { $0.contains(where: trusted.contains) }
+    var isTrusted: [Bool] = nodes.map { _ in false }
+    let nodeOfMap: [Int: Int] = Self.nodeOfMap(nodes)
+    for (maps, targets) in needs {
+      let places: Set<Int?> = Set(targets.map { nodeOfMap[$0] })
+      for node in maps.compactMap({ nodeOfMap[$0] }) where places != [node] { isTrusted[node] = true }
+    }
     guard isTrusted.contains(true) else { return isTrusted }
     let monsters: [Int] = nodes.map { $0.count(where: monsterMaps.contains) }
     var room: Int = monsters.reduce(0, +) * Self.trustedMonsterPercent / 100

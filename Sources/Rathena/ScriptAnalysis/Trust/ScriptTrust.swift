@@ -2,7 +2,7 @@ package import WorldData
 
 /// Which maps need a host of class 0, whatever the layout (`docs/reference/shards.md`).
 package struct ScriptTrust {
-  private struct Need {
+  struct Need {
     let cause: String
     let place: Place
     /// `nil` stands for all maps.
@@ -24,17 +24,14 @@ package struct ScriptTrust {
   /// How many causes a world keeps for one shard.
   private static let causesOfShard: Int = 3
 
-  private var needs: [Need] = []
+  private(set) var needs: [Need] = []
   /// The first NPC without a map that starts by itself.
   private let leaderPlace: Place?
   package let monsterMaps: Set<MapName>
 
-  /// The maps that need class 0 in any layout, unless all do.
-  package var maps: Set<MapName> { Set(needs.filter(\.targets.isEmpty).flatMap { $0.maps ?? [] }) }
-
   package init(
     _ scripts: LoadedScripts, _ databases: DatabaseScripts, instances: InstanceDatabase, maps: Set<MapName>,
-    instanceMaps: [MapName], castles: Set<MapName>
+    castles: Set<MapName>
   ) {
     monsterMaps = Set(scripts.monsters.keys)
     leaderPlace =
@@ -46,13 +43,12 @@ package struct ScriptTrust {
       Need(cause: "\($0) is a castle", place: Place(file: "db/castle_db.yml", line: 1), maps: [$0])
     }
     var names = ScriptNames(scripts, maps: maps.sorted())
-    let templates: Set<MapName> = maps.filter(\.isTemplate).union(instanceMaps)
-    let tracer = TrustTracer(scripts, databases, instances: instances, templates: templates, names: names)
+    let tracer = TrustTracer(scripts, databases, instances: instances, names: names)
     var (statements, waits): ([Condition: [Statement]], [Int]) = ([:], [])
     for (node, acts) in tracer.graph.acts.enumerated() {
       for case (.trust(let rule, let command, let values), let lines) in acts {
         if rule == .waits { waits.append(node) }
-        guard let condition = Self.condition(of: rule, values, scripts, &names, templates) else { continue }
+        guard let condition = Self.condition(of: rule, values, scripts, &names) else { continue }
         statements[condition, default: []].append((node, rule.cause(command), lines.first))
       }
     }
@@ -62,8 +58,7 @@ package struct ScriptTrust {
   }
 
   private static func condition(
-    of rule: TrustRule, _ values: [String], _ scripts: LoadedScripts, _ names: inout ScriptNames,
-    _ templates: Set<MapName>
+    of rule: TrustRule, _ values: [String], _ scripts: LoadedScripts, _ names: inout ScriptNames
   ) -> Condition? {
     var targets: Set<MapName> = []
     switch rule {
@@ -79,7 +74,7 @@ package struct ScriptTrust {
         guard let maps = rule == .reachesMap ? names.maps(like: value) : names.maps(ofNPCsLike: value),
           npcs.allSatisfy({ scripts.npcs[$0].map != nil })
         else { return .always }
-        targets.formUnion(maps.subtracting(templates))
+        targets.formUnion(maps.filter { !$0.isTemplate })
       }
       return targets.isEmpty ? nil : .apart(from: targets)
     }
@@ -104,7 +99,9 @@ package struct ScriptTrust {
       }
     }
     let targets: Set<MapName> = if case .apart(let targets) = condition { targets } else { [] }
-    needs += maps.map { Need(cause: sorted[$0].cause, place: sorted[$0].place, maps: $1, targets: targets) }
+    for (index, own) in maps where targets.count != 1 || own != targets {
+      needs.append(Need(cause: sorted[index].cause, place: sorted[index].place, maps: own, targets: targets))
+    }
   }
 
   /// The causes, each with the shards that it keeps on class 0.

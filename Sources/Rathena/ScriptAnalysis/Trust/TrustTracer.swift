@@ -20,7 +20,6 @@ struct TrustTracer {
   private let scripts: LoadedScripts
   private let view: ScriptActs
   private let instances: [String: [MapName]]
-  private let templates: Set<MapName>
   private let npcsByMap: [MapName?: [Int]]
   private var names: ScriptNames
   private var tracer: ScriptTracer
@@ -32,12 +31,12 @@ struct TrustTracer {
   var graph: RunGraph<ScriptActs> { tracer.graph }
 
   init(
-    _ scripts: LoadedScripts, _ databases: DatabaseScripts, instances: InstanceDatabase, templates: Set<MapName>,
+    _ scripts: LoadedScripts, _ databases: DatabaseScripts, instances: InstanceDatabase,
     names: ScriptNames
   ) {
     view = ScriptActs((scripts.bodies + databases.bodies).map(Self.reduced), functions: scripts.functions)
-    (self.scripts, self.templates, self.names) = (scripts, templates, names)
-    self.instances = instances.mapsByName.mapValues { $0.filter(templates.contains).sorted() }
+    (self.scripts, self.names) = (scripts, names)
+    self.instances = instances.mapsByName.mapValues { $0.sorted() }
     npcsByMap = Dictionary(grouping: scripts.npcs.indices) { scripts.npcs[$0].map }
     tracer = ScriptTracer(view, npcs: scripts.npcs)
     for npc in scripts.npcs.indices { addStarts(of: npc) }
@@ -79,7 +78,7 @@ struct TrustTracer {
     guard let body = scripts.npcs[npc].body, !view.bodies[body].flow.steps.isEmpty else { return }
     let map: MapName? = scripts.npcs[npc].map
     // `follow` gives the NPCs of an instance to the shard that creates it.
-    if let map, !templates.contains(map) {
+    if let map, !map.isTemplate {
       for start: ScriptTracer.Start in [.play(isFloating: false), .startUp] { add(start, of: npc, at: .map(map)) }
     } else if map == nil {
       // The leader has class 0, so only what these runs hand on to other shards counts.
@@ -154,8 +153,12 @@ struct TrustTracer {
     // An NPC that names itself is covered by its own start, and so is an NPC of an instance.
     guard let (name, written) = event.cut(at: "::"), name != NamePattern.local else { return node }
     let label: String = written.lowercased()
-    for npc in (name.isEmpty ? nil : names.npcs(like: name)) ?? names.npcs(withLabel: label) {
-      guard let body = scripts.npcs[npc].body, !isFloating || scripts.npcs[npc].map == nil else { continue }
+    let named: [Int]? = name.isEmpty ? nil : names.npcs(like: name)
+    for npc in named ?? names.npcs(withLabel: label) {
+      // Many NPCs have the same labels. A wholly computed name seldom means one on another shard.
+      guard let body = scripts.npcs[npc].body, scripts.npcs[npc].map == nil || !isFloating && named != nil else {
+        continue
+      }
       let flow: ScriptFlow = scripts.bodies[body].flow
       for label in labelIndexes[body, default: LabelIndex(flow)].labels(like: label) where label.hasPrefix("on") {
         link(node, to: .label(label), in: npc)
