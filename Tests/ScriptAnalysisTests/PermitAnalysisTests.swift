@@ -73,7 +73,7 @@ import WorldData
     (#"L: atcommand "@heal"; sleep2 1; goto L;"#, false), (#"sleep2 1; setbattleflag "a",1;"#, false),
     (#"sleep2 1; end; OnA: progressbar_npc 0,1; mail 1,"a","b","c";"#, false),
     ("sleep2 1; setd .@name$, 1;", false), (#"sleep2 1; set getd("$" + .@name$), 1;"#, false),
-    (#"sleep2 1; callfunc "F" + .@name$;"#, false), ("sleep2 1; consumeitem .@id;", false),
+    (#"sleep2 1; callfunc "F" + .@name$;"#, false), ("sleep2 1; consumeitem .@id;", true),
     ("sleep2 1; .@a = getvariableofnpc(.x, .@npc$);", false), (#"sleep2 1; autobonus .@code$,1,1;"#, false),
   ])
   func classZeroResumesOnlyCodeThatItCanCharge(code: String, resumes: Bool) throws {

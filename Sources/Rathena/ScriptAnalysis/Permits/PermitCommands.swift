@@ -71,7 +71,7 @@ enum PermitCommands {
   static let computed: String = " with a computed name"
 
   static let namingCommands: Set<String> = [
-    "callfunc", "bonus_script", "consumeitem", "getvariableofnpc", "setd", "getd",
+    "callfunc", "bonus_script", "getvariableofnpc", "setd", "getd",
   ]
 
   /// Whether a call of one of the `namingCommands` is such a command.

@@ -1,6 +1,7 @@
 // The module that holds a script which a volunteer may have forged to what that volunteer could do itself.
 #pragma once
 
+#include "../../pure/base/scoped_value.hpp"
 #include "../../pure/commands/volunteer_rules.hpp"
 #include "../runs/sql_link.hpp"
 #include "../script_state/waiting_scripts.hpp"
@@ -20,9 +21,16 @@ class VolunteerCommands : public Module {
       if (!needs_class_zero(row, row.argument + 1)) continue;
       guard(row.name, [&row](script_state* st) { return !needs_class_zero(row, argument_count(st)); });
     }
-    for (const char* name : {"callfunc", "bonus_script", "consumeitem"}) {
+    for (const char* name : {"callfunc", "bonus_script"}) {
       guard(name, [](script_state* st) { return context.outlooks.running_call(*st).is_literal; });
     }
+    // Forged variables can choose the item, so its script has no more rights than the caller.
+    wrap_script_command("consumeitem", [](ScriptCommand original, script_state* st) -> int32 {
+      VolunteerScripts& scripts = context.volunteer_scripts;
+      if (!scripts.may_be_forged(*st) || context.outlooks.running_call(*st).is_literal) return original(st);
+      const ScopedValue inherited(scripts.mark_of_caller, scripts.mark_of(*st));
+      return original(st);
+    });
     for (const char* name : {"setd", "getd"}) {
       guard(name, [](script_state* st) {
         return may_name_variable(context.outlooks.running_call(*st), script_getstr(st, 2));

@@ -13,6 +13,9 @@ class VolunteerScripts {
  public:
   using Mark = std::optional<VolunteerMark>;
 
+  /// Every script that starts meanwhile gets it.
+  Mark mark_of_caller;
+
   /// For state that a volunteer may have left on this shard.
   static VolunteerMark of_predecessor() { return {context.relay.last_volunteer()}; }
 
@@ -62,6 +65,10 @@ class VolunteerScripts {
   }
 
   void started(const script_state& st) {
+    if (mark_of_caller) {
+      adopt(st, mark_of_caller);
+      return wake(st);
+    }
     for (auto [entry, end] = events_.equal_range(st.rid); entry != end; ++entry) {
       const std::string& event = entry->second.name;
       const npc_data* npc = npc_name2id(npc_of_event(event).c_str());
