@@ -32,7 +32,8 @@ import WorldData
 
   @Test(arguments: [
     #"setbattleflag "base_exp_rate", 110;"#, "addmonsterdrop 1002, 501, 1;", "setiteminfo 501, 0, 1;",
-    #"setitemscript 501, "{}";"#, #"channel_delete "x";"#, "attachrid .@id;", "addrid 0;", "getitem 501, 1, .@id;",
+    #"setitemscript 501, "{}";"#, #"channel_delete "x";"#, "attachrid .@id;", "addrid 0;", "getguildmember .@guild;",
+    "getitem 501, 1, .@id;",
     ".@a$ = getcharip();", #"atcommand "@kickall";"#, "atcommand .@text$;", #"charcommand "@heal";"#,
     #"makeitem 501, 1, "bb", 1, 1;"#, #"makeitem 501, 1, .@map$, 1, 1;"#, #"unloadnpc "Far";"#,
     #"mapwarp "bb", "cc", 1, 1;"#, #"npcshopitem "Common", 501, 1;"#, #"warpparty "bb", 1, 1, .@party;"#,

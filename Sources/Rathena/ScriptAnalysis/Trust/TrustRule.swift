@@ -48,6 +48,8 @@ enum TrustRule: Int, Hashable {
     if command == "getcharip" { return [(.readsAddress, nil)] }
     if command == "atcommand" || command == "useatcmd" { return found + [(.atCommand, 0)] }
     if playerCommands.contains(command) { return [(.reachesPlayers, nil)] }
+    // A volunteer knows only the master of a guild that has no member on its shard.
+    if command == "getguildmember", argumentCount > 0, !ownIDs.contains(argument(0)) { return [(.reachesPlayers, nil)] }
     if playerLists.contains(command) || command == "getcharid" && argumentCount > 1 { return [(.findsPlayers, nil)] }
     let rows: [CommandTable.Row] = (PermitCommands.rows[command] ?? []).filter(\.needsClassZero)
     for row in rows where row.operand == .world || row.argument < argumentCount {
