@@ -32,12 +32,13 @@ struct RecalledShardsTests {
     for owner in [hosts[1], hosts[0]] {
       var view: PlacementView = try view(owner: owner)
       recalled.apply(to: &view, now: time(101))
-      #expect(view.shards[0].needsClassZero && view.hosts.map(\.isDraining) == [false, true, false])
+      #expect(view.shards[0].needsClassZero && view.hosts.map(\.isRecalled) == [false, true, false])
+      #expect(view.obstacles().map(\.unfit) == [[], .recalled, []])
     }
     if isEnded { recalled.note([], now: time(102)) }
     var view: PlacementView = try view(owner: hosts[0])
     recalled.apply(to: &view, now: time(isEnded ? 102 : 140))
-    #expect(!view.shards[0].needsClassZero && view.hosts.map(\.isDraining) == [false, false, false])
+    #expect(!view.shards[0].needsClassZero && view.hosts.map(\.isRecalled) == [false, false, false])
   }
 
   @Test("they stay where they are if no class 0 host can take them")
@@ -45,6 +46,6 @@ struct RecalledShardsTests {
     var (recalled, view) = (RecalledShards(), try view(owner: hosts[1], isHomeDrained: true))
     recalled.note([hosts[1]], now: time(100))
     recalled.apply(to: &view, now: time(100))
-    #expect(!view.shards[0].needsClassZero && !view.hosts[1].isDraining)
+    #expect(!view.shards[0].needsClassZero && !view.hosts[1].isRecalled)
   }
 }

@@ -29,6 +29,7 @@ package struct Unfit: OptionSet, Hashable, Sendable {
   /// The shard needs class 0.
   package static let classZero: Unfit = Unfit(rawValue: 32_768)
   package static let bridge: Unfit = Unfit(rawValue: 65_536)
+  package static let recalled: Unfit = Unfit(rawValue: 131_072)
 
   package static let holdsNothing: Unfit = [.gone, .draining, .impaired, .role, .observer, .withoutWeight]
   package static let requirements: Unfit = [.cores, .memory, .bandwidth, .uptime]
@@ -75,6 +76,7 @@ struct Eligibility {
     case .maps:
       if !host.roles.contains(.host) { unfit.insert(.role) }
       if host.trustClass > rules.ownersTrustClass { unfit.insert(.trustClass) }
+      if host.isRecalled { unfit.insert(.recalled) }
       if !host.hasActiveWorld { unfit.insert(.world) }
       if isAtHome, !host.roles.contains(.home) { unfit.insert(.notHome) }
       let needs = rules.requirements.applied(toClass: host.trustClass)

@@ -161,6 +161,7 @@ extension Unfit {
       (.notHome, "fewer than \(rules.minimumHosts) hosts: only hosts with role home own (min_hosts)"),
       (.load, "too weak for this shard's load"),
       (.classZero, "this shard needs class 0"),
+      (.recalled, "recalled for a while, because it came near a limit (mesh-ctl firewall status)"),
     ]
     return all.filter { contains($0.0) }.map(\.1)
   }

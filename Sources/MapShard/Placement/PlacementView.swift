@@ -25,6 +25,8 @@ package struct PlacementHost: Hashable, Sendable {
   package var isNearDatabase: Bool = false
   /// Others reach the serving bridge, and this host does not. It gets nothing new, and gives its shards away by itself.
   package var lacksBridge: Bool = false
+  /// A volunteer that is near a limit of the firewall. It keeps its replicas.
+  package var isRecalled: Bool = false
 
   /// Why it is given no shard or copy that it did not have before.
   var reservations: Unfit { (presence == .returning ? Unfit.returning : []).union(lacksBridge ? .bridge : []) }
@@ -195,7 +197,7 @@ package struct PlacementView: Sendable {
         | UInt64(host.presence.rawValue) << 24 | (host.isDraining ? 1 << 32 : 0) | (host.hasActiveWorld ? 1 << 33 : 0)
         | (host.isImpaired ? 1 << 34 : 0) | (host.lacksBridge ? 1 << 35 : 0)
       version = salt(version, host.id.rawValue)
-      version = salt(version, flags)
+      version = salt(version, host.isRecalled ? flags | 1 << 36 : flags)
       version = salt(version, host.zone ^ UInt64(host.contributor) << 1)
     }
     return version

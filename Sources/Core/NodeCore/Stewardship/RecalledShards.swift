@@ -22,7 +22,7 @@ package struct RecalledShards {
     }
     var volunteers: Set<HostID> = []
     for index in view.hosts.indices where view.hosts[index].trustClass > 0 && hosts.contains(view.hosts[index].id) {
-      view.hosts[index].isDraining = true
+      view.hosts[index].isRecalled = true
       volunteers.insert(view.hosts[index].id)
     }
     for index in view.shards.indices {

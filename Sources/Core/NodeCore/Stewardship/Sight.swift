@@ -64,7 +64,8 @@ package struct StewardSight: Sendable {
     writer.u64(host.zone)
     writer.u8(UInt8(clamping: host.weight))
     host.resources.write(into: &writer)
-    writer.u8(host.presence.rawValue | (host.isNearDatabase ? 32 : 0) | (host.lacksBridge ? 64 : 0))
+    let state: UInt8 = host.presence.rawValue | (host.isRecalled ? 16 : 0)
+    writer.u8(state | (host.isNearDatabase ? 32 : 0) | (host.lacksBridge ? 64 : 0))
     let flags: UInt8 = (host.isDraining ? 1 : 0) | (host.hasActiveWorld ? 2 : 0) | (host.isImpaired ? 4 : 0)
     writer.u8(flags | UInt8(host.doorDistance.steps << 3) | host.grade.rawValue << 6)
   }
@@ -115,6 +116,7 @@ package struct StewardSight: Sendable {
       id: id, ringSeed: seed, roles: roles, trustClass: trustClass, contributor: contributor, zone: zone,
       weight: weight, resources: resources)
     host.presence = presence
+    host.isRecalled = state & 16 != 0
     host.isNearDatabase = state & 32 != 0
     host.lacksBridge = state & 64 != 0
     host.isDraining = flags & 1 != 0
