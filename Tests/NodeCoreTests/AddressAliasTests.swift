@@ -34,7 +34,9 @@ import Wire
       roles.handle(.received(charServer, $0), mesh, &effects)
     }
     roles.handle(.accepted(client, .charClient, from: Endpoint(address: "203.0.113.1", port: 9)), mesh, &effects)
-    ([0x65, 0] + [UInt8](repeating: 1, count: 15)).withUnsafeBytes { roles.handle(.received(client, $0), mesh, &effects) }
+    ([0x65, 0] + [UInt8](repeating: 1, count: 15)).withUnsafeBytes {
+      roles.handle(.received(client, $0), mesh, &effects)
+    }
     let sources: [AddressAlias] = effects.actions.compactMap {
       if case .open(_, .charServer(let source)) = $0 { source } else { nil }
     }

@@ -202,7 +202,9 @@ final class MapServerService: Service {
       seats[shard] = .standby
       if !world.shards.contains(where: { $0.id == shard }) { ability.clear(shard) }
     }
-    if let remaining { seats = seats.filter { shard, seat in seat.isOwner && remaining.contains { $0.shard == shard } } }
+    if let remaining {
+      seats = seats.filter { shard, seat in seat.isOwner && remaining.contains { $0.shard == shard } }
+    }
     if shell.rathena?.databaseAge == .rolledBack || isStopped() { seats = [:] }
     treeKeeper?.prepareTree(rereadsSettings: false)
     if let mark = shell.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
