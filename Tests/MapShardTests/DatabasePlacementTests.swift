@@ -24,7 +24,7 @@ import Wire
     view.rules.ownersTrustClass = ownersTrustClass
     view.hosts[0].roles.insert(.bridge)
     view.shards[0].kind = .bridge
-    view.shards[0].databaseNeed = .unused
+    view.shards[0].needsClassZero = false
     let replicas: [HostID] = try #require(checked(view).shard(view.shards[0].id)).replicas
     #expect(Set(replicas).isSubset(of: view.hosts.prefix(2).map(\.id)) == (ownersTrustClass == 0))
   }
