@@ -49,7 +49,7 @@ class VolunteerCommands : public Module {
     guard_instance("setinstancevar", 2);
     // rAthena runs each command twice: when the script begins to wait, and when it wakes.
     before_script_commands(WaitingScripts::commands, [](script_state* st) {
-      st->state == RERUNLINE ? context.volunteer_scripts.wake(*st) : context.volunteer_scripts.rest(st->id);
+      st->sleep.tick != 0 ? context.volunteer_scripts.wake(*st) : context.volunteer_scripts.rest(st->id);
     });
   }
 
