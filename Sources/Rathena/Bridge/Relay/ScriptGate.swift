@@ -53,7 +53,7 @@ struct ScriptGate {
       // Whatever its topic, a carried message can be repeated as a session.
       if message.route == .carry, hasPermits { try screenTimers(&message, from: reign.shard, at: time, &objections) }
       guard message.trustClass > 0, message.route != .reply else { return message }
-      if message.route == .carry { try sign(&message, by: reign.host) }
+      if message.route == .carry, hasPermits { try sign(&message, by: reign.host) }
       switch RelayTopic(rawValue: message.topic) {
       case .call: return admit(message.body, from: reign, at: time, &objections) ? message : nil
       case .startUpCalls:
