@@ -94,7 +94,7 @@ import Wire
       let id: String = HostID(rawValue: $0).description
       return .init(host: id, account: .max, day: Timestamp(seconds: 0), run: id, playerSeconds: 1_000_000_000)
     }
-    var (hours, book, database) = (PlayerHours(run: 1), Book(), Database())
+    var (hours, book, database) = (PlayerHours(run: .max), Book(), Database())
     PlayerHours.shelve(rows, as: "import", in: &book, now: at(1))
     let players = Dictionary(uniqueKeysWithValues: (UInt64(1)...500).map { (HostID(rawValue: $0), 1) })
     for second: UInt64 in 0...1 { hours.count(players, now: at(second)) { _ in .max } }

@@ -11,7 +11,7 @@ extension NodeTests.MeshTests {
       defer { lab.stop() }
       let bridge = lab.members[0]
       bridge.settings = ["bridge.enable=yes"]
-      let own = try lab.admit(count: 2)
+      let own = try lab.admit(count: 2, with: ["--class", "0"])
       let volunteer = try lab.admit(count: 1, with: ["--class", "1", "--contributor", "2000113"])[0]
       let (early, late) = ([bridge, own[0], volunteer], own[1])
       for member in early { try lab.start(member) }
