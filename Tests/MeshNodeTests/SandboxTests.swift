@@ -163,7 +163,8 @@ extension ShellTests {
           let folder = ScratchFolder()
           try SupervisorBench.makeTree(in: folder)
           folder.write("secret", "the secret\n")
-          folder.write("ra/map-server", "#!/bin/sh\ncat ../secret 2>&1\necho end\nexec sleep 600\n", mode: 0o755)
+          let program = "#!/bin/sh\nexec /bin/sh -c 'cat ../secret 2>&1; echo end; exec sleep 600'\n"
+          folder.write("ra/map-server", program, mode: 0o755)
           let bench = try SupervisorBench(folder, isOperators: true, launcher: launcher, sandbox: policy)
           bench.supervisor.wish([SupervisorBench.wish()], of: nil)
           bench.run {

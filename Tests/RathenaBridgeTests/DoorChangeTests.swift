@@ -179,6 +179,7 @@ private struct DoorsRig {
     let report: DoorReport = .reenter(
       player, from: BridgeRig.reign, place: DoorsRig.place, isDead: false, cause: .crossing)
     doors.rig.receive(.door(number: 1, report), from: HostID(rawValue: 4))
+    doors.rig.down(Made.changeAnswer(ReEntryTests.announcement("map2")))
     #expect(try aliasOrders(&doors) == [AliasOrder(session: 1, alias: alias)])
   }
 
