@@ -34,7 +34,7 @@ struct VolunteerScriptTests {
     let content = SceneContent(
       script: npcs.joined(),
       verbs: [
-        "go": #"@go = 1; addtimercount "Ringer::OnRing", -600000;"#, "autospell": "return getstatus(SC_AUTOSPELL);",
+        "go": #"@go = 1; addtimercount -600000, "Ringer::OnRing";"#, "autospell": "return getstatus(SC_AUTOSPELL);",
         "map": "return strcharinfo(3);",
       ])
     return GamePlan(hosts: [0, 1], shards: ShardLayout.towns, contents: [content], hasSingle: false)
@@ -127,7 +127,7 @@ struct VolunteerScriptTests {
   /// The level of Summon Flora indexes a table of five.
   private func dropAStatusWithAnUnsafeSkill() throws {
     defer { game.meshed.dismissAll() }
-    let (autospell, summonFlora) = (65, 232)
+    let (autospell, summonFlora) = (83, 232)
     for (level, expected) in [(5, "1"), (60_000, "0")] {
       let player = try game.meshed.newOfflinePlayer(.init(place: .geffen))
       _ = try mesh.rathena.query(
