@@ -166,7 +166,7 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(rig.relays[StreamID(1)]?.map(\.group) == [99], "the command waits for the door's report")
     #expect(rig.relay(command("@kick Otto")).isEmpty && rig.relay(command("@kickall")).isEmpty)
     rig.pass(Nanoseconds.seconds(3))
-    #expect(rig.relays.isEmpty && rig.relayRefusals == [.noGMCommand])
+    #expect(rig.relays.isEmpty && rig.relayRefusals == [.noGMCommand, .noGMCommand])
   }
 
   @Test(
