@@ -19,7 +19,7 @@ struct CallsScreenTests {
 
   private static var refusal: CallsReply.Refusal {
     var refusal = CallsReply.Refusal(
-      host: HostName(id: "00000000000000aa", name: "gef-1"), reason: .operatorOnly, count: 4, map: "geffen")
+      host: HostName(id: "00000000000000aa", name: "gef-1"), reason: .operatorOnly, count: 4)
     (refusal.shard, refusal.command, refusal.target) = ("towns", "getitem", "501")
     (refusal.npc, refusal.place) = ("Santa\u{1b}[2J", "npc/gifts.txt:7")
     return refusal
@@ -58,10 +58,10 @@ struct CallsScreenTests {
   @Test("a volunteer's miss has class 0 as its cure, and no change of the shards")
   func volunteer() {
     var misses = [Self.miss("setbattleflag", "Rates", "", "all shards"), Self.miss("x", "N", "payon", "geffen")]
-    for index in misses.indices { misses[index].trustedLine = CallsReply.trustedLine(for: "payon") }
+    for index in misses.indices { misses[index].label = CallsReply.classZeroLabel }
     let reply = CallsReply(at: Samples.now, view: BridgeSamples.frames.view, misses: misses)
     let text: String = CallsScreen(reply, for: Terminal(isTerminal: false)).text
-    #expect(text.contains("\n  trusted: payon\n") && !text.contains("auto 1") && !text.contains("shard with_"))
+    #expect(text.contains("\n  Mesh_Class0:\n") && !text.contains("auto 1") && !text.contains("shard with_"))
   }
 
   @Test("misses beyond the limit are still counted")

@@ -161,7 +161,7 @@ extension Rig {
     var rig = try Rig.permitStage()
     let giving = call("getitem", ["501", "1", "2000001"], by: "Santa")
     var located = [RelayMessage(topic: 192, .all, body: giving), write("$vault[3]"), write("$vault[4]")]
-    for index in located.indices { located[index].name = Array("Santa\tmap2\tnpc/gifts.txt:7".utf8) }
+    for index in located.indices { located[index].name = Array("Santa\tnpc/gifts.txt:7".utf8) }
     let others: [RelayMessage] = [
       spawn(kind: 1039), write(".nBank\t.prize"), RelayMessage(topic: 193, .shard, body: fields([1: [giving]])),
       RelayMessage(topic: 224, .all, body: [9, 0] + "@kick Ann".utf8), RelayMessage(topic: 194, .all),
@@ -170,16 +170,16 @@ extension Rig {
     for message in located + others { rig.relay(message) }
     let named: [String] = rig.multiplexer.relay.refusals.map { refusal, count in
       let call = refusal.call
-      let parts = [call.command, call.target, call.npc, call.map, call.place].map {
+      let parts = [call.command, call.target, call.npc, call.place].map {
         String(decoding: $0, as: UTF8.self)
       }
       return "\(count) " + parts.joined(separator: "|")
     }
     #expect(
       named.sorted() == [
-        "1 @kick||||", "1 attachrid or addrid||||", "1 getitem|501|Santa|map2|npc/gifts.txt:7", "1 getitem|501|Santa||",
-        "1 monster|map1|Scout||", "1 set|.prize of Bank|||", "1 topic 250||||",
-        "2 set|$vault|Santa|map2|npc/gifts.txt:7",
+        "1 @kick|||", "1 attachrid or addrid|||", "1 getitem|501|Santa|npc/gifts.txt:7", "1 getitem|501|Santa|",
+        "1 monster|map1|Scout|", "1 set|.prize of Bank||", "1 topic 250|||",
+        "2 set|$vault|Santa|npc/gifts.txt:7",
       ])
   }
 

@@ -59,7 +59,7 @@ TEST(a_volunteer_names_the_npc_of_one_message) {
     RelayMessage hello = message(Topic::hello, Route::server, 0, "");
     hello.trust_class = trust_class;
     shard.deliver(hello);
-    shard.relay.locate = [](const std::string&) { return "geffen\tnpc/a.txt:3"; };
+    shard.relay.locate = [](const std::string&) { return "npc/a.txt:3"; };
     bool is_flushed = false;
     shard.relay.before_sending([&](bool) {
       if (!std::exchange(is_flushed, true)) shard.relay.write_variable(Topic::variable, "$x", "1", 0);
@@ -71,7 +71,7 @@ TEST(a_volunteer_names_the_npc_of_one_message) {
     shard.relay.send(Topic::call, Destination::all(), "second");
     const std::vector<RelayMessage> sent = shard.sent();
     CHECK(sent.size() == 3 && sent[0].actor_name.empty() && sent[2].actor_name.empty());
-    CHECK(sent[1].actor_name == (trust_class == 0 ? "" : "Guide\tgeffen\tnpc/a.txt:3"));
+    CHECK(sent[1].actor_name == (trust_class == 0 ? "" : "Guide\tnpc/a.txt:3"));
   }
 }
 

@@ -69,7 +69,8 @@ struct PermitScene {
       let reply: CallsReply = try game.mesh.home.ask(.service(CallsRequest()))
       for command in ["monster", "set"] {
         let refusal = reply.refusals.first { $0.command == command && $0.npc == "PermitRogue" }
-        guard refusal?.place?.hasPrefix("npc/unlisted.txt") == true, refusal?.cure?.contains("trusted: ") == true else {
+        guard refusal?.place?.hasPrefix("npc/unlisted.txt") == true, refusal?.cure?.contains("Mesh_Class0") == true
+        else {
           throw LabError("no refusal names the \(command) of PermitRogue: \(reply.refusals)")
         }
       }

@@ -44,7 +44,7 @@ final class CallService: Service {
         isMap: { name in MapName(name).flatMap { world?.index(of: $0) } != nil })
       let isRefused: Bool = refused.contains { $0.shard == miss.shard && $0.call.command == miss.call.command }
       if isRefused || miss.isOfVolunteer && listed.targetMap == nil {
-        listed.trustedLine = map(of: miss.shard, preferring: miss.call.map).map(CallsReply.trustedLine)
+        listed.label = CallsReply.classZeroLabel
       }
       return listed
     }
@@ -64,21 +64,11 @@ final class CallService: Service {
     func known(_ bytes: [UInt8]) -> String? { bytes.isEmpty ? nil : text(bytes) }
     let call: RefusedCall = refusal.call
     var listed = CallsReply.Refusal(
-      host: hostName(refusal.host), reason: refusal.reason.reported, count: count,
-      map: refusal.shard.flatMap { map(of: $0, preferring: call.map) })
+      host: hostName(refusal.host), reason: refusal.reason.reported, count: count)
     listed.shard = refusal.shard.map { name(of: $0) }
     (listed.command, listed.target) = (known(call.command), known(call.target))
     (listed.npc, listed.place) = (known(call.npc), known(call.place))
     return listed
-  }
-
-  /// The name comes from another host, so it counts only if the shard has such a map.
-  private func map(of shard: ShardID, preferring name: [UInt8]) -> String? {
-    guard let world = activeWorld()?.world, let maps = world.shards.first(where: { $0.id == shard })?.maps else {
-      return nil
-    }
-    let named = MapName(text(name)).flatMap(world.index(of:)).flatMap { maps.contains($0) ? $0 : nil }
-    return (named ?? maps.first).map { world.maps[$0].name.text }
   }
 
   private func warning(about refusal: RelaySight.Refusal, since: Timestamp) -> Warning? {

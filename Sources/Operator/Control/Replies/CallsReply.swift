@@ -14,8 +14,8 @@ package struct CallsReply: Reply, Hashable {
     package var count: UInt64
     /// The line of a shard file that puts both maps into one shard.
     package var shardLine: String?
-    /// Instead, for a call that only class 0 can make: the line that keeps its shard there.
-    package var trustedLine: String?
+    /// Instead, for a call that only class 0 can make: `CallsReply.classZeroLabel`.
+    package var label: String?
 
     /// - Parameters:
     ///   - target: as the extension reports it. A tab may separate an NPC from its map.
@@ -78,10 +78,9 @@ package struct CallsReply: Reply, Hashable {
     package var place: String?
     package var cure: String?
 
-    /// - Parameter map: one of the world's maps, in the shard that made the call.
-    package init(host: HostName, reason: Reason, count: UInt64, map: String? = nil) {
+    package init(host: HostName, reason: Reason, count: UInt64) {
       (self.host, self.reason, self.count) = (host, reason, count)
-      cure = Refusal.cure(for: reason, map: map)
+      cure = Refusal.cure(for: reason)
     }
   }
 
@@ -130,8 +129,8 @@ package struct CallsReply: Reply, Hashable {
       }.prefix(CallsReply.listLimit))
   }
 
-  /// The line of a shard file that keeps the map's shard on class 0.
-  package static func trustedLine(for map: String) -> String { "trusted: \(map)" }
+  /// Keeps the shards that run a script on class 0.
+  package static let classZeroLabel: String = "Mesh_Class0:"
 
   package var missedCalls: UInt64 { misses.reduce(otherMisses) { $0 &+ $1.count } }
 
@@ -139,7 +138,7 @@ package struct CallsReply: Reply, Hashable {
   /// name of an automatic shard it would replace that shard.
   private static func withShardLines(_ misses: [Miss]) -> [Miss] {
     func maps(_ miss: Miss) -> Set<String>? {
-      guard miss.trustedLine == nil, let map = miss.map, let target = miss.targetMap, map != target else { return nil }
+      guard miss.label == nil, let map = miss.map, let target = miss.targetMap, map != target else { return nil }
       return [map, target]
     }
     var groups: [Set<String>] = []

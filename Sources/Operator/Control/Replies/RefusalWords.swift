@@ -34,8 +34,8 @@ extension CallsReply.Refusal {
   }
 
   /// What the operator can do.
-  static func cure(for reason: Reason, map: String?) -> String {
-    let trust: String = "add `\(CallsReply.trustedLine(for: map ?? "MAP"))` to the shard file and deploy"
+  static func cure(for reason: Reason) -> String {
+    let trust: String = "add the label `\(CallsReply.classZeroLabel)` to the script and deploy"
     let lie: String = "if no script of yours does this, revoke the host"
     switch reason {
     case .operatorOnly: return "\(trust); \(lie)"

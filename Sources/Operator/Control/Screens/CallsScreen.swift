@@ -28,7 +28,7 @@ package struct CallsScreen {
   /// The missed calls, tab-separated, with the shard line in the last column.
   package func plain(header: Bool) -> String {
     var table = Table(columns: misses.columns + [.init(title: "FIX")])
-    table.rows = zip(misses.rows, reply.misses).map { $0 + [.init($1.shardLine ?? $1.trustedLine ?? "-")] }
+    table.rows = zip(misses.rows, reply.misses).map { $0 + [.init($1.shardLine ?? $1.label ?? "-")] }
     return table.plain(header: header)
   }
 
@@ -39,13 +39,11 @@ package struct CallsScreen {
       text += "To keep these maps together, add to the shard file and build a new world:\n"
       text += lines.map { "  \($0)\n" }.joined()
     }
-    let trusted = Set(reply.misses.compactMap(\.trustedLine)).sorted()
-    if !trusted.isEmpty {
-      text +=
-        "A volunteer may not make some of these calls. To keep them on class 0, add to the shard file and deploy:\n"
-      text += trusted.map { "  \($0)\n" }.joined()
+    if let label = reply.misses.compactMap(\.label).first {
+      text += "A volunteer may not make some of these calls. To keep them on class 0, begin their scripts with\n"
+      text += "this label, and deploy:\n  \(label)\n"
     }
-    if reply.misses.contains(where: { $0.shardLine == nil && $0.trustedLine == nil }) {
+    if reply.misses.contains(where: { $0.shardLine == nil && $0.label == nil }) {
       text += """
         Grouping maps cannot help where the NPC or its target has no map.
         Change that script, or run the whole game as one shard:

@@ -30,8 +30,8 @@ extension ErrorCode {
     """
     A volunteer's map-server made a call that its shard has no permit for. A deploy keeps a shard on class 0 if it can \
     see that a script needs that. It cannot see a computed name, a fork's command or a script from `@loadnpc`. Write the \
-    name out, or add `trusted: MAP` to the shard file, and deploy. If none of your scripts makes the call, the host lies. \
-    `status` shows the three latest refusals for an hour.
+    name out, or add the label `Mesh_Class0:` to the script, and deploy. If none of your scripts makes the call, the \
+    host lies. `status` shows the three latest refusals for an hour.
     """)
 
   package static let callsMissed: ErrorCode = ErrorCode(

@@ -18,7 +18,7 @@ extension ErrorCode {
 
   package static let shardLacksDatabase: ErrorCode = ErrorCode(
     "M311", "shard waits for class 0",
-    "{shard} waits for a host of class 0; {host} may not run it: {reason}", help: "mesh-ctl nodes",
+    "{shard} waits for a host of class 0; {host} may not run it: {reason}", help: "mesh-ctl members",
     severity: .unhealthy,
     """
     The host keeps the shard's state, but starts no map-server for it. A map-server that already had players stays \

@@ -10,21 +10,20 @@ package struct RefusedCall: Hashable, Sendable {
   package private(set) var command: [UInt8] = []
   package private(set) var target: [UInt8] = []
   package private(set) var npc: [UInt8] = []
-  package private(set) var map: [UInt8] = []
   /// The NPC's file, and after a colon its first line.
   package private(set) var place: [UInt8] = []
 
   init() {}
 
   /// - Parameters:
-  ///   - message: as its sender wrote it, with the NPC, its map and its place in `name`.
+  ///   - message: as its sender wrote it, with the NPC and its place in `name`.
   ///   - part: what was refused, if that is not the whole message.
   init(_ message: RelayMessage, part: MissedCall? = nil) {
     let call: MissedCall = part ?? RefusedCall.call(in: message)
     let origin: [ArraySlice<UInt8>] = message.name.split(separator: RefusedCall.tab, omittingEmptySubsequences: false)
     func cut(_ bytes: some Sequence<UInt8>) -> [UInt8] { Array(bytes.prefix(RefusedCall.textLimit)) }
     (command, target, npc) = (cut(call.command), cut(call.target), cut(call.npc))
-    if origin.count == 3 { (npc, map, place) = (cut(origin[0]), cut(origin[1]), cut(origin[2])) }
+    if origin.count == 2 { (npc, place) = (cut(origin[0]), cut(origin[1])) }
   }
 
   private static func call(in message: RelayMessage) -> MissedCall {

@@ -60,8 +60,8 @@ class Relay {
     Relay& relay_;
   };
 
-  /// An NPC's map, a tab and its file.
-  std::function<std::string(const std::string& npc)> locate = [](const std::string&) { return "\t"; };
+  /// An NPC's file and line.
+  std::function<std::string(const std::string& npc)> locate = [](const std::string&) { return ""; };
 
   /// Whether this map-server can act on a character now.
   std::function<bool(std::uint32_t)> has_character = [](std::uint32_t) { return true; };

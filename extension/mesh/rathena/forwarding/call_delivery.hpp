@@ -47,13 +47,11 @@ class CallDelivery : public Module {
   /// An NPC from `@loadnpc` is not in the index, and so has no line.
   static std::string locate(const std::string& name) {
     const npc_data* npc = npc_name2id(name.c_str());
-    const map_data* place = npc != nullptr && block(*npc).m >= 0 ? map_getmapdata(block(*npc).m) : nullptr;
-    const std::string start = std::string(place != nullptr ? place->name : "") + '\t';
     const NpcIndex& index = context.other_shards.npcs();
     const NpcDefinition* definition = index.find(name);
-    if (definition == nullptr) return start + (npc != nullptr && npc->path != nullptr ? npc->path : "");
+    if (definition == nullptr) return npc != nullptr && npc->path != nullptr ? npc->path : "";
     const NpcDefinition& code = index.original_of(*definition);
-    return start + context.other_shards.file_of(code) + ':' + std::to_string(code.line);
+    return context.other_shards.file_of(code) + ':' + std::to_string(code.line);
   }
 
   using Receivers = SentCalls::Receivers;
