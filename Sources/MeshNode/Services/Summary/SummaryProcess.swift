@@ -126,6 +126,9 @@ package final class SummaryProcess {
     isDropping = refused > 0
   }
 
+  /// Drops what waits. `keepRunning` starts another process.
+  package func interrupt() { child.kill() }
+
   /// No more lines come; it writes what it has and ends.
   package func end() {
     guard !hasEnded else { return }

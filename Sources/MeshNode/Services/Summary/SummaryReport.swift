@@ -38,6 +38,8 @@ final class SummaryService: Service {
 
   /// Once a second; only the bridge has something to do. Of two the one that serves: the other knows no players.
   func tick(_ tick: UInt64) {
+    // Another host is home, and the game's database here is read-only.
+    guard shell.rathena?.isDatabaseWritable != false else { return summaries?.interrupt() ?? () }
     guard settings.bridge.isEnabled, shell.roles.bridge ?? identity.host == identity.host else { return }
     let process = summaries ?? summaryProcess()
     summaries = process
