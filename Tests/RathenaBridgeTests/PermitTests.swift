@@ -177,7 +177,7 @@ extension Rig {
     }
     #expect(
       named.sorted() == [
-        "1 @kick|||", "1 attachrid or addrid|||", "1 getitem|501|Santa|npc/gifts.txt:7", "1 getitem|501|Santa|",
+        "1 @kick|||", "1 attachrid or addrid|||", "1 getitem|501|Santa|", "1 getitem|501|Santa|npc/gifts.txt:7",
         "1 monster|map1|Scout|", "1 set|.prize of Bank||", "1 topic 250|||",
         "2 set|$vault|Santa|npc/gifts.txt:7",
       ])
