@@ -157,11 +157,15 @@ struct Suite {
   }
 
   private static var customScripts: [Suite] {
-    [("own-hosts", [0, 0]), ("volunteers", volunteers)].map { name, hosts in
+    let parts: [(String, [Int], any ShardScene.Type)] = [
+      ("own-hosts", [0, 0], CustomScriptScene.self), ("volunteers", volunteers, CustomScriptScene.self),
+      ("on-volunteers", volunteers, CustomEventScene.self),
+    ]
+    return parts.map { name, hosts, scene in
       Suite("custom-scripts", .quick, part: Part(name: name, tests: [""])) { options in
         GamePlan(
           hosts: hosts, shards: options.isFull ? ShardLayout.twelve : ShardLayout.towns,
-          contents: [CustomScriptScene.content], hasWholeWorld: options.isFull,
+          contents: [scene.content], hasWholeWorld: options.isFull,
           settings: options.isFull ? [GamePlan.withoutStandbys] : [], blindsAnalysis: false)
       } play: { game in
         // Whatever a volunteer may run, it runs.
@@ -169,7 +173,7 @@ struct Suite {
         for (index, shard) in world.shards.filter({ !world.isRestricted($0) }).enumerated() where hosts == volunteers {
           try game.mesh.pin(shard.name.text, to: game.mesh.hosts[1 + index % 2])
         }
-        try ShardRun(game).play([CustomScriptScene.self])
+        try ShardRun(game).play([scene])
         PermitScene.expectNoRefusal(in: game)
       }
     }

@@ -263,6 +263,14 @@ final class Mesh {
       until: isDone)
   }
 
+  /// Whether two running hosts may run the shard.
+  private func hasSecondHost(for name: String) -> Bool {
+    guard hosts.count(where: { $0.trustClass == 0 && $0.node != nil }) < 2, let world = try? world() else {
+      return true
+    }
+    return !world.shards.contains { $0.name.text == name && world.isRestricted($0) }
+  }
+
   private func unready() -> [String] {
     guard let shards = try? shards(), !shards.isEmpty else { return ["home has no world"] }
     let (servers, running) = (servers, hosts.filter { $0.node != nil })
@@ -271,7 +279,9 @@ final class Mesh {
     }
     for state in [BridgeReply.MapServer.State.serving] + (running.count > 1 && plan.hasStandbys ? [.standby] : []) {
       let found = servers.filter { $0.state == state }.map(\.shard)
-      lines += shards.filter { !found.contains($0.name) }.map { "\($0.name) has no \(state) map-server" }
+      lines += shards.filter { !found.contains($0.name) && (state == .serving || hasSecondHost(for: $0.name)) }.map {
+        "\($0.name) has no \(state) map-server"
+      }
     }
     for shard in shards {
       guard let pinned = shard.pinned?.name, running.contains(where: { $0.name == pinned }),

@@ -31,6 +31,7 @@ struct PermitScene {
       -\tscript\tPermitRogue\t-1,{
       OnRun:
         set getvariableofnpc(.prize, "PermitBank"), 607;
+        $permit_rogue = 1;
         monster "prt_fild08", 0, 0, "Far", 1002, 10, "PermitBank::OnReward";
         monster "gef_fild07", 0, 0, "Near", 1002, 1, "PermitBank::OnReward";
         end;

@@ -50,8 +50,8 @@ struct TrustTests {
     }
     game.test("castle") {
       try mesh.move("geffen", to: own)
-      try mesh.order(["pin", "geffen", volunteers[1].name, "--yes"])
       try mesh.settle()
+      try mesh.order(["pin", "geffen", volunteers[1].name, "--yes"])
       try own.machine.powerOff()
       try mesh.wait(for: "home to serve the castle") {
         guard volunteers.allSatisfy({ $0.mapServer(of: "geffen") == nil }) else {

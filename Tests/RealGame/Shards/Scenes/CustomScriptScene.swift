@@ -1,5 +1,17 @@
 import MeshLab
 
+/// The rows of `CustomScriptScene` without the WoE controller, whose rewards keep every shard on class 0.
+final class CustomEventScene: ShardScene {
+  static let name: String = CustomScriptScene.name
+  static let content: SceneContent = SceneContent(
+    maps: CustomScriptScene.content.maps,
+    files: [
+      "conf/import/map_conf.txt": "\nnpc: npc/custom/warper.txt\nnpc: npc/custom/events/mushroom_event.txt\n"
+    ])
+
+  var rows: [ShardRow] { CustomScriptScene().rows.filter { !$0.name.hasPrefix("woe-") } }
+}
+
 /// rAthena's optional warper, WoE controller and mushroom event, unchanged.
 final class CustomScriptScene: ShardScene {
   private typealias Place = Stage.Place
