@@ -35,9 +35,13 @@ struct CommandFile {
     let lines = rows.filter(\.isScript).map {
       "    \($0.name.lowercased()) \($0.reach) \($0.operand) \($0.argument) \($0.method)"
     }
-    let own = rows.filter { !$0.isScript && ["local", "answered"].contains($0.reach) }.flatMap {
-      $0.name.split(separator: " ").map { "    " + $0.lowercased() }
+    func names(where isWanted: (Row) -> Bool) -> [String] {
+      rows.filter { !$0.isScript && isWanted($0) }.flatMap {
+        $0.name.split(separator: " ").map { "    " + $0.lowercased() }
+      }
     }
+    let own = names { ["local", "answered"].contains($0.reach) }
+    let naming = names { $0.method == "call" && ["name", "prefix", "prefix_or_id", "player"].contains($0.operand) }
     return """
       // Generated from extension/mesh/commands.inc by `MESH_WRITE_PAGES=1 bootstrap/test CommandTableTests`.
       extension CommandTable {
@@ -47,6 +51,10 @@ struct CommandFile {
 
         static let generatedOwnAtCommands: String = \"""
       \(own.joined(separator: "\n"))
+          \"""
+
+        static let generatedNamingAtCommands: String = \"""
+      \(naming.joined(separator: "\n"))
           \"""
       }
 

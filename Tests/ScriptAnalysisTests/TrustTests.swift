@@ -13,7 +13,7 @@ import WorldData
     return try ScriptTrust(
       scripts, DatabaseScripts(among: ["db/items.yml"], beside: scripts, read: tree.read),
       instances: InstanceDatabase(isRenewal: true, read: tree.read), maps: Set(tree.maps),
-      castles: Set(castles.map { MapName($0)! }))
+      castles: Set(castles.map { MapName($0)! }), aliases: ["at": "autotrade", "out": "kickall"])
   }
 
   /// With a shard for each map, and `dd` as the one that runs the NPCs without a map.
@@ -35,6 +35,7 @@ import WorldData
     #"setitemscript 501, "{}";"#, #"channel_delete "x";"#, "attachrid .@id;", "addrid 0;", "getguildmember .@guild;",
     "getitem 501, 1, .@id;",
     ".@a$ = getcharip();", #"atcommand "@kickall";"#, "atcommand .@text$;", #"charcommand "@heal";"#,
+    #"atcommand "@out";"#, #"atcommand "@vip +1d " + .@name$;"#, #"atcommand "@ban 1d " + strcharinfo(0);"#,
     #"makeitem 501, 1, "bb", 1, 1;"#, #"makeitem 501, 1, .@map$, 1, 1;"#, #"unloadnpc "Far";"#,
     #"mapwarp "bb", "cc", 1, 1;"#, #"npcshopitem "Common", 501, 1;"#, #"warpparty "bb", 1, 1, .@party;"#,
     #"getpartymember 1, 2; sc_start 1, 1, 1, 1, 1, $@partymemberaid[0];"#,
@@ -52,7 +53,8 @@ import WorldData
     #"mail 1, "a", "b", "c";"#, #"makeitem 501, 1, "aa", 1, 1;"#, #"makeitem 501, 1, strcharinfo(3), 1, 1;"#,
     #"monster "bb", 0, 0, "A", 1002, 1;"#, #"monster "aa", 0, 0, "A", 1002, 1; unitkill $@mobid[0];"#,
     #"warpparty "bb", 1, 1, getcharid(1);"#, #"savepoint "bb", 1, 1, 2, 2;"#, #"donpcevent "Common::OnHarmless";"#,
-    #"donpcevent "Far::OnWake";"#, #"Mesh_AnyHost: setbattleflag "base_exp_rate", 110;"#,
+    #"donpcevent "Far::OnWake";"#, #"atcommand "@at";"#, #"atcommand "@vip +1d " + strcharinfo(0);"#,
+    #"Mesh_AnyHost: setbattleflag "base_exp_rate", 110;"#,
   ])
   func volunteersMayRunSuchAScript(code: String) throws {
     #expect(try restricted(npc("aa", "A", code) + Self.others, Self.instance) == "")

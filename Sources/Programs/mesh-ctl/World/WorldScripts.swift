@@ -82,8 +82,10 @@ struct WorldScripts {
       let instances = try InstanceDatabase(isRenewal: isRenewal, read: read)
       databases = try itemScripts.value()
       facts = try gameFacts.value()
-      let needs = SideThread<ScriptTrust, ScriptFailure> { [databases, facts] () throws(ScriptFailure) in
-        ScriptTrust(scripts, databases, instances: instances, maps: maps, castles: Set(facts.castles.values))
+      let needs = SideThread<ScriptTrust, ScriptFailure> { [databases, facts, playerGroups] () throws(ScriptFailure) in
+        ScriptTrust(
+          scripts, databases, instances: instances, maps: maps, castles: Set(facts.castles.values),
+          aliases: playerGroups.aliases)
       }
       var tree = TreeTraits()
       (tree.items, tree.barters) = (databases, try BarterShops(isRenewal: isRenewal, read: read))

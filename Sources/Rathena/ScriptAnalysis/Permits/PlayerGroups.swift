@@ -37,9 +37,12 @@ package struct PlayerGroups {
 
   /// Empty for a tree without groups.
   package let ids: [Int]
+  /// The `@` command of each alias.
+  package let aliases: [String: String]
 
   package init(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) {
-    let aliases: [String: String] = try PlayerGroups.aliases(isRenewal: isRenewal, read: read)
+    let aliases: [String: String] = try PlayerGroups.readAliases(isRenewal: isRenewal, read: read)
+    self.aliases = aliases
     let fields: [String] = ["Name", "Level", "Commands", "CharCommands", "Permissions", "Inherit"]
     var groups: [Int: Group] = [:]
     for item in try YAMLDatabase("conf/groups.yml", fields: fields, isRenewal: isRenewal, read: read).items {
@@ -56,8 +59,7 @@ package struct PlayerGroups {
 
   package func added(to table: PermitTable) -> PermitTable { table.adding([ids], named: "player groups") }
 
-  /// The command of each alias.
-  private static func aliases(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) -> [String: String] {
+  private static func readAliases(isRenewal: Bool, read: TreeReader) throws(ScriptFailure) -> [String: String] {
     var found: [String: String] = [:]
     let database = try YAMLDatabase(
       "conf/atcommands.yml", id: "Command", fields: ["Aliases"], isRenewal: isRenewal, read: read)

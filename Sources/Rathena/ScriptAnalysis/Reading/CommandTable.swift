@@ -30,6 +30,8 @@ package enum CommandTable {
 
   /// The `@` commands that a script can run on any host, because they change nothing on other shards.
   static let ownAtCommands: Set<String> = Set(generatedOwnAtCommands.split(separator: "\n").map(String.init))
+  /// These reach another shard only for a player who is there.
+  static let namingAtCommands: Set<String> = Set(generatedNamingAtCommands.split(separator: "\n").map(String.init))
 
   package static let scriptRows: [Row] = generatedRows.split(separator: "\n").map { line in
     let fields = line.split(separator: " ").map(String.init)

@@ -748,4 +748,18 @@ extension CommandTable {
     completequest
     checkquest
     """
+
+  static let generatedNamingAtCommands: String = """
+    recall
+    kick
+    jail
+    unjail
+    unmute
+    nuke
+    fullstrip
+    jailfor
+    mute
+    vip
+    skilltree
+    """
 }

@@ -29,9 +29,10 @@ package struct ScriptTrust {
   private let leaderPlace: Place?
   package let monsterMaps: Set<MapName>
 
+  /// - Parameter aliases: the `@` command of each alias.
   package init(
     _ scripts: LoadedScripts, _ databases: DatabaseScripts, instances: InstanceDatabase, maps: Set<MapName>,
-    castles: Set<MapName>
+    castles: Set<MapName>, aliases: [String: String]
   ) {
     monsterMaps = Set(scripts.monsters.keys)
     leaderPlace =
@@ -48,7 +49,7 @@ package struct ScriptTrust {
     for (node, acts) in tracer.graph.acts.enumerated() {
       for case (.trust(let rule, let command, let values), let lines) in acts {
         if rule == .waits { waits.append(node) }
-        guard let condition = Self.condition(of: rule, values, scripts, &names) else { continue }
+        guard let condition = Self.condition(of: rule, values, scripts, &names, aliases) else { continue }
         statements[condition, default: []].append((node, rule.cause(command), lines.first))
       }
     }
@@ -58,16 +59,18 @@ package struct ScriptTrust {
   }
 
   private static func condition(
-    of rule: TrustRule, _ values: [String], _ scripts: LoadedScripts, _ names: inout ScriptNames
+    of rule: TrustRule, _ values: [String], _ scripts: LoadedScripts, _ names: inout ScriptNames,
+    _ aliases: [String: String]
   ) -> Condition? {
     var targets: Set<MapName> = []
     switch rule {
     case .waits, .findsPlayers: return nil
     case .changesWorld, .reachesPlayers, .visitsPlayers, .readsAddress, .labelled, .actsOnUnit: return .always
     case .endsAtMove: return .afterWait
-    case .atCommand:
-      let words: [String] = values.map { $0.dropFirst().prefix { $0 != " " }.lowercased() }
-      return words.allSatisfy(CommandTable.ownAtCommands.contains) ? nil : .always
+    case .atCommand, .atCommandForSelf:
+      let words: [String] = values.map { $0.dropFirst().prefix { $0 != " " }.lowercased() }.map { aliases[$0] ?? $0 }
+      let far: [String] = words.filter { !CommandTable.ownAtCommands.contains($0) }
+      return far.allSatisfy { rule == .atCommandForSelf && CommandTable.namingAtCommands.contains($0) } ? nil : .always
     case .reachesMap, .reachesNPC:
       for value in values where ![NamePattern.local, NamePattern.number, "", "this"].contains(value) {
         let npcs: [Int] = rule == .reachesNPC ? names.npcs(like: value) ?? [] : []

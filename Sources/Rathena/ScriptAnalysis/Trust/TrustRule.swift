@@ -11,6 +11,8 @@ enum TrustRule: Int, Hashable {
   case reachesMap, reachesNPC
   /// Only if its operand is not among `CommandTable.ownAtCommands`.
   case atCommand
+  /// The same for a command that ends with its own player's name, and `CommandTable.namingAtCommands`.
+  case atCommandForSelf
   /// Only in a script that waits, because class 0 would end that script when it takes over.
   case endsAtMove
   /// Not a cause, but the condition of `endsAtMove`.
@@ -46,7 +48,10 @@ enum TrustRule: Int, Hashable {
     var found: [(TrustRule, Int?)] = []
     if PermitCommands.endsOnClassZero(command, argumentCount: argumentCount) { found.append((.endsAtMove, nil)) }
     if command == "getcharip" { return [(.readsAddress, nil)] }
-    if command == "atcommand" || command == "useatcmd" { return found + [(.atCommand, 0)] }
+    if command == "atcommand" || command == "useatcmd" {
+      let isForSelf: Bool = argumentCount > 0 && argument(0).hasSuffix("+strcharinfo(0)")
+      return found + [(isForSelf ? .atCommandForSelf : .atCommand, 0)]
+    }
     if playerCommands.contains(command) { return [(.reachesPlayers, nil)] }
     // A volunteer knows only the master of a guild that has no member on its shard.
     if command == "getguildmember", argumentCount > 0, !ownIDs.contains(argument(0)) { return [(.reachesPlayers, nil)] }
@@ -76,7 +81,7 @@ enum TrustRule: Int, Hashable {
     case .visitsPlayers: "`\(command)` takes a script that needs class 0 to any shard"
     case .readsAddress: "`\(command)` reads a player's address"
     case .labelled: "the script has the label `Mesh_Class0`"
-    case .reachesMap, .reachesNPC, .atCommand: "`\(command)` reaches other shards"
+    case .reachesMap, .reachesNPC, .atCommand, .atCommandForSelf: "`\(command)` reaches other shards"
     case .endsAtMove, .waits: "`\(command)` follows a wait, and class 0 would not continue it"
     }
   }

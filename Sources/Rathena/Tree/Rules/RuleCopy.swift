@@ -51,7 +51,10 @@ package struct RuleCopy {
       backup = folder
       try TreeWriter.write(old, to: folder + "/" + change.path.replacing("../", with: "__/"), mode: 0o600)
     }
-    for change in changes {
+    // A map-server that is loading meanwhile must find the files that the new configuration names.
+    let isTree: Bool = PrivateFile.exists(root + "/conf/map_athena.conf")
+    let isEarly: [Bool] = changes.map { isTree && !PrivateFile.exists(TreePath.resolved($0.path, in: root)) }
+    for (change, _) in zip(changes, isEarly).sorted(by: { $0.1 && !$1.1 }) {
       let path = TreePath.resolved(change.path, in: root)
       if let content = change.content {
         try TreeWriter.write(content, to: path, mode: 0o644, isDurable: PrivateFile.exists(path))
