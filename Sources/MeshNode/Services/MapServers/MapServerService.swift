@@ -205,6 +205,10 @@ final class MapServerService: Service {
     if let remaining {
       seats = seats.filter { shard, seat in seat.isOwner && remaining.contains { $0.shard == shard } }
     }
+    if treeKeeper?.isInstalling == true {
+      // A standby that started now would read files of both releases, and be replaced.
+      seats = seats.filter { shard, seat in seat.isOwner || reports.contains { $0.shard == shard } }
+    }
     if shell.rathena?.databaseAge == .rolledBack || isStopped() { seats = [:] }
     treeKeeper?.prepareTree(rereadsSettings: false)
     if let mark = shell.worlds.store.active?.mark, mark != wishedWorld { (wishedWorld, lastWishes) = (mark, [:]) }
