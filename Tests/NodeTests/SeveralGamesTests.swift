@@ -101,7 +101,9 @@ private struct SeveralGames {
     try scene.succeed(1, "join", tokens[0], "--no-maps", "--name", "prt")
     try refuse(["join", tokens[1], "--no-maps"], on: 1, "add --game NAME")
     let joined = try scene.succeed(1, "join", tokens[1], "--no-maps", "--name", "prt", "--game", "low")
-    #expect(joined.output.contains("8000 UDP"), joined.comment)
+    #expect(!joined.output.contains("Open these ports"), joined.comment)
+    let status = try scene.succeed(1, "config", "show", "--changed", "--plain", "--game", "low")
+    #expect(status.output.contains("8000"), status.comment)
     #expect(try succeed(["--game", "low", "connect-config"]).ranges(of: "operator_key:").count == 2)
   }
 
