@@ -42,7 +42,8 @@ struct References {
     /// Only in a sample: the NPC that runs the command. `nil` in a function that no NPC calls, as items do.
     var npc: Int?
 
-    var floatingNPC: Int? { if case .floatingNPC(let npc) = target { npc } else { nil } }
+    // The optimiser of Swift 6.3 crashes where it inlines this.
+    @inline(never) var floatingNPC: Int? { if case .floatingNPC(let npc) = target { npc } else { nil } }
 
     /// False for what only describes where players and copies go.
     var concernsShard: Bool {
