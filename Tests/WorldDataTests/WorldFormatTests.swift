@@ -56,6 +56,26 @@ import WorldData
     #expect(try SignedWorld(Made.signed(world).bytes).world == world)
   }
 
+  @Test func aCastleDoesNotHideWhyVolunteersCanRunNoShard() {
+    var world = world
+    for index in world.shards.indices { world.shards[index].needsOperatorDatabase = true }
+    func site(_ form: CallSite.Form, on shards: [Int] = []) -> CallSite {
+      var site = CallSite(at: MapList.Place(file: "s", line: 1), form)
+      site.shards = Set(shards.map { world.shards[$0].id })
+      return site
+    }
+    func listed(besideACastle other: CallSite) -> [String] {
+      world.callSites = [site(.trusted(cause: "castle"), on: [0]), other]
+      return world.restrictions.map { "\($0.shards.joined()): \($0.cause)" }
+    }
+    let (castle, town) = (world.shards[0].name.text, world.shards[1].name.text)
+    #expect(listed(besideACastle: site(.trusted(cause: "rates"))) == ["\(town): rates (s:1)"])
+    #expect(listed(besideACastle: site(.unapprovable(reason: "C++"))) == ["\(town): unapproved SQL at s:1"])
+    #expect(
+      listed(besideACastle: site(.trusted(cause: "rates"), on: [1]))
+        == ["\(castle): castle (s:1)", "\(town): rates (s:1)"])
+  }
+
   @Test func joinsTravelInTheListing() throws {
     var before = world
     before.tree?.listing = try #require(TreeListing([]))

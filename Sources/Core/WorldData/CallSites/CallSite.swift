@@ -63,11 +63,15 @@ extension World {
     return "unapproved SQL at " + first.location + (sites.count > 1 ? " and \(sites.count - 1) more" : "")
   }
 
-  /// The shards on class 0 that the operator may want to free, grouped by their cause: those that only SQL keeps there,
-  /// or all if volunteers can run none.
+  /// The shards on class 0 that the operator may want to free, grouped by their cause: those that only SQL keeps there.
+  /// If volunteers can run none, also those that only a cause for all shards keeps there, or else all.
   package var restrictions: [(shards: [String], cause: String)] {
-    let isTotal: Bool = shards.count > 1 && shards.allSatisfy(isRestricted)
-    let listed: [WorldShard] = shards.filter { isRestricted($0) && (isTotal || !isTrusted($0.id)) }
+    var listed: [WorldShard] = shards.filter { isRestricted($0) && !isTrusted($0.id) }
+    if shards.count > 1, shards.allSatisfy(isRestricted) {
+      let held: Set<ShardID> = Set(callSites.filter { !$0.isQuery }.flatMap(\.shards))
+      listed = shards.filter { !held.contains($0.id) }
+      if listed.isEmpty { listed = shards }
+    }
     let groups: [String: [WorldShard]] = Dictionary(grouping: listed) { restriction(of: $0.id) ?? "" }
     return groups.sorted { $0.key < $1.key }.map { ($0.value.map(\.name.text), $0.key) }
   }

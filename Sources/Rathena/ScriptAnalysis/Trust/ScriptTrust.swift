@@ -20,6 +20,7 @@ package struct ScriptTrust {
 
   private typealias Statement = (node: Int, cause: String, place: Place)
 
+  /// Stored worlds are searched for this text. A site cannot have a flag instead: hosts of 0.4.0 would drop all sites.
   private static let leaderCause: String = "it runs the NPCs without a map"
   /// How many causes a world keeps for one shard.
   private static let causesOfShard: Int = 3
@@ -125,10 +126,10 @@ package struct ScriptTrust {
       let targets: Set<ShardName> = Set(need.targets.compactMap { shardOfMap[$0] })
       add(need.cause, at: need.place, for: own.filter { targets != [$0] })
     }
-    let fewestMonsters: ShardName? = shards.keys.sorted().min {
-      monsterMaps.intersection(shards[$0] ?? []).count < monsterMaps.intersection(shards[$1] ?? []).count
+    var chosen: ShardName? = timerMap.flatMap { shardOfMap[$0] }
+    if chosen == nil, counts.isEmpty {
+      chosen = shards.map { (monsterMaps.intersection($0.value).count, $0.key) }.min(by: <)?.1
     }
-    let chosen: ShardName? = timerMap.flatMap { shardOfMap[$0] } ?? (counts.isEmpty ? fewestMonsters : nil)
     if let leaderPlace, let chosen, counts[chosen] == nil {
       add(Self.leaderCause, at: leaderPlace, for: [chosen])
     }
