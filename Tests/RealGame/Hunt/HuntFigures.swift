@@ -2,7 +2,7 @@ import Control
 import Glibc
 import MeshLab
 
-/// What a hunting crowd costs on the mesh and on the single map-server. Needs an otherwise idle machine.
+/// What an idle game and a hunting crowd cost on the mesh and on the single map-server. Needs an otherwise idle machine.
 final class HuntFigures {
   private struct Sample {
     let title: String
@@ -14,6 +14,12 @@ final class HuntFigures {
     let logins: [Double]
 
     var share: Double { loads.map(\.share).reduce(0, +) }
+
+    /// By machine.
+    var mapServerMegabytes: [String: Double] {
+      let servers = loads.filter { $0.program == Rathena.Server.map.rawValue }
+      return Dictionary(servers.map { ($0.machine, $0.megabytes) }, uniquingKeysWith: +)
+    }
   }
 
   private static let standardCounts: [Int] = [100, 500, 1_000, 2_000]
@@ -57,6 +63,7 @@ final class HuntFigures {
   private func sample(_ stage: Stage, counts: [Int], on machines: [Machine], _ use: (Sample) -> Void) throws {
     let hunters = Hunters(stage)
     defer { stage.dismissAll() }
+    use(try sample(hunters, title: "idle", on: machines, logins: []))
     for count in counts {
       Report.note("logging in \(count) players ...")
       // The last logins meet the load of the whole crowd.
@@ -65,12 +72,7 @@ final class HuntFigures {
       let logins = try hunters.grow(to: count)
       for workload in Hunters.Workload.allCases {
         hunters.workload = workload
-        try stage.loop.run(for: HuntFigures.warmUp)
-        // Placement may answer the new load with a move, and a map-server that loads takes a whole core.
-        try stage.mesh?.settle()
-        let title = "\(count) players, \(workload)"
-        Report.note("measuring \(title) on the \(stage.mesh == nil ? "single map-server" : "mesh") ...")
-        use(try sample(hunters, title: title, on: machines, logins: logins))
+        use(try sample(hunters, title: "\(count) players, \(workload)", on: machines, logins: logins))
       }
       hunters.workload = .loot
       if stage.mesh != nil, count == HuntFigures.failoverCount { try measureFailovers(of: hunters) }
@@ -86,7 +88,12 @@ final class HuntFigures {
       }
       return (count, Double(hunters.stage.mesh.map(GameNetwork.bytes(between:)) ?? 0))
     }
-    let (processes, before, start) = (ProcessLoads(on: machines), try counters(), LabClock.now)
+    try hunters.stage.loop.run(for: HuntFigures.warmUp)
+    // Placement may answer the new load with a move, and a map-server that loads takes a whole core.
+    try hunters.stage.mesh?.settle()
+    Report.note("measuring \(title) on the \(hunters.stage.mesh == nil ? "single map-server" : "mesh") ...")
+    // The query comes first, so that its CPU time does not count.
+    let (before, processes, start) = (try counters(), ProcessLoads(on: machines), LabClock.now)
     hunters.forgetPings()
     try game.loop.run(for: seconds)
     let (pings, loads, after, span) = (hunters.takePings(), processes.read(), try counters(), LabClock.now - start)
@@ -146,18 +153,26 @@ final class HuntFigures {
         row("memory of every \(program)", "MB") { total($0, \.megabytes) },
       ]
     }
-    Figure.note(
-      [
-        row("CPU time of all processes", "% of a core") { 100 * $0.share },
-        row("CPU time of the busiest process", "% of a core") { 100 * ($0.loads.first?.share ?? 0) },
-        row("SQL statements at home", "/s", \.statements),
+    Figure.note([
+      row("CPU time of all processes", "% of a core") { 100 * $0.share },
+      row("CPU time of the busiest process", "% of a core") { 100 * ($0.loads.first?.share ?? 0) },
+      row("SQL statements at home", "/s", \.statements),
+    ])
+    if mesh.players > 0 {
+      Figure.note([
         Figure(what: "\(title): between hosts, per player", measured: mesh.bytes / Double(mesh.players), unit: "B/s"),
         row("median ping", "ms") { Figure.milliseconds($0.pings, at: 50) },
         row("99th percentile of pings", "ms") { Figure.milliseconds($0.pings, at: 99) },
         row("median login", "ms") { Figure.milliseconds($0.logins, at: 50) },
-      ] + programs)
+      ])
+    }
+    Figure.note(programs)
     if let single {
       Report.write("figure: \(title): the mesh takes \((mesh.share / single.share).shown) × the CPU time")
+      let reference: Double = single.mapServerMegabytes.values.reduce(0, +)
+      for (host, megabytes) in mesh.mapServerMegabytes.sorted(by: <) {
+        Report.write("figure: \(title): the map-servers of \(host) take \((megabytes / reference).shown) × the memory")
+      }
     }
     Figure.note(mesh.loads, title: title)
   }

@@ -4,49 +4,77 @@ import MeshLab
 /// The CPU time, wake-ups and memory of all processes on some machines.
 struct ProcessLoads {
   struct Load {
-    /// The program, with its machine and shard.
-    let name: String
+    let machine: String
     let program: String
+    let shard: String?
     /// The share of one core.
     let share: Double
     let megabytes: Double
     /// Of the main thread, per second.
     let wakeUps: Double
+
+    var name: String { "\(program) at \(machine)" + (shard.map { " (\($0))" } ?? "") }
   }
 
-  private struct Start {
-    let machine: String
-    let process: pid_t
-    let seconds: Double
-    let wakeUps: Double
+  private struct Counters {
+    var seconds: Double = 0
+    /// Of the children that it has waited for, and theirs.
+    var childSeconds: Double = 0
+    var wakeUps: Double = 0
   }
 
-  private let starts: [Start]
+  private let starts: [(machine: Machine, processes: [pid_t: Counters])]
   private let startedAt: Double
 
   /// Begins the measurement.
   init(on machines: [Machine]) {
-    let processes = machines.flatMap { machine in machine.processes().map { (machine.name, $0) } }
-    starts = processes.compactMap { name, process in
-      ProcessLoads.seconds(of: process).map {
-        Start(machine: name, process: process, seconds: $0, wakeUps: ProcessLoads.wakeUps(of: process))
-      }
-    }
+    starts = machines.map { ($0, ProcessLoads.counters(on: $0)) }
     startedAt = LabClock.now
   }
 
-  /// Of the processes that have run all the time, busiest first.
+  /// Busiest first. The processes that have ended on a machine make one entry.
   func read() -> [Load] {
     let span = LabClock.now - startedAt
-    return starts.compactMap { start -> Load? in
-      guard let seconds = ProcessLoads.seconds(of: start.process) else { return nil }
-      let program = String(Files.text("/proc/\(start.process)/comm").dropLast())
-      let shard = Files.text("/proc/\(start.process)/cmdline").firstMatch(of: #//map-servers/(\w+)//#)?.1
-      return Load(
-        name: "\(program) at \(start.machine)" + (shard.map { " (\($0))" } ?? ""), program: program,
-        share: (seconds - start.seconds) / span, megabytes: Machine.sharedMegabytes(of: start.process),
-        wakeUps: (ProcessLoads.wakeUps(of: start.process) - start.wakeUps) / span)
+    let ends = starts.map { ProcessLoads.counters(on: $0.machine) }
+    return zip(starts, ends).flatMap { start, end in
+      ProcessLoads.loads(at: start.machine.name, from: start.processes, to: end, over: span)
     }.sorted { $0.share > $1.share }
+  }
+
+  private static func loads(
+    at machine: String, from start: [pid_t: Counters], to end: [pid_t: Counters], over span: Double
+  )
+    -> [Load]
+  {
+    let running = end.map { process, counters in
+      let before = start[process] ?? Counters()
+      let shard = Files.text("/proc/\(process)/cmdline").firstMatch(of: #//map-servers/(\w+)//#)?.1
+      return Load(
+        machine: machine, program: String(Files.text("/proc/\(process)/comm").dropLast()),
+        shard: shard.map { String($0) }, share: (counters.seconds - before.seconds) / span,
+        megabytes: Machine.sharedMegabytes(of: process), wakeUps: (counters.wakeUps - before.wakeUps) / span)
+    }
+    // A parent gets all the time of its child, also that from before the start.
+    let earlier: Double = start.map { $1.childSeconds + (end[$0] == nil ? $1.seconds : 0) }.reduce(0, +)
+    let ended: Double = end.values.map(\.childSeconds).reduce(0, +) - earlier
+    guard ended > 0 else { return running }
+    return running + [
+      Load(machine: machine, program: "ended process", shard: nil, share: ended / span, megabytes: 0, wakeUps: 0)
+    ]
+  }
+
+  private static func counters(on machine: Machine) -> [pid_t: Counters] {
+    machine.processes().reduce(into: [:]) { all, process in
+      all[process] = seconds(of: process).map {
+        Counters(seconds: $0, childSeconds: childSeconds(of: process), wakeUps: wakeUps(of: process))
+      }
+    }
+  }
+
+  /// Fields 16 and 17 of its `stat`, in clock ticks. The second field is its name, in brackets.
+  private static func childSeconds(of process: pid_t) -> Double {
+    let fields = Files.text("/proc/\(process)/stat").split(separator: ")").last?.split(separator: " ") ?? []
+    return fields.dropFirst(13).prefix(2).compactMap { Double($0) }.reduce(0, +) / Double(sysconf(Int32(_SC_CLK_TCK)))
   }
 
   private static func wakeUps(of process: pid_t) -> Double {
