@@ -7,6 +7,7 @@ import WorldData
 /// Measures an rAthena build with its own compiler and options. Blocks for seconds unless the result is cached.
 package struct BuildProbe: Sendable {
   /// Raise it whenever the same sources may give other tables, also after a change to the shipped ones.
+  /// Cached measurements outlive an upgrade that keeps it.
   static let revision: UInt8 = 2
   private static let cacheSlots: UInt64 = 64
 
@@ -105,7 +106,7 @@ package struct BuildProbe: Sendable {
     var system = utsname()
     uname(&system)
     let options = command.options.map { $0.replacing(tree.root, with: "") }
-    let text = "\(BuildProbe.revision) \(ProductVersion.text) \(digest) \(command.compiler) \(options)"
+    let text = "\(BuildProbe.revision) \(LayoutProbe.questions) \(digest) \(command.compiler) \(options)"
     return (Array(text.utf8) + withUnsafeBytes(of: system.machine) { Array($0) }).withUnsafeBytes(TreeListing.check)
   }
 

@@ -48,6 +48,12 @@ struct LayoutProbe: Codable, Sendable {
   /// Ends of ranges in the field checks.
   private static let limits: [String] = ["MAX_INVENTORY", FieldProfile.lastHomunculus]
 
+  private static let valueKeys: [String] =
+    required + optional + firewall + limits + [fixed, clan, authorisation].flatMap(\.keys)
+
+  /// All that the compiler is asked, in the same order in every process.
+  static var questions: [String] { (valueKeys + FieldProfile.questions).sorted() }
+
   private static func keys(_ type: String, _ fields: String) -> [String] {
     [type] + fields.split(separator: " ").map { "\(type).\($0)" }
   }
@@ -76,11 +82,7 @@ struct LayoutProbe: Codable, Sendable {
   init(headers: SourceTokens, compiler: Compiler) throws(ProbeFailure) {
     var queries = ConstantQueries(headers)
     var asked: [String: ConstantQueries.Query] = [:]
-    for key in [
-      LayoutProbe.required, LayoutProbe.optional, Array(LayoutProbe.fixed.keys), Array(LayoutProbe.clan.keys),
-      Array(LayoutProbe.authorisation.keys),
-      LayoutProbe.firewall, LayoutProbe.limits,
-    ].joined() { asked[key] = queries.ask(LayoutProbe.expression(key)) }
+    for key in LayoutProbe.valueKeys { asked[key] = queries.ask(LayoutProbe.expression(key)) }
     let members = FieldProfile.questions.reduce(into: [:]) { $0[$1] = queries.ask(LayoutProbe.expression($1)) }
     let (date, renewal) = (queries.ask("mesh_PACKETVER"), queries.ask("mesh_RENEWAL"))
     let answers = try queries.answers(from: compiler)
