@@ -109,6 +109,16 @@ import Wire
     }
   }
 
+  /// Simulated hosts report no players, so the shards wait only for `check_interval`.
+  @Test func shardsMoveToTheirPlayersAndDisconnectNobody() {
+    var scenario = GameScenario(seed: 1, rounds: [])
+    (scenario.hasDoorsEverywhere, scenario.playersBeside, scenario.shards) = (true, 2, 3)
+    scenario.roundTrip = Nanoseconds.milliseconds(100)
+    let outcome = expectClean(scenario)
+    #expect(outcome.owners == [2] && outcome.playersAtOwner == scenario.players)
+    #expect(outcome.disconnects == 0 && outcome.logins == scenario.players)
+  }
+
   @Test func aBannedPlayerIsDisconnected() {
     var scenario = GameScenario(seed: 1, rounds: [[.ban(player: 0)]])
     scenario.shards = 1

@@ -53,6 +53,8 @@ extension Node {
 
   package mutating func linkedHosts(now: Now) -> [HostID] { withRoles(now) { $1.linkedHosts } }
 
+  mutating func playerOrigins(now: Now) -> [PlayerOrigin] { withRoles(now) { $0.playerOrigins($1) } }
+
   /// The addresses of map doors that the shell should probe.
   package mutating func doorsToProbe(now: Now) -> [LinkAddress] { withRoles(now) { $0.doorsToProbe($1) } }
 

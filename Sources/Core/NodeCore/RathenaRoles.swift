@@ -124,6 +124,10 @@ package struct RathenaRoles {
     return try ownBridge.drillTarget(shard)
   }
 
+  func alias(of peer: Endpoint) -> AddressAlias { AddressAlias(of: peer, key: aliasSecret) }
+
+  func playerOrigins(_ mesh: any MeshView) -> [PlayerOrigin] { ownBridge?.playerOrigins(in: mesh) ?? [] }
+
   // MARK: The shell
 
   package mutating func handle(_ input: RathenaInput, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
@@ -131,7 +135,7 @@ package struct RathenaRoles {
     case .begin(let duties): begin(duties, mesh, &effects)
     case .accepted(let id, let guest, let peer):
       guard admits(id, guest, from: peer, mesh, &effects) else { return }
-      let alias = peer.map { AddressAlias(of: $0, key: aliasSecret) }
+      let alias = peer.map(alias(of:))
       switch guest {
       case .mapServer(let shard, let process): tell(.mapServer(id, shard, process), mesh, &effects)
       case .playLink(let shard, let process): tell(.playLink(id, shard, process), mesh, &effects)

@@ -56,6 +56,7 @@ struct Drafting {
       var walk = ReplicaWalk(
         table: table, kind: shards[row].kind, leastWeight: leastWeight(shards[row].id, asked), wanted: wanted)
       if table.isConfined(shards[row]) { walk.confined = shards[row] }
+      walk.favoured = favoured(row, leastWeight: walk.leastWeight) { ranking.whole(row).map { indexOfSlot[Int($0)] } }
       if anybodyIsAway {
         walk.countsGone = true
         lasting[row] = walk.choose(in: &ranking, row: row, indexOfSlot).hosts

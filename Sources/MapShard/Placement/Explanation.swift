@@ -14,6 +14,8 @@ package struct Explanation: Sendable {
     /// Load over fair share in thousandths; 0 for hosts that may not own.
     package var loadPerMille: Int
     package var verdict: Verdict
+    /// By how many milliseconds the players' mean ping would be lower there than at the present owner.
+    package var pingGain: Int
   }
 
   package enum Verdict: Hashable, Sendable {
@@ -86,7 +88,8 @@ extension Drafting {
         host: table.hosts[entry.index].id, rank: entry.unfit.isEmpty ? position + 1 : nil,
         score: entry.score.thousandths, unfit: entry.unfit,
         loadPerMille: placement.perMille(of: placement.loads[entry.index]),
-        verdict: verdict(on: entry.index, row, placed, entry.unfit))
+        verdict: verdict(on: entry.index, row, placed, entry.unfit),
+        pingGain: livingOwner(shard).map { shard.gain(from: table.hosts[$0], to: table.hosts[entry.index]) } ?? 0)
     }
   }
 
@@ -104,6 +107,14 @@ extension Drafting {
       return .sameZone(as: table.hosts[other].id)
     }
     return .notNeeded
+  }
+}
+
+extension Explanation.Row {
+  /// The verdict, with the gain in ping where there is one.
+  package func text(name: (HostID) -> String) -> String {
+    guard pingGain != 0 else { return verdict.text(name: name) }
+    return "\(verdict.text(name: name)); its players' ping would be \(abs(pingGain)) ms \(pingGain > 0 ? "lower" : "higher")"
   }
 }
 

@@ -120,7 +120,8 @@ extension Drafting {
     let shard = shards[row]
     func drawbacks(_ host: Int) -> Int {
       (table.hosts[host].presence == .suspect ? 8 : 0) + (hasRoom(host, for: shard, ledger) ? 0 : 4)
-        + (table.isSlow(host, for: shard) ? 2 : 0) + (isLasting(host, row) ? 0 : 1)
+        + (table.isSlow(host, for: shard) || isFar(host, among: candidates, row) ? 2 : 0)
+        + (isLasting(host, row) ? 0 : 1)
     }
     var best: Int?
     var least = Int.max

@@ -77,7 +77,9 @@ private struct ListCheck {
     if hosts.count < min(wanted, holders) { found.append("\(shard.id): \(hosts.count) copies, \(holders) hosts") }
     if (hosts.count < wanted) != placed.degraded.contains(.count) { found.append("\(shard.id): wrong flag count") }
     found += ownerViolations()
-    if placed.degraded.isEmpty, shard.pin == nil, !table.isConfined(shard) { found += rankViolations(hosts) }
+    if placed.degraded.isEmpty, shard.pin == nil, !table.isConfined(shard), !shard.followsPlayers {
+      found += rankViolations(hosts)
+    }
     return found
   }
 

@@ -109,6 +109,8 @@ package struct PlacementShard: Hashable, Sendable {
   /// See `ShardLoad`.
   package var classExponent: Int
   package var players = 0
+  /// What each class 0 host would add to its players' mean ping. Empty unless the mesh spans regions; see `Audiences`.
+  package var pings: RoundTrips = [:]
   /// Its players have been through a failover, so the shard is not moved for balance.
   package var staysForGame: Bool = false
   /// What a copy of its state weighs; for forecasts only.

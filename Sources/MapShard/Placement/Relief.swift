@@ -110,6 +110,7 @@ extension Drafting {
   private func fullest(_ owned: [[Int]], besides given: [Bool]) -> Int? {
     var fullest: Int?
     for host in owned.indices where !given[host] && !owned[host].isEmpty && isAbove(host, ReliefRules.tolerance) {
+      if keepsForPlayers(host, owned[host]) { continue }
       if let current = fullest, !ledger.isHeavier(host, than: current) { continue }
       fullest = host
     }
@@ -133,8 +134,8 @@ extension Drafting {
   }
 
   /// load / weight > over / under · totalLoad / totalWeight
-  private func isAbove(_ host: Int, _ bound: (over: UInt64, under: UInt64)) -> Bool {
-    UInt128(ledger.loads[host]) * UInt128(table.totalShare) * UInt128(bound.under)
+  func isAbove(_ host: Int, _ bound: (over: UInt64, under: UInt64), load: UInt64? = nil) -> Bool {
+    UInt128(load ?? ledger.loads[host]) * UInt128(table.totalShare) * UInt128(bound.under)
       > UInt128(totalLoad) * UInt128(ledger.weights[host]) * UInt128(bound.over)
   }
 

@@ -33,6 +33,8 @@ struct ReplicaWalk {
   var placesOfReturning = HostList()
   /// The hosts that suit this shard's SQL come first, so that they are the successors and run the standbys.
   var confined: PlacementShard?
+  /// These come first, if they meet the strictest demands.
+  var favoured: [Int] = []
 
   struct Choice {
     var hosts = HostList()
@@ -66,6 +68,7 @@ struct ReplicaWalk {
   /// - Returns: `nil` when the answer depends on further ones.
   private func choose(from ranked: Ranked, isWhole: Bool) -> Choice? {
     var choice = Choice()
+    take(.strict, from: favoured, into: &choice)
     if let shard = confined {
       guard isWhole else { return nil }
       let admitted = ranked.filter { $0 >= 0 && shard.admits(table.hosts[$0]) }

@@ -233,7 +233,7 @@ package struct Steward: Sendable {
     for move in forced where begin(move, plan, &moves, now, &decision) { forcedOff[move.shard] = move.from }
   }
 
-  /// What nobody waits for: owners that left their lists, and relief. Only in calm.
+  /// What nobody waits for: owners that left their lists, relief, and nearness to players. Only in calm.
   private mutating func makeVoluntaryMoves(
     _ draft: inout Drafting, _ view: StewardView, _ plan: UInt64, _ moves: inout MoveList, _ now: Now,
     _ decision: inout StewardDecision
@@ -257,8 +257,11 @@ package struct Steward: Sendable {
     }
     let open = Set(openMoves.keys)
     let relieved = draft.relieve(budget: budget) { !open.contains($0.id) && mayMove($0, view, now) }
+    let neared = draft.approachPlayers(budget: budget - relieved.count) { shard in
+      !open.contains(shard.id) && hasRested(shard, atLeast: shard.players > 0 ? NearnessRules.residence : 0, view, now)
+    }
     let changes = draft.moves
-    for row in relieved {
+    for row in relieved + neared {
       guard let move = changes.first(where: { $0.shard == draft.shards[row].id }) else { continue }
       if !begin(move, plan, &moves, now, &decision) { draft.stay(row) }
     }
@@ -270,10 +273,14 @@ package struct Steward: Sendable {
   }
 
   private func mayMove(_ shard: PlacementShard, _ view: StewardView, _ now: Now) -> Bool {
-    guard let standing = shard.standing, !shard.staysForGame else { return false }
+    !shard.staysForGame && hasRested(shard, atLeast: 0, view, now)
+  }
+
+  private func hasRested(_ shard: PlacementShard, atLeast span: UInt64, _ view: StewardView, _ now: Now) -> Bool {
+    guard let standing = shard.standing else { return false }
     // Any member may be the taker, and a host that has just returned may well fail again.
     let takers = shard.players > 0 ? standing.members.filter { $0 != standing.owner } : []
-    return now.monotonic >= standing.since &+ view.residence
+    return now.monotonic >= standing.since &+ max(span, view.residence)
       && takers.allSatisfy { tenure.isSettled($0, for: view.residence, now: now) }
   }
 

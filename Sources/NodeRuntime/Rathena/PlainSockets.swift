@@ -97,6 +97,8 @@ package final class PlainSockets {
 
   func peer(of connection: PlainConnectionID) -> Endpoint? { guests[connection]?.stream.peer }
 
+  func quality(of connection: PlainConnectionID) -> StreamQuality? { guests[connection]?.stream.quality }
+
   func open(
     _ connection: PlainConnectionID, to endpoint: Endpoint?, from source: Endpoint? = nil, backlog: Int = serverBacklog
   ) {

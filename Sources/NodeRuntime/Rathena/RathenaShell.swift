@@ -103,7 +103,14 @@ extension Shell: PlainSocketsClient {
   }
 
   package func accepted(_ connection: PlainConnectionID, _ guest: RathenaGuest) {
-    gather(.rathena(.accepted(connection, guest, from: rathena?.sockets.peer(of: connection))))
+    let peer: Endpoint? = rathena?.sockets.peer(of: connection)
+    // The kernel has timed the handshake, unless it has used a SYN cookie.
+    if node.wantsPlayerRoundTrips, guest == .player || guest == .charClient, let peer,
+      let time = rathena?.sockets.quality(of: connection)?.roundTripMicroseconds, time > 0
+    {
+      gather(.command(.steward(.playerRoundTrip(1_000 * UInt64(time), from: peer))))
+    }
+    gather(.rathena(.accepted(connection, guest, from: peer)))
   }
   package func opened(_ connection: PlainConnectionID) { gather(.rathena(.opened(connection))) }
 

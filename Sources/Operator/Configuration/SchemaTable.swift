@@ -70,7 +70,7 @@ extension Schema {
     // MARK: Maps
     Setting(
       "map_settings.auto_distribute", \.maps.movesByItself, .truth, .world, meshWide: true,
-      "Whether shards move automatically to balance load. Pins and failover work with either value."
+      "Whether shards move automatically, to balance load and to be near their players. Pins and failover work with either value."
     ),
     Setting(
       "map_settings.min_replication", \.maps.minimumReplication, .number(.count, 1...7), .world, meshWide: true,

@@ -209,6 +209,8 @@ package struct Bridge {
     return door?.address
   }
 
+  package func playerOrigins(in mesh: any MeshView) -> [PlayerOrigin] { doors.choice(multiplexer, mesh).origins }
+
   package func addressesToProbe(in mesh: any MeshView) -> [LinkAddress] { doors.directory.addressesToProbe(mesh) }
 
   /// The players at a door that is draining or stopping. Nil unless this bridge serves.

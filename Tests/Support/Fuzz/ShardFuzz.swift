@@ -79,8 +79,9 @@ enum FuzzShards {
     let host = PlacementHost(
       id: owner.host, ringSeed: RingSeed(low: 1, high: 2), weight: 8,
       resources: HostResources(cores: 4, memoryBytes: 8 << 30, uplinkBitsPerSecond: 1_000_000_000))
-    let placed = PlacementShard(
+    var placed = PlacementShard(
       id: shard, maps: 0, load: 100, standing: ShardStanding(owner: owner.host, members: [owner.host, follower.host]))
+    placed.pings = [owner.host: 40]
     return StewardSight(world: 3, hosts: [host], shards: [placed])
   }
 
@@ -89,7 +90,11 @@ enum FuzzShards {
     var entry = DirectoryEntry(shard: shard)
     entry.replicas = [owner.host, follower.host]
     entry.owner = owner.host
+    var count = Whereabouts(sites: Sites([owner.host: [follower.host: 90], follower.host: [owner.host: 90]]))
+    for site in [owner.host, owner.host, nil] { count.count(playerOf: shard, at: site) }
     let messages: [StewardMessage] = [
+      .site(SiteReport(hosts: [follower.host: 90], players: [.init(of: Endpoint(ipv4: 1, port: 1), key: []): 25])),
+      .whereabouts(count),
       .report(
         HostReport(
           weight: 8,
@@ -168,6 +173,12 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .troubles(let report)?:
     precondition(StewardMessage.troubles(report).encoded()?.count == bytes.count, "one size")
   case .queries(let report)?: keep(report.busy.count)
+  case .site(let report)?:
+    precondition(StewardMessage.site(report).encoded()?.count == bytes.count, "one size")
+  case .whereabouts(let count)?:
+    precondition(StewardMessage.whereabouts(count).encoded()?.count == bytes.count, "one size")
+    var audiences = Audiences()
+    audiences.note(count, now: Now(monotonic: 0, wall: 0))
   case .games(let report)?: keep(report.extensionState == .active ? 1 : 0)
   case .play(let report)?: precondition(StewardMessage.play(report).encoded()?.count == bytes.count, "one size")
   case .sight(let sight)?: keep(sight.hosts.count + sight.shards.count)

@@ -105,6 +105,7 @@ extension Node {
     placed.kind = shard.kind
     placed.needsClassZero = shard.needsClassZero
     placed.queriesOften = stewardship.queries.isFrequent(shard.id, now: now)
+    placed.pings = stewardship.nearness.audiences.pings(of: shard.id, now: now)
     if let load = stewardship.loads[shard.id] {
       placed.load = load.load.value
       placed.classExponent = load.load.classExponent

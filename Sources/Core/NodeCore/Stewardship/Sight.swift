@@ -9,7 +9,8 @@ import Wire
 /// cores 2, memory 8, uplink 8, uptime 2, presence 1, flags 1 (1 drains, 2 has the world, 4 impaired, bits 3 to 5 the door
 /// distance, 6 and 7 the grade), count 2, per shard:
 /// id 8, load 4, class 1, players 2, size 4, pin 8, record 1 (0 none, 2 with a game in progress), owner 8, members (count 1, 8 each), learners (count 1, 8 each)}.
-/// Presence also has 32 (near the database) and 64 (lacks the bridge), and record 16 (queries often).
+/// Presence also has 32 (near the database) and 64 (lacks the bridge), and record 16 (queries often) and 32 (a table of pings
+/// follows the learners).
 package struct StewardSight: Sendable {
   /// Version of the world by which it was decided: salt, rules and maps are those of the world.
   package var world: UInt64
@@ -30,6 +31,7 @@ package struct StewardSight: Sendable {
   var size: Int {
     shards.reduce(13 + hosts.count * StewardSight.hostSize) { size, shard in
       size + StewardSight.shardSize + 8 * ((shard.standing?.members.count ?? 0) + (shard.standing?.learners.count ?? 0))
+        + (shard.pings.isEmpty ? 0 : shard.pings.wireSize)
     }
   }
 
@@ -47,10 +49,11 @@ package struct StewardSight: Sendable {
       writer.u32(UInt32(clamping: shard.stateBytes))
       writer.hostID(shard.pin ?? HostID(rawValue: 0))
       let record: UInt8 = shard.standing == nil ? 0 : shard.staysForGame ? 2 : 1
-      writer.u8(record | (shard.queriesOften ? 16 : 0))
+      writer.u8(record | (shard.queriesOften ? 16 : 0) | (shard.pings.isEmpty ? 0 : 32))
       writer.hostID(shard.standing?.owner ?? HostID(rawValue: 0))
       writer.hosts(shard.standing?.members.prefix(Record.membersLimit) ?? [])
       writer.hosts(shard.standing?.learners.prefix(Record.learnersLimit) ?? [])
+      if !shard.pings.isEmpty { writer.table(shard.pings) }
     }
   }
 
@@ -87,13 +90,14 @@ package struct StewardSight: Sendable {
       shard.stateBytes = UInt64(try reader.u32())
       shard.pin = try reader.optionalHost()
       let record = try reader.u8()
-      let hasRecord = record & ~16
+      let hasRecord = record & ~48
       shard.queriesOften = record & 16 != 0
       guard hasRecord <= 2 else { throw .invalid }
       shard.staysForGame = hasRecord == 2
       let owner = try reader.optionalHost()
       let members = try reader.hosts(atMost: Record.membersLimit)
       let learners = try reader.hosts(atMost: Record.learnersLimit)
+      if record & 32 != 0 { shard.pings = try reader.table() }
       if hasRecord > 0 { shard.standing = ShardStanding(owner: owner, members: members, learners: learners) }
       shards.append(shard)
     }
@@ -183,7 +187,8 @@ extension Node {
       stewardship.counters.looksRefused &+= 1
       return
     }
-    let sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
+    var sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
+    if !understandsNearness(host) { for index in sight.shards.indices { sight.shards[index].pings = [:] } }
     guard sight.size <= StewardSight.sizeLimit else {
       stewardship.counters.looksRefused &+= 1
       return

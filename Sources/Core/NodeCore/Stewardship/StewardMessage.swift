@@ -19,6 +19,8 @@ package enum StewardMessage: Sendable {
     case closeDoor = 161
     case clearance = 162
     case queries = 163
+    case site = 164
+    case whereabouts = 165
     case pulse = 170
     case health = 171
     case echo = 172
@@ -45,6 +47,8 @@ package enum StewardMessage: Sendable {
   /// {kind 162, moving 2, staying 2}: the answer.
   case clearance(DoorClearance)
   case queries(QueryReport)
+  case site(SiteReport)
+  case whereabouts(Whereabouts)
   case pulse(HostPulse)
   case health(GameHealth)
   case troubles(TroubleReport)
@@ -80,6 +84,8 @@ package enum StewardMessage: Sendable {
     case .games: self = .games(try GameReport(&reader))
     case .play: self = .play(try PlayReport(&reader))
     case .queries: self = .queries(try QueryReport(&reader))
+    case .site: self = .site(try SiteReport(&reader))
+    case .whereabouts: self = .whereabouts(try Whereabouts(&reader))
     case .pulse: self = .pulse(try HostPulse(&reader))
     case .health: self = .health(try GameHealth(&reader))
     case .troubles: self = .troubles(try TroubleReport(&reader))
@@ -118,6 +124,8 @@ package enum StewardMessage: Sendable {
       case .games(let report): report.size
       case .play(let report): report.size
       case .queries(let report): report.size
+      case .site(let report): report.size
+      case .whereabouts(let count): count.size
       case .pulse(let pulse): pulse.size
       case .health(let report): report.size
       case .troubles(let report): report.size
@@ -137,6 +145,8 @@ package enum StewardMessage: Sendable {
       case .games(let report): report.write(into: &writer)
       case .play(let report): report.write(into: &writer)
       case .queries(let report): report.write(into: &writer)
+      case .site(let report): report.write(into: &writer)
+      case .whereabouts(let players): players.write(into: &writer)
       case .pulse(let pulse): pulse.write(into: &writer)
       case .health(let report): report.write(into: &writer)
       case .troubles(let report): report.write(into: &writer)

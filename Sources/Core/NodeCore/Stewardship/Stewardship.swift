@@ -32,6 +32,7 @@ package struct Stewardship {
   package internal(set) var games: GameReports = GameReports()
   package internal(set) var play: PlayReports = PlayReports()
   var queries: QueryReports = QueryReports()
+  var nearness: Nearness = Nearness()
   var doors: DoorDrains = DoorDrains()
   var hasOtherTree: Bool = false
   var holdsHomeMoves: Bool = false
@@ -155,6 +156,8 @@ package enum StewardCommand: Sendable {
   case games(GameReport)
   /// As often: statements per second that each shard of this host runs in the operator's database.
   case queryRates([ShardID: Double])
+  /// The kernel's round trip in nanoseconds, for each client that a door accepts.
+  case playerRoundTrip(UInt64, from: Endpoint)
   /// Every second: the codes of this host's own warnings, the worst first. See `HostTrouble`.
   case troubles([UInt16])
   /// Whether this host's rAthena tree differs from the world's.
@@ -205,6 +208,7 @@ extension Node {
     case .games(let report): announce(report, now: now, into: &effects)
     case .troubles(let codes): announce(troubles: codes, now: now, into: &effects)
     case .queryRates(let rates): announce(queryRates: rates, now: now, into: &effects)
+    case .playerRoundTrip(let time, let peer): note(roundTrip: time, ofPlayerAt: peer)
     case .order(let orders):
       stewardship.orders = orders
       orderDoorsClosed(now: now, into: &effects)
@@ -283,6 +287,7 @@ extension Node {
     case .report:
       schedule(.report, at: now.monotonic &+ Stewardship.reportPeriod, into: &effects)
       sendReports(now: now, into: &effects)
+      announceNearness(now: now, into: &effects)
       delayTakeoversWithoutMapHost(now: now, into: &effects)
     case .decide:
       schedule(.decide, at: now.monotonic &+ Stewardship.decisionPeriod, into: &effects)
@@ -432,6 +437,8 @@ extension Node {
     case .games(let report): stewardship.games.note(report, from: sender.host, now: now)
     case .play(let report): stewardship.play.note(report, from: sender.host, now: now)
     case .queries(let report): stewardship.note(report, from: sender.host, now: now)
+    case .site(let report): note(report, from: sender.host)
+    case .whereabouts(let count): note(count, from: sender.host, now: now)
     case .pulse(let pulse): note(pulse, from: sender.host, now: now)
     case .health(let report): note(report, from: sender.host, now: now)
     case .troubles(let report):

@@ -250,7 +250,7 @@ final class PlacementService: Service {
       return PlacementReply.Candidate(
         rank: row.rank, host: hostName(row.host), score: Double(row.score) / 1_000, eligible: row.unfit.isEmpty,
         incumbent: row.host == explanation?.standing?.owner,
-        load: row.rank == nil ? nil : Double(row.loadPerMille) / 1_000, verdict: row.verdict.text(name: name(of:)),
+        load: row.rank == nil ? nil : Double(row.loadPerMille) / 1_000, verdict: row.text(name: name(of:)),
         evidence: unfit(row.host, obstacles))
     }
     var waits: [String] = []

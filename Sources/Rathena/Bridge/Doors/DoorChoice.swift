@@ -50,14 +50,19 @@ struct DoorChoice {
       return best(of: doors, for: question.account, owner: owner)
     }
     if directory.state(of: current).isClosing { return next() }
-    // A GM who has been on a volunteer's map would lose the powers at a second door.
-    guard multiplexer.settings.prefersNearDoors, !isEnding, !multiplexer.needsTrustedDoor(account: question.account),
-      arrivals.mayChangeDoors(question.account, at: mesh.now.monotonic),
+    guard !isEnding, followsOwner(question.account),
       let before = directory.roundTrip(from: current, to: owner), before > DoorChoice.allowance, let door = next(),
       let after = directory.roundTrip(from: door.host, to: owner)
     else { return nil }
     // The player's distance to each door is unknown, so only a door beside the owner is sure to shorten the path.
     return after <= DoorChoice.allowance && before - after > DoorChoice.allowance ? door : nil
+  }
+
+  /// Whether the player changes doors for a shorter path.
+  func followsOwner(_ account: UInt32) -> Bool {
+    // A GM who has been on a volunteer's map would lose the powers at a second door.
+    multiplexer.settings.prefersNearDoors && !multiplexer.needsTrustedDoor(account: account)
+      && arrivals.mayChangeDoors(account, at: mesh.now.monotonic)
   }
 
   private func admitted(_ doors: [DoorAddress]) -> [DoorAddress] {

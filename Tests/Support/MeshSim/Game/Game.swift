@@ -43,7 +43,7 @@ package struct GameSettings: Sendable {
   }
 
   /// Bridges belong to the operator, and all other machines to volunteers.
-  func trustClass(of machine: Int) -> UInt8 { machine < bridges || !hasVolunteers ? 0 : 1 }
+  func trustClass(of machine: Int) -> UInt8 { machine < bridges || !hasVolunteers || scenario?.playersBeside != nil ? 0 : 1 }
 }
 
 /// What a world of whole nodes has beside them when they serve a game: players, a char-server, map-servers, and the TCP

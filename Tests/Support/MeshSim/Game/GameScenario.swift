@@ -18,6 +18,8 @@ package struct GameScenario: Sendable {
     package let redirects: Int
     /// Players whose door was on the host of their map-server at the end.
     package let playersAtOwner: Int
+    /// The machines that owned shards of maps at the end.
+    package let owners: Set<Int>
     package let mapChanges: Int
     package let bridge: MultiplexerCounters
   }
@@ -36,6 +38,8 @@ package struct GameScenario: Sendable {
   /// Between any two hosts, in nanoseconds. Nil: one LAN.
   package var roundTrip: UInt64?
   package var prefersNearDoors: Bool = true
+  /// All players are beside this machine, and all machines have class 0. The game first runs for seven minutes.
+  package var playersBeside: Int?
   /// The faults of a round come up to a second apart. The next round starts when every player has recovered.
   package var rounds: [[GameFault]]
   /// If true, all map-servers crash at the end and the clients leave during the outage.
@@ -51,6 +55,7 @@ package struct GameScenario: Sendable {
   package func run() -> Outcome {
     var chance = Chance(seed: seed)
     let (world, game) = SecureSimulation.playing(worldSettings, &chance)
+    if playersBeside != nil { world.run(for: Nanoseconds.seconds(420)) }
     world.awaitRecovery(game)
     for round in rounds where world.violation == nil {
       for fault in round {
@@ -61,6 +66,7 @@ package struct GameScenario: Sendable {
     }
     let disconnects = game.ledger.disconnects
     let playersAtOwner = world.playersAtOwner(game)
+    let owners = world.owners
     if endsInLimbo { world.crashAllMapServers(game) }
     world.endPlay(game)
     world.run(for: GameSoak.leaving)
@@ -69,7 +75,7 @@ package struct GameScenario: Sendable {
     return Outcome(
       violation: violation, reentries: game.ledger.reentries, disconnects: disconnects,
       logins: game.ledger.entries, redirects: game.ledger.redirects, playersAtOwner: playersAtOwner,
-      mapChanges: game.ledger.mapChanges, bridge: world.homeBridge?.counters ?? MultiplexerCounters())
+      owners: owners, mapChanges: game.ledger.mapChanges, bridge: world.homeBridge?.counters ?? MultiplexerCounters())
   }
 
   private var worldSettings: WorldSettings {
@@ -117,6 +123,11 @@ extension Simulation {
     else { return false }
     return row.state == .playing && row.reign.shard == server.shard && directory.index(of: row.reign.host) == machine
       && (game.charServer?.part as? StockCharServer)?.isPlaying(account: account) == true
+  }
+
+  fileprivate var owners: Set<Int> {
+    let entries = machines[0].process?.node.stewardship.directory.all.filter { $0.shard != .bridge } ?? []
+    return Set(entries.compactMap { $0.owner.flatMap(directory.index(of:)) })
   }
 
   fileprivate func playersAtOwner(_ game: Game) -> Int {

@@ -190,7 +190,13 @@ extension Simulation {
         process.whole.mapServers?.links[id] = server
         keep(.news(.linked, of: server), machine, process, game)
       }
-      handle(.rathena(.accepted(id, guest)), on: machine, process)
+      var peer: Endpoint?
+      if let scenario = game.settings.scenario, let near = scenario.playersBeside, guest == .player || guest == .charClient {
+        let (address, time) = (Endpoint(ipv4: 0x7f00_0001, port: 1), machine == near ? 0 : scenario.roundTrip ?? 0)
+        peer = address
+        handle(.command(.steward(.playerRoundTrip(Nanoseconds.milliseconds(20) + time, from: address))), on: machine, process)
+      }
+      handle(.rathena(.accepted(id, guest, from: peer)), on: machine, process)
     case .opened(let id): handle(.rathena(.opened(id)), on: machine, process)
     case .received(let id, let bytes):
       if let server = process.whole.mapServers?.links[id] { keep(.news(.heard, of: server), machine, process, game) }

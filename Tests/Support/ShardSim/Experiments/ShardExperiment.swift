@@ -1,7 +1,7 @@
 import MapShard
 import Wire
 
-/// An experiment with ownership: a fixed way to build worlds, disturb them and measure.
+/// An experiment with shards and no options: a fixed way to build worlds, disturb them and measure.
 package struct ShardExperiment: Sendable {
   package let name: String
   /// One line for `mesh-sim list`.
@@ -19,7 +19,7 @@ package struct ShardExperiment: Sendable {
     return trial.result
   }
 
-  package static let all: [ShardExperiment] = [.takeover, .partitions]
+  package static let all: [ShardExperiment] = [.takeover, .partitions, .regions]
 
   package static func named(_ name: String) -> ShardExperiment? { all.first { $0.name == name } }
 }
