@@ -24,7 +24,7 @@ import Testing
         wanted: 64, standing: 0, loading: 0, memoryRatio: 0.5, limit: 1 << 30, template: template, isHome: isHome)
     }
     #expect([allowed(.ready), allowed(.ready, isHome: true), allowed(.impossible), allowed(.missing)] == [3, 1, 1, 0])
-    for (loading, ratio, fits) in [(0, 0.5, true), (1, 0.5, false), (0, 0.6, false), (0, nil, false)] {
+    for (loading, ratio, fits) in [(0, 0.6, true), (1, 0.5, false), (0, 0.65, false), (0, nil, false)] {
       #expect(StandbyRoom.allowsTemplate(loading: loading, memoryRatio: ratio, limit: 1 << 30) == fits)
     }
   }

@@ -11,8 +11,8 @@ package enum StandbyRoom {
   static let each: UInt64 = 160 << 20
   /// What a fork does not share with its template.
   package static let eachForked: UInt64 = 80 << 20
-  /// Of renewal's whole world.
-  package static let template: UInt64 = 320 << 20
+  /// Of renewal's whole world, while it loads. It keeps half of that.
+  package static let template: UInt64 = 256 << 20
   /// What `mesh-ctl deploy` and its trial need.
   package static let homeReserve: UInt64 = 400 << 20
 

@@ -4,20 +4,38 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstring>
-#include <memory>
 
 namespace mesh {
 
-/// For memory from the heap. Pages that the range shares with others stay.
-inline void release_zero_pages(void* start, std::size_t size) {
-  const auto page = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
-  while (std::align(page, page, start, size) != nullptr) {
-    char* bytes = static_cast<char*>(start);
-    if (bytes[0] == 0 && memcmp(bytes, bytes + 1, page - 1) == 0) madvise(bytes, page, MADV_DONTNEED);
-    start = bytes + page;
-    size -= page;
+/// A page may hold gaps between allocations, which a sanitizer forbids to read.
+[[gnu::no_sanitize_address]] inline bool has_only_zeros(const long* word, const long* end) {
+  while (word < end && *word == 0) ++word;
+  return word == end;
+}
+
+/// In the heap and the other private memory that has no file. The process must have one thread.
+inline void release_zero_pages() {
+  // Larger mappings are reserved addresses, such as a sanitizer's, and would take too long to read.
+  constexpr unsigned long size_limit = 1UL << 30;
+  const auto page = static_cast<unsigned long>(sysconf(_SC_PAGESIZE));
+  FILE* mappings = fopen("/proc/self/maps", "r");
+  if (mappings == nullptr) return;
+  unsigned long start = 0, end = 0;
+  char access[5];
+  // Frees nothing meanwhile, which could shrink the heap.
+  while (fscanf(mappings, "%lx-%lx %4s %*s %*s %*u%*[ ]", &start, &end, access) == 3) {
+    char name[8] = "";
+    [[maybe_unused]] const int count = fscanf(mappings, "%7[^\n]%*[^\n]", name);
+    const bool is_anonymous = name[0] == '\0' || strcmp(name, "[heap]") == 0;
+    if (!is_anonymous || strcmp(access, "rw-p") != 0 || end - start > size_limit) continue;
+    for (; start < end; start += page) {
+      long* words = reinterpret_cast<long*>(start);
+      if (has_only_zeros(words, words + page / sizeof(long))) madvise(words, page, MADV_DONTNEED);
+    }
   }
+  fclose(mappings);
 }
 
 }  // namespace mesh

@@ -9,6 +9,7 @@
 
 #include "../../pure/base/scoped_value.hpp"
 #include "../../pure/process/fork_server.hpp"
+#include "../../pure/process/packed_pages.hpp"
 #include "../../pure/process/zero_pages.hpp"
 #include "../access/listed_maps.hpp"
 #include "../access/opened_files.hpp"
@@ -24,6 +25,15 @@ class GameTemplate {
   /// The file in which the node lists the databases that deploys have changed, or null in any other map-server.
   static const char* reload_list() { return getenv("ATHENA_MESH_TEMPLATE"); }
 
+  /// Call before the databases load, which lowers the peak. Maps are two thirds of a plain map-server, which reads few
+  /// cells of a map until players come.
+  static void pack_maps() {
+    for (int32 id = 0; id < map_num; ++id) {
+      const map_data& map = ::map[id];
+      PackedPages::add(map.cell, map.xs * map.ys, sizeof(mapcell));
+    }
+  }
+
   /// Call before any script has loaded. Returns only in a fork, which is then as far as if it had started by itself.
   static void serve() {
     if (fake_nd != nullptr) ForkServer::refuse("it loads its scripts before its quests");
@@ -33,8 +43,7 @@ class GameTemplate {
     if (const char* obstacle = ForkServer::obstacle()) ForkServer::refuse(obstacle);
     // Forks share this index.
     context.other_shards.npcs();
-    release_empty_pages();
-    malloc_trim(0);
+    release_unused_pages();
     const t_tick frozen_at = gettick_nocache();
     std::streamoff done = 0;
     // Never destroyed, because rAthena keeps the names of its configuration files.
@@ -65,13 +74,10 @@ class GameTemplate {
     }
   }
 
-  /// Walls and empty lists of units are zeros, and a seventh of the template.
-  static void release_empty_pages() {
-    for (int32 id = 0; id < map_num; ++id) {
-      const map_data& map = ::map[id];
-      release_zero_pages(map.cell, sizeof(mapcell) * map.xs * map.ys);
-      for (auto* lists : {map.block, map.block_mob}) release_zero_pages(lists, sizeof(void*) * map.bxs * map.bys);
-    }
+  /// The maps' empty lists of units and the gaps between item ids are zeros.
+  static void release_unused_pages() {
+    release_zero_pages();
+    malloc_trim(0);
   }
 
   static void open_sql() {
@@ -95,7 +101,7 @@ class GameTemplate {
     open_sql();
     reload(names);
     map_sql_close();
-    malloc_trim(0);
+    release_unused_pages();
   }
 
   static void seed_random_numbers() {

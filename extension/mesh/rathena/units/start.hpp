@@ -72,11 +72,11 @@ void on_at_commands_loading(const char* version) {
     read_listed_maps();
     const bool is_template = GameTemplate::reload_list() != nullptr;
     context.after_quests = [is_template] {
-      if (is_template) GameTemplate::serve(), runtime->configure();
+      if (is_template) GameTemplate::serve(), PackedPages::keep_handler_during([] { runtime->configure(); });
       runtime->before_start_up();
     };
     runtime->install();
-    if (!is_template) runtime->configure();
+    is_template ? GameTemplate::pack_maps() : runtime->configure();
     add_timer(
         at_once, [](int32, t_tick, int32, intptr_t) -> int32 { LayoutChecks::after_scripts(), runtime->run(); }, 0, 0);
   }
