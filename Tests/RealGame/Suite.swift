@@ -440,12 +440,7 @@ struct Suite {
       } play: { game in
         try OldDatabase(game, variables: count).play()
       }
-    } + [
-      Suite("deploy-figures", .benchmark) { _ in
-        WorkspaceTests.plan(hasWholeWorld: true)
-      } play: { game in
-        try WorkspaceTests(game)?.measure()
-      },
+    } + FeatureFigures.suites + [
       Suite("hunt-figures", .benchmark) { _ in
         Hunters.plan
       } play: { game in
@@ -456,12 +451,6 @@ struct Suite {
       Suite("crowd-figures", .benchmark, plan: { _ in Street.plan }, play: { try CrowdFigures($0).measure() }),
       Suite("home-figures", .benchmark, plan: { _ in Hunters.plan }, play: HomeFigures.measure),
       Suite("war-figures", .benchmark, plan: { _ in WarFigures.plan }, play: WarFigures.measure),
-      Suite("shard-figures", .benchmark) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: [ShardFigures.content])
-      } play: { game in
-        try game.mesh.pinTowns()
-        try ShardFigures.measure(in: game)
-      },
     ]
   }
 }

@@ -27,6 +27,8 @@ final class GameLoop {
   var guest: (any LoopGuest)?
   /// Set if the map-servers' clock can be stepped.
   var clock: SteppedClock?
+  /// Set if every `mesh-ctl` command is timed.
+  var stopwatch: Stopwatch?
   private let thread: pthread_t = pthread_self()
   private var clients: [GameClient] = []
   private var routines: [Routine] = []

@@ -15,7 +15,7 @@ struct GamePlan {
   var network: GameNetwork.Kind = .local
   /// Home starts as plain rAthena, and the suite calls `Game.startMesh` itself.
   var startsPlain: Bool = false
-  /// If false, only the single map-server's side runs, and nothing needs the extension.
+  /// If false, `Game.start` starts only the single map-server's side.
   var hasMesh: Bool = true
   /// If false, the suite starts the single map-server's side itself.
   var startsSingle: Bool = true

@@ -48,10 +48,11 @@ final class Host {
 
   /// Runs `mesh-ctl` while the clients play on. The machine's `commands.log` keeps the output.
   func run(_ arguments: [String], watch: ((String) -> Void)? = nil) throws -> Command.Output {
+    let words: [String] = machine.command(meshControl + gameOption + arguments, in: directory)
     // `setup` may have to compile the whole map-server.
-    let result = try Command.run(
-      machine.command(meshControl + gameOption + arguments, in: directory), folder: machine.folder,
-      within: 3_600, pause: { try loop.run(for: 0) }, watch: watch)
+    let result =
+      try loop.stopwatch?.run(words, arguments: arguments, watch: watch)
+      ?? Command.run(words, folder: machine.folder, within: 3_600, pause: { try loop.run(for: 0) }, watch: watch)
     try Files.append(
       "$ mesh-ctl \(arguments.joined(separator: " "))\n\(result.errors)\(result.output)[\(result.status)]\n",
       to: machine.folder + "/commands.log")

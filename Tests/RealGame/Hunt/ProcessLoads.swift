@@ -41,6 +41,13 @@ struct ProcessLoads {
     }.sorted { $0.share > $1.share }
   }
 
+  /// Of all other processes of the suite, including those that have ended.
+  static var totalSeconds: Double {
+    Files.names(in: "/proc").compactMap { pid_t($0) }.reduce(0) { sum, process in
+      sum + childSeconds(of: process) + (process == getpid() ? 0 : seconds(of: process) ?? 0)
+    }
+  }
+
   private static func loads(
     at machine: String, from start: [pid_t: Counters], to end: [pid_t: Counters], over span: Double
   )

@@ -45,7 +45,7 @@ struct OldDatabase {
   }
 
   func play() throws {
-    try fill()
+    try Self.fill(mesh.rathena, variables: variables)
     try timed("`setup` and two joins") { try game.startMesh() }
     // `setup` has stopped the plain servers.
     game.record("setup", problems: [], tolerating: [.bridgeLost, .charServerLost])
@@ -119,10 +119,10 @@ struct OldDatabase {
   }
 
   /// Two thirds of the variables are in arrays of numbers and texts, and a third have names of their own.
-  private func fill() throws {
+  static func fill(_ rathena: Rathena, variables: Int) throws {
     let (third, slice) = (variables / 3, Self.slice)
     let (each, guilds) = ("FROM seq_0_to_\(third - 1)", "FROM seq_1_to_\(third / 50)")
-    try mesh.rathena.query(
+    try rathena.query(
       """
       INSERT INTO mapreg SELECT CONCAT('$list', seq DIV \(slice)), seq % \(slice), 1 + seq % 7 \(each);
       INSERT INTO mapreg SELECT CONCAT('$names', seq DIV \(slice), '$'), seq % \(slice),

@@ -173,7 +173,7 @@ struct WorkspaceTests {
         throw LabError("the stall is \(state), after \(player.loads - loads) loading screens")
       }
     }
-    game.test("workspace.replace") { try replace(round: 1) }
+    game.test("workspace.replace") { try replace() }
     game.test("workspace.cannot-start") {
       let (host, shard) = (mesh.hosts[1], try mesh.shard(of: "geffen"))
       try mesh.move(shard, to: host)
@@ -209,38 +209,18 @@ struct WorkspaceTests {
     }
   }
 
-  func measure() throws {
-    for round in 1...3 {
-      try mesh.settle()
-      try tree.replace(WorkspaceTests.path, with: WorkspaceTests.script(round))
-      try deploy(expecting: .reload)
-      try expect(edition: round)
-      try replace(round: round)
-    }
-    try tree.replace(WorkspaceTests.path, with: WorkspaceTests.script(4))
-    try deploy(expecting: .reload, options: [])
-    try expect(edition: 4)
-  }
-
-  private func replace(round: Int) throws {
+  private func replace() throws {
     try mesh.settle()
-    try tree.append("\nparty_update_interval: \(1_000 + round)\n", to: "conf/import/battle_conf.txt")
+    try tree.append("\nparty_update_interval: 1001\n", to: "conf/import/battle_conf.txt")
     try deploy(expecting: .replace)
   }
 
   /// A reload costs no loading screen, and a replacement one.
-  private func deploy(expecting method: DeployCost.Method, options: [String] = ["--no-trial"]) throws {
-    let (loads, start) = (players.map(\.loads), LabClock.now)
-    let steps = DeploySteps()
-    let words: [String] = ["deploy", "--yes"] + options
-    let reply: DeployReply = try mesh.home.control(json: words + mesh.passphrase, watch: steps.watch)
-    let parts = steps.figures()
+  private func deploy(expecting method: DeployCost.Method) throws {
+    let loads = players.map(\.loads)
+    let reply: DeployReply = try mesh.home.control(json: ["deploy", "--yes", "--no-trial"] + mesh.passphrase)
     for player in players { _ = try player.insist("zeny") }
     guard let cost = reply.cost, cost.method == method else { throw LabError("the plan is \(reply.cost?.text ?? "")") }
-    let command: String = (["deploy"] + options).joined(separator: " ")
-    let what = "`\(command)`, to \(method) \(cost.mapServers) map-servers"
-    Figure.note([Figure(what: what, measured: LabClock.now - start, unit: "s")])
-    Figure.note(parts)
     try mesh.settle()
     let screens = zip(players, loads).map { $0.loads - $1 }
     guard screens.allSatisfy({ $0 == (method == .replace ? 1 : 0) }) else {
