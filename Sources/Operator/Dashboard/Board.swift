@@ -8,6 +8,7 @@ final class Board: Sendable {
   let counts: Mutex<DashboardCounts> = Mutex(DashboardCounts())
   let log: @Sendable (String) -> Void
   private let state: Mutex<Monitor>
+  private let pace: Mutex<PollPace> = Mutex(PollPace())
   private let problems: Mutex<[String: Warning]> = Mutex([:])
 
   init(_ monitor: Monitor, log: @escaping @Sendable (String) -> Void) {
@@ -19,6 +20,16 @@ final class Board: Sendable {
   var monitor: Monitor { state.withLock { $0 } }
 
   func update<Value: Sendable>(_ change: (inout Monitor) -> Value) -> Value { state.withLock { change(&$0) } }
+
+  func noteActivity() { pace.withLock { $0.noteActivity() } }
+
+  /// Blocks until the node is to be asked again.
+  func awaitPoll() {
+    repeat {
+      pause(seconds: PollPace.step)
+      if feed.readers > 0 { noteActivity() }
+    } while !pace.withLock({ $0.takeTurn() })
+  }
 
   /// Shows a problem of the dashboard itself among the warnings, until `source` reports nil.
   func setProblem(_ fault: Fault?, of source: String) {

@@ -47,6 +47,7 @@ package final class Dashboard {
     let queues = options.hooks.map { HookQueue($0, board: board) }
     keeper = HistoryKeeper(board: board, folder: folder)
     onNewThread { NodePoller.run(socket: options.controlSocket, board: board, hooks: queues) }
+    onNewThread { EventFollower.run(socket: options.controlSocket, board: board) }
     onNewThread { DetailPoller.run(socket: options.controlSocket, board: board) }
     onNewThread { [keeper] in keeper.run() }
   }

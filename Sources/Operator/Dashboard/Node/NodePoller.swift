@@ -4,7 +4,6 @@ import Monitoring
 /// Asks the node for what must reach the page within a second. The large replies are fetched only when the small ones
 /// show a change, or after a few seconds.
 struct NodePoller {
-  private static let interval: Double = 0.3
   static let timeout: Duration = .seconds(3)
 
   /// The part of the small replies that changes with a failure.
@@ -35,6 +34,7 @@ struct NodePoller {
     var reported: String?
     while true {
       let notices: [Notice]
+      let earlier: Signs? = poller.last?.signs
       do throws(Fault) {
         let (observation, events) = try poller.poll()
         notices = board.update { $0.observe(observation, events: events, at: .now) }
@@ -46,9 +46,12 @@ struct NodePoller {
         if reported != error.code { board.log("\(error.code): \(error.sentence)") }
         reported = error.code
       }
-      publisher.publish(board.monitor, to: board.feed)
+      let monitor: Monitor = board.monitor
+      // The end of an outage is timed.
+      if poller.last?.signs != earlier || !monitor.shards.allSatisfy(\.isServed) { board.noteActivity() }
+      publisher.publish(monitor, to: board.feed)
       if !notices.isEmpty { for hook in hooks { hook.add(notices) } }
-      pause(seconds: interval)
+      board.awaitPoll()
     }
   }
 
