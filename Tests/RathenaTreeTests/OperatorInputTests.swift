@@ -34,6 +34,15 @@ struct OperatorInputTests {
     #expect(conf["a"]?.value == expected && conf["b"]?.value == expected)
   }
 
+  @Test func theModeFollowsARebuiltProgram() throws {
+    try tree.write("map-server", "\0npc/re/scripts_main.conf\0\0\0\0\0")
+    // Only the mode of a program that has not just changed is remembered.
+    while !TreeStamp(of: [tree.root + "/map-server"], readSince: TreeStamp.now).isCurrent { usleep(5_000) }
+    #expect(RenewalMode.isRenewal(tree.root) && RenewalMode.isRenewal(tree.root))
+    try tree.write("map-server", "\0npc/pre-re/scripts_main.conf\0")
+    #expect(!RenewalMode.isRenewal(tree.root))
+  }
+
   @Test(arguments: [
     "passwd: hush // mine\n", "import: conf/map_athena.conf \n", "pincode_enabled: yes\t// on\n",
     "\u{feff}passwd: hush\n", "// mine\rpasswd: hush\r",

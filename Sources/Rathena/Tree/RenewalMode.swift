@@ -1,4 +1,5 @@
 import Control
+import Synchronization
 import SystemPackage
 
 /// Tells a renewal tree from a pre-renewal tree without running a compiler.
@@ -12,8 +13,19 @@ package enum RenewalMode {
   /// 16 bytes together.
   private static let mapCaches: [String] = ["db/re/map_cache", "db/pre-re/map_ca"]
 
-  /// The program contains the name of exactly one script list and one map cache.
+  /// Each reading of the inter configuration asks, and a search reads megabytes.
+  private static let lastProgram: Mutex<(path: String, stamp: TreeStamp, isRenewal: Bool)?> = Mutex(nil)
+
   private static func ofProgram(_ path: String) -> Bool? {
+    if let last = lastProgram.withLock({ $0 }), last.path == path, last.stamp.isCurrent { return last.isRenewal }
+    let start: UInt64 = TreeStamp.now
+    guard let isRenewal = search(path) else { return nil }
+    lastProgram.withLock { $0 = (path, TreeStamp(of: [path], readSince: start), isRenewal) }
+    return isRenewal
+  }
+
+  /// The program contains the name of exactly one script list and one map cache.
+  private static func search(_ path: String) -> Bool? {
     try? FileDescriptor.reading(path, .nonBlocking) { file -> Bool? in
       let (size, overlap) = (1 << 20, 64)
       var offset = 0
