@@ -56,7 +56,7 @@ extension Shell {
     if identity.certificate.roles.contains(.bridge) { flags.insert(.bridge) }
     if joining.state == .leaving { flags.insert(.draining) }
     if isImpaired { flags.insert(.impaired) }
-    command(.setLoad(host.loadRecord(flags: flags)))
+    gather(.command(.setLoad(host.loadRecord(flags: flags))))
     services?.tick()
     storeDisk.measureSpace()
     output.control?.tick(at: now.monotonic)

@@ -19,12 +19,10 @@ struct HostMeasurementsTests {
     ])
   func badProcessorTime(text: String) { #expect(ProcText.processorTime(text) == nil) }
 
-  @Test("processor time of a process, whatever its name")
-  func processTime() {
-    let fields = "S 1 2 2 0 -1 4194304 100 0 0 0 250 50 0 0 20 0 1 0 5000 1000000 300"
-    #expect(ProcText.processTime("42 (map-server) " + fields) == 300)
-    #expect(ProcText.processTime("42 (a) b (c) 7) " + fields) == 300)
-    #expect(ProcText.processTime("42 (map-server) S 1 2") == nil && ProcText.processTime("") == nil)
+  @Test("state of a process, whatever its name")
+  func processState() {
+    #expect(ProcText.isAwake("42 (map-server) R 1 2") && ProcText.isAwake("4194304 (a) S (cdefghijk) D 1 2"))
+    #expect(!ProcText.isAwake("42 (a) R (c) S 1") && !ProcText.isAwake("42 (map-server)") && !ProcText.isAwake(""))
   }
 
   @Test("meminfo, statm, limits")

@@ -18,7 +18,7 @@ package final class HostMeasurements {
   /// 0…1 of `memoryLimit`.
   package private(set) var memoryRatio: Double?
   /// Bytes of this process that are in memory.
-  package private(set) var residentBytes: UInt64 = 0
+  package var residentBytes: UInt64 { (statm?.text(limit: 256).flatMap(ProcText.residentPages) ?? 0) &* pageSize }
   package var loopLag: UInt64 { lateness.worst }
   /// Of the last minute.
   package var longestTurn: LoopTurn? { turns.max { $0.length < $1.length } }
@@ -54,7 +54,6 @@ package final class HostMeasurements {
 
   package func sample(at monotonic: UInt64) {
     lateness.advance(to: monotonic)
-    if let pages = statm?.text(limit: 256).flatMap(ProcText.residentPages) { residentBytes = pages &* pageSize }
     memoryRatio = currentMemoryRatio()
 
     let machine = stat?.text(limit: 512).flatMap(ProcText.processorTime)
@@ -90,7 +89,8 @@ package final class HostMeasurements {
     if let limit = group.memory, limit > 0, let used = group.memoryBytes {
       ratios.append(min(1, Double(used) / Double(limit)))
     }
-    if let text = meminfo?.text(), let total = ProcText.kilobytes("MemTotal", in: text), total > 0,
+    // Both are among the first three lines.
+    if let text = meminfo?.text(limit: 128), let total = ProcText.kilobytes("MemTotal", in: text), total > 0,
       let available = ProcText.kilobytes("MemAvailable", in: text)
     {
       ratios.append(Double(total - min(total, available)) / Double(total))

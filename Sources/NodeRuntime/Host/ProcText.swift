@@ -27,15 +27,6 @@ package enum ProcText {
     return time
   }
 
-  /// User and system time of a process, in ticks: fields 14 and 15 of /proc/PID/stat. Its name, the second field, may hold
-  /// anything.
-  package static func processTime(_ stat: String) -> UInt64? {
-    guard let end = stat.lastIndex(of: ")") else { return nil }
-    let fields = stat[stat.index(after: end)...].split(separator: " ")
-    guard fields.count > 12, let user = UInt64(fields[11]), let system = UInt64(fields[12]) else { return nil }
-    return user &+ system
-  }
-
   /// Whether the process runs, waits for a processor, or waits for the disk: field 3 of /proc/PID/stat.
   package static func isAwake(_ stat: String) -> Bool {
     let state: Character? = stat.lastIndex(of: ")").flatMap { stat[$0...].dropFirst(2).first }
@@ -67,8 +58,9 @@ package enum ProcText {
 
   /// A line `name value` of a group's `*.stat` file.
   package static func value(_ name: String, in stat: String) -> UInt64? {
-    for line in stat.split(separator: "\n") where line.hasPrefix(name + " ") {
-      return UInt64(line.dropFirst(name.utf8.count + 1).trimmed)
+    let start = (name + " ").utf8
+    for line in stat.utf8.split(separator: 0x0a) where line.starts(with: start) {
+      return UInt64(Substring(line.dropFirst(start.count)).trimmed)
     }
     return nil
   }

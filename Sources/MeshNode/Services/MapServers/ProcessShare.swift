@@ -9,7 +9,6 @@ package struct ProcessShare {
   private static let loadingNiceness: Int32 = 5
   private static let single: Int32 = Int32(PRIO_PROCESS.rawValue)
   private static let ownNiceness: Int32 = getpriority(ProcessShare.single, 0)
-  private static let nanosecondsPerTick: UInt64 = 1_000_000_000 / UInt64(max(1, sysconf(Int32(_SC_CLK_TCK))))
 
   /// A process may return to its priority only with `CAP_SYS_NICE`, or within `RLIMIT_NICE`.
   package static let canRestorePriority: Bool = {
@@ -27,19 +26,20 @@ package struct ProcessShare {
   package init(process: Int32) { self.process = process }
 
   /// Nanoseconds on a processor since the start.
-  package var processorTime: UInt64? { stat.flatMap(ProcessShare.processorTime) }
-
-  private var stat: String? { ProcFile.text("/proc/\(process)/stat") }
-
-  private static func processorTime(in stat: String) -> UInt64? {
-    ProcText.processTime(stat).map { $0 &* nanosecondsPerTick }
+  package var processorTime: UInt64? {
+    var (clock, time) = (clockid_t(), timespec())
+    guard clock_getcpuclockid(process, &clock) == 0, clock_gettime(clock, &time) == 0 else { return nil }
+    return Nanoseconds.seconds(UInt64(time.tv_sec)) &+ UInt64(time.tv_nsec)
   }
+
+  /// The state follows the process's number and name, which have at most 25 bytes.
+  private var isAwake: Bool { ProcFile.text("/proc/\(process)/stat", limit: 32).map(ProcText.isAwake) ?? false }
 
   /// Once a second. Returns the nanoseconds since the last call in which the process has had work, and could not do it.
   package mutating func takeWait(at now: UInt64) -> UInt64 {
-    guard let stat, let used = ProcessShare.processorTime(in: stat) else { return 0 }
+    guard let used = processorTime else { return 0 }
     defer { lastSample = (now, used) }
-    guard let last = lastSample, ProcText.isAwake(stat) else { return 0 }
+    guard let last = lastSample, isAwake else { return 0 }
     // A longer gap is the node's own stall, which counts separately.
     let elapsed: UInt64 = min(now &- last.at, Nanoseconds.seconds(1))
     return elapsed - min(elapsed, used &- last.used)

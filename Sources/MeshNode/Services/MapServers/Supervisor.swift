@@ -73,9 +73,9 @@ package final class Supervisor {
   private let template: MapServerTemplate?
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
-  private var wantedTree: WorldTree?
+  private var wantedTree: WorldTree? { didSet { if wantedTree != oldValue { findDrift() } } }
   private var worldMaps: [WorldMap] = []
-  private var nextTree: WorldTree?
+  private var nextTree: WorldTree? { didSet { if nextTree != oldValue { findDrift() } } }
   /// Of what map-servers read at their start.
   private var edition: UInt32 = 0
   /// Of this host's own files (`TreeFiles.ownCheck`).
@@ -85,7 +85,9 @@ package final class Supervisor {
   /// Home's `console_msg_log`, for the map-servers that start from now on.
   package var consoleLog: UInt8 = 0
   private var looks: Int = 0
-  private(set) var toldTree: WorldTree?
+  private(set) var toldTree: WorldTree? { didSet { findDrift() } }
+  /// Why no map-server could be started from the tree as it was read last.
+  private(set) var treeDrift: TreeMismatch?
   private var comparison: (world: UInt64, mismatch: TreeMismatch?)?
   /// Of the next change of the world's tree.
   var reloadPlan: ReloadPlan?
@@ -599,8 +601,7 @@ package final class Supervisor {
     running.values.count { keeper.hasServed($0.server) && (looks > 0 || !isCurrent($0)) }
   }
 
-  /// Why no map-server could be started from the tree as it was read last.
-  var treeDrift: TreeMismatch? { toldTree?.mismatch(withActive: wantedTree, next: nextTree) }
+  private func findDrift() { treeDrift = toldTree?.mismatch(withActive: wantedTree, next: nextTree) }
 
   /// Of the program, which running map-servers may be older than. `nil` if unknown.
   var builtExtension: ExtensionState? { tree.builtExtension.latest }
