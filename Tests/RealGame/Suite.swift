@@ -448,7 +448,8 @@ struct Suite {
       },
       Suite("stalls", .benchmark, plan: { _ in StallRun.plan }, play: { try StallRun($0).play() }),
       Suite("turn-figures", .benchmark, plan: { _ in TurnFigures.plan }, play: { try TurnFigures(game: $0).measure() }),
-      Suite("crowd-figures", .benchmark, plan: { _ in Street.plan }, play: { try CrowdFigures($0).measure() }),
+      Suite(
+        "crowd-figures", .benchmark, plan: { _ in Street.plan(settings: []) }, play: { try CrowdFigures($0).measure() }),
       Suite("home-figures", .benchmark, plan: { _ in Hunters.plan }, play: HomeFigures.measure),
       Suite("war-figures", .benchmark, plan: { _ in WarFigures.plan }, play: WarFigures.measure),
     ]

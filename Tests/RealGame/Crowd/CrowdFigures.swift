@@ -116,6 +116,7 @@ struct CrowdFigures {
     }
     Figure.note([
       row("the map-server", "% of a core") { 100 * ($0.loads.first { $0.program == "map-server" }?.share ?? .nan) },
+      row("the busiest process", "% of a core") { 100 * ($0.loads.first?.share ?? .nan) },
       row("all processes", "% of a core") { 100 * $0.loads.map(\.share).reduce(0, +) },
       row("the test's clients", "% of a core") { 100 * $0.clients },
       row("between hosts", "Mbit/s", \.betweenHosts), row("to players", "Mbit/s", \.toPlayers),

@@ -32,8 +32,10 @@ final class Street {
     ])
 
   /// No player uses the owner's door, even if a busy machine makes the others seem far.
-  static var plan: GamePlan {
-    GamePlan(shards: "shard prontera: prontera\nauto 1\n", contents: [content], settings: ["bridge.door_choice=fixed"])
+  static var plan: GamePlan { plan(settings: ["bridge.door_choice=fixed"]) }
+
+  static func plan(settings: [String]) -> GamePlan {
+    GamePlan(shards: "shard prontera: prontera\nauto 1\n", contents: [content], settings: settings)
   }
 
   let stage: Stage
