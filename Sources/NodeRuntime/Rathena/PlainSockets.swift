@@ -78,7 +78,6 @@ package final class PlainSockets {
   private var lastAccepted = PlainConnectionID.acceptedBit
   private var isClosing = false
   private var gathered: [UInt8] = []
-  private var gatheredFor: PlainConnectionID?
 
   package init(_ loop: Loop) { self.loop = loop }
 
@@ -123,18 +122,15 @@ package final class PlainSockets {
     guests[connection] = Guest(stream: stream, port: port, isKnown: port != .charLink, since: loop.now.monotonic)
   }
 
-  /// Joins consecutive writes to one connection, which then wake its reader once. `writeGathered` must follow.
-  func gather(_ bytes: UnsafeRawBufferPointer, to connection: PlainConnectionID) {
-    if connection != gatheredFor || gathered.count + bytes.count > PlainSockets.gatherLimit { writeGathered() }
-    guard bytes.count < PlainSockets.gatherLimit else { return write(bytes, to: connection) }
-    gatheredFor = connection
-    gathered.append(contentsOf: bytes)
-  }
-
-  func writeGathered() {
-    guard let connection = gatheredFor.take() else { return }
-    gathered.withUnsafeBytes { write($0, to: connection) }
-    gathered.removeAll(keepingCapacity: true)
+  /// Joins consecutive writes to one connection, which then wake its reader once. A single write is not copied.
+  func gather(_ bytes: UnsafeRawBufferPointer, to connection: PlainConnectionID, isLast: Bool) {
+    let joins: Bool = gathered.count + bytes.count <= PlainSockets.gatherLimit && !(isLast && gathered.isEmpty)
+    if joins { gathered.append(contentsOf: bytes) }
+    if isLast || !joins, !gathered.isEmpty {
+      gathered.withUnsafeBytes { write($0, to: connection) }
+      gathered.removeAll(keepingCapacity: true)
+    }
+    if !joins { write(bytes, to: connection) }
   }
 
   package func write(_ bytes: UnsafeRawBufferPointer, to connection: PlainConnectionID) {

@@ -22,17 +22,22 @@ extension Shell {
 
   func perform(_ actions: [RathenaEffects.Action], _ buffer: MessageBuffer) {
     guard let rathena else { return }
-    for action in actions { perform(action, buffer, rathena) }
-    rathena.sockets.writeGathered()
+    for index in actions.indices {
+      let next: PlainConnectionID? =
+        if index + 1 < actions.count, case .write(let connection, _) = actions[index + 1] { connection } else { nil }
+      perform(actions[index], nextWriteTo: next, buffer, rathena)
+    }
   }
 
-  private func perform(_ action: RathenaEffects.Action, _ buffer: MessageBuffer, _ rathena: RathenaHost) {
-    if case .write = action {} else { rathena.sockets.writeGathered() }
+  private func perform(
+    _ action: RathenaEffects.Action, nextWriteTo next: PlainConnectionID?, _ buffer: MessageBuffer,
+    _ rathena: RathenaHost
+  ) {
     switch action {
     case .open(let connection, .charServer(let alias)): rathena.openCharServer(connection, from: alias)
     case .open(let connection, .mapServer(let shard, let alias)): rathena.openMapServer(connection, shard, from: alias)
     case .write(let connection, let message):
-      rathena.sockets.gather(UnsafeRawBufferPointer(buffer.bytes(of: message)), to: connection)
+      rathena.sockets.gather(UnsafeRawBufferPointer(buffer.bytes(of: message)), to: connection, isLast: next != connection)
     case .greeted(let connection): rathena.sockets.greeted(connection)
     case .read(let connection, let isWanted): rathena.sockets.read(connection, isWanted)
     case .close(let connection): rathena.sockets.close(connection)

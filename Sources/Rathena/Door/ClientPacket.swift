@@ -64,6 +64,9 @@ enum ClientPacket {
     return try? reader.u16()
   }
 
+  /// A unit that walks, appears or stands. That is most of a crowd's output, and a door needs nothing from it.
+  static func describesUnit(_ packet: UnsafeRawBufferPointer) -> Bool { packet[1] == 0x09 && packet[0] >= 0xfd }
+
   /// Writes a packet of a client for its map-server. A stock one cuts the last letter off what is said in a guild when it tells
   /// other map-servers (`clif_parse_GuildMessage` counts no terminator), so that gets a space behind it.
   static func pass(_ packet: UnsafeRawBufferPointer, into writer: inout Writer) {

@@ -358,6 +358,7 @@ package struct MapDoor {
     ofServer = FrameCutter(table: table)
     do {
       try cutter.cut(bytes) { bytes in
+        if phase == .playing, ClientPacket.describesUnit(bytes) { return writer.append(bytes) }
         // An earlier packet may have ended this map-server's time.
         guard phase == .entering || phase == .playing, let packet = try? Frame(bytes, table: table) else { return }
         if entry.isIn || entry.isArriving, phase == .entering, !settings.breaks(.entryNotHidden) {
