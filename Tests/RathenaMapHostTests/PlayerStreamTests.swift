@@ -69,6 +69,11 @@ private struct StreamRig {
     }
   }
 
+  mutating func share(_ items: String, with player: Int) {
+    let frame = [UInt8](hex: items).withUnsafeBytes { PlayFrame.shared(connections[player], items: $0).encoded() }
+    frame.withUnsafeBytes { socket(.received($0)) }
+  }
+
   mutating func close(_ player: Int) {
     guard hasPlayLink else { return socket(.closed, on: connections[player]) }
     PlayFrame.close(connections[player]).encoded().withUnsafeBytes { socket(.received($0)) }
@@ -115,7 +120,7 @@ private struct StreamRig {
       case .open(let connection, _): connections.append(connection)
       case .data(let connection, let bytes):
         if let player = connections.firstIndex(of: connection) { input[player] += bytes }
-      case .close, nil: break
+      case .close, .shared, nil: break
       }
     }
     effects.toPlayerLinks = []
@@ -278,7 +283,21 @@ private struct StreamRig {
     #expect(rig.host.events.contains { if case .outputOverrun = $0 { true } else { false } })
   }
 
-  @Test(arguments: ["0900 0c00", "0200 0400", "0100 1000 0100000000000008 0100007f"])
+  @Test func aPacketThatTheMapServerSendsOnceReachesEachViewer() {
+    var rig = StreamRig(doors: [1, 2, 2])
+    rig.share("0540 07 8000 01000000 00 0000", with: 0)
+    rig.close(0)
+    // The map-server does not know yet that this player has left.
+    rig.share("0640 07 8000 02000000 00 0000", with: 0)
+    for player in [1, 2] { rig.share("0580 0680 0000", with: player) }
+    let (first, second) = ([UInt8](hex: "8000 01000000 00"), [UInt8](hex: "8000 02000000 00"))
+    #expect(rig.received == [first, first + second, first + second] && rig.resets == 0)
+  }
+
+  @Test(arguments: [
+    "0900 0c00", "0200 0400", "0100 1000 0100000000000008 0100007f", "0400 1000 0100000000000008 0580 0000",
+    "0400 0f00 0100000000000008 0000 00",
+  ])
   func aMalformedFrameEndsThePlayLinkWithItsStreams(frame: String) {
     var rig = StreamRig(doors: [1, 2])
     [UInt8](hex: frame).withUnsafeBytes { rig.socket(.received($0)) }

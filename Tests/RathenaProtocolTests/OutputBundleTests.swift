@@ -8,19 +8,21 @@ import Wire
   private struct Link {
     var encoder = BundleEncoder()
     var decoder = BundleDecoder()
-    var unfinished = 0
+    var queue = WaitingOutput()
 
     /// Returns the bytes on the link.
     mutating func carry(_ output: [UInt8]) throws -> Int {
       let table = try #require(FrameTable.client(date: 2021_11_03))
-      var (rest, received, size) = (output[...], [UInt8](), 0)
-      while !rest.isEmpty {
+      output.withUnsafeBytes { encoder.add($0, to: &queue, table: table) }
+      return drain(expecting: output)
+    }
+
+    mutating func drain(expecting output: [UInt8]) -> Int {
+      var (received, size) = ([UInt8](), 0)
+      while queue.count > 0 {
         let bundle = written(1 + OutputBundle.encodedSectionLimit) { writer in
           writer.u8(OutputBundle.kind)
-          let taken = rest.withUnsafeBytes {
-            encoder.writeSection($0, of: 7, unfinished: &unfinished, table: table, into: &writer)
-          }
-          rest = rest.dropFirst(taken)
+          encoder.writeSection(from: &queue, of: 7, into: &writer)
         }
         size += bundle.count
         let isSound = bundle.withUnsafeBytes { decoder.expand($0) { received += $1 } }
@@ -48,8 +50,32 @@ import Wire
   @Test func theOldestSlotsAreReused() throws {
     var link = Link()
     _ = try link.carry((0..<5_000).flatMap(Made.walk))
-    let sizes = try [4_999, 904, 903].map { try link.carry(Made.walk($0)) }
-    #expect(sizes == [13, 13, 128])
+    let sizes = try [4_999, 903, 903].map { try link.carry(Made.walk($0)) }
+    #expect(sizes == [13, 128, 13])
+  }
+
+  @Test func aPacketWaitsWhileManyOthersPass() throws {
+    var (link, waiting) = (Link(), WaitingOutput())
+    let table = try #require(FrameTable.client(date: 2021_11_03))
+    Made.walk(1).withUnsafeBytes { link.encoder.add($0, to: &waiting, table: table) }
+    for start in stride(from: 0, to: 60_000, by: 1_000) {
+      _ = try link.carry((start..<start + 1_000).flatMap(Made.walk))
+    }
+    link.queue = waiting
+    #expect(link.drain(expecting: Made.walk(1)) == 128)
+  }
+
+  @Test func outputStaysWholeBeyondThePoolsLimit() throws {
+    var link = Link()
+    let departures = written(7 * 270_000) { writer in
+      for unit in 0..<UInt32(270_000) {
+        writer.u16(0x0080)
+        writer.u32(unit)
+        writer.u8(0)
+      }
+    }
+    _ = try link.carry(departures)
+    #expect(try [1, 1].map { try link.carry(Made.walk($0)) } == [128, 13])
   }
 
   @Test(arguments: [

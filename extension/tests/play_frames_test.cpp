@@ -1,6 +1,8 @@
 // The frames of the play link, and a player's waiting input.
-#include "../mesh/pure/players/play_frames.hpp"
+#include <map>
+#include <random>
 
+#include "../mesh/pure/players/shared_output.hpp"
 #include "check.hpp"
 
 using namespace mesh;
@@ -35,6 +37,53 @@ TEST(long_output_takes_several_play_frames) {
   std::string joined;
   while (const auto frame = PlayFrame::take(bytes)) joined += frame->connection == 9 ? frame->payload : "";
   CHECK(joined == output && bytes.empty());
+}
+
+TEST(a_packet_with_several_viewers_crosses_the_link_once) {
+  Outbox outbox;
+  SharedOutput output;
+  for (const std::uint64_t connection : {1, 2}) output.add(connection, "\x80\0\7\0\0\0\0chat"s, outbox);
+  const std::string slot(outbox.waiting().substr(12, 2));
+  CHECK(outbox.waiting() == "\4\0\x18\0\1\0\0\0\0\0\0\0"s + slot + "\7\x80\0\7\0\0\0\0\0\0"s +
+                                "\2\0\x10\0\1\0\0\0\0\0\0\0chat\4\0\x10\0\2\0\0\0\0\0\0\0"s + slot[0] +
+                                static_cast<char>(slot[1] + 0x40) + "\0\0\2\0\x10\0\2\0\0\0\0\0\0\0chat"s);
+}
+
+TEST(shared_output_expands_to_the_same_bytes) {
+  std::mt19937 random(1);
+  Outbox outbox;
+  SharedOutput output;
+  std::map<std::size_t, std::string> written, expanded, slots;
+  for (int round = 0; round < 600; ++round) {
+    std::string piece;
+    for (int count = round % 100 == 0 ? 5000 : random() % 8; count > 0; --count) {
+      const std::size_t size = round % 100 == 0 ? 4 : 4 + random() % 140;
+      piece += "\xfd\x09"s + static_cast<char>(size) + '\0' + std::string(size - 4, static_cast<char>(random() % 3));
+    }
+    if (round % 7 == 0) piece.resize(random() % (piece.size() + 1));
+    output.add(round % 3, piece, outbox);
+    written[round % 3] += piece;
+  }
+  const auto take = [](std::string_view& bytes, std::size_t count) {
+    return std::exchange(bytes, bytes.substr(count)).substr(0, count);
+  };
+  const auto number = [&](std::string_view& bytes, std::size_t count) {
+    return read_little_endian(std::string(take(bytes, count)) + "\0\0\0"s);
+  };
+  for (std::string_view link = outbox.waiting(); !link.empty();) {
+    const std::size_t kind = number(link, 2), size = number(link, 2);
+    std::string& stream = expanded[number(link, 8)];
+    std::string_view payload = take(link, size - 12);
+    if (kind == 2) stream += payload;
+    const std::size_t before = stream.size();
+    while (const std::size_t item = kind == 4 ? number(payload, 2) : 0) {
+      if (item < 0x8000) slots[item & 0xfff] = take(payload, number(payload, 1));
+      CHECK((item & 0x3000) == 0 && slots[item & 0xfff].size() <= 128);
+      stream += slots[item & 0xfff];
+    }
+    CHECK(stream.size() - before <= 0x3fff);
+  }
+  CHECK(expanded == written);
 }
 
 TEST(input_enters_the_buffer_in_whole_pieces) {

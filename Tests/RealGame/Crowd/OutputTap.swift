@@ -20,6 +20,7 @@ final class OutputTap {
     var early: [UInt32: [UInt8]] = [:]
     /// Nil for a player's own socket.
     var cutter: FrameCutter?
+    var decoder: BundleDecoder = BundleDecoder()
     var stays: [PlainConnectionID?: Stay] = [:]
 
     init(next: UInt32, isPlayLink: Bool) {
@@ -92,9 +93,16 @@ final class OutputTap {
       try whole.dropFirst(Int(flow.next &- start)).withUnsafeBytes { bytes in
         flow.next &+= UInt32(bytes.count)
         if flow.cutter == nil { record(bytes, of: nil, in: flow) }
-        try flow.cutter?.cut(bytes) {
-          if case .data(let connection, let output)? = try? PlayFrame($0) { record(output, of: connection, in: flow) }
+        var isSound: Bool = true
+        try flow.cutter?.cut(bytes) { frame in
+          switch try? PlayFrame(frame) {
+          case .data(let connection, let output): record(output, of: connection, in: flow)
+          case .shared(let connection, let items):
+            isSound = isSound && flow.decoder.expand(items: items) { record($0, of: connection, in: flow) }
+          default: break
+          }
         }
+        guard isSound else { throw LabError("a play link has malformed output") }
       }
     }
   }

@@ -18,6 +18,7 @@ func fuzzLinkMessage(_ bytes: UnsafeRawBufferPointer) {
   }
   var (decoder, expanded) = (BundleDecoder(), 0)
   _ = decoder.expand(bytes) { expanded += $1.count }
+  if case .shared(_, let items)? = try? PlayFrame(bytes) { _ = decoder.expand(items: items) { expanded += $0.count } }
   precondition(expanded <= 64 * bytes.count, "a bundle has expanded too far")
 }
 

@@ -123,7 +123,7 @@ struct MapServerStart: Sendable {
     return (environment ?? Environment.variables.map { "\($0)=\($1)" }.sorted()).filter {
       !$0.hasPrefix(version) && !$0.hasPrefix(otherShards)
     }
-      + [version + String(ExtensionState.version), PlayFrame.variable + "=1"]
+      + [version + String(ExtensionState.version), PlayFrame.offer]
       + (hasOtherShards ? [otherShards + "1"] : [])
   }
 

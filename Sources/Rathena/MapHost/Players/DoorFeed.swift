@@ -5,33 +5,20 @@ import Wire
 /// The map-servers' output that waits for one door, with a queue for each player.
 struct DoorFeed {
   private struct Queue {
-    var bytes: [UInt8] = []
-    var sent: Int = 0
-    /// For `BundleEncoder`.
-    var unfinished: Int = 0
+    var output: WaitingOutput = WaitingOutput()
     /// How many more turns skip the batch, because they may hold the answer to the player's last packet.
     var promptTurns: Int = 0
     var isDue: Bool = false
     var hasEnded: Bool = false
     var isForced: Bool = false
 
-    var count: Int { bytes.count - sent }
+    var count: Int { output.count }
 
-    /// Returns whether the queue has become due.
-    mutating func append(_ output: UnsafeRawBufferPointer, mayWait: Bool) -> Bool {
-      bytes.append(contentsOf: output)
+    /// Call after new output. Returns whether the queue has become due.
+    mutating func becomesDue(mayWait: Bool) -> Bool {
       guard !isDue, !mayWait || promptTurns > 0 || count >= OutputBundle.sectionLimit else { return false }
       (isDue, promptTurns) = (true, max(0, promptTurns - 1))
       return true
-    }
-
-    /// `body` returns how many bytes it has taken.
-    mutating func take(_ body: (UnsafeRawBufferPointer, inout Int) -> Int) {
-      sent += bytes.withUnsafeBytes { body(UnsafeRawBufferPointer(rebasing: $0[sent...]), &unfinished) }
-      isDue = count > 0
-      guard sent >= count else { return }
-      if isDue { bytes.removeFirst(sent) } else { bytes.removeAll(keepingCapacity: sent < DoorFeed.keptCapacity) }
-      sent = 0
     }
   }
 
@@ -39,7 +26,6 @@ struct DoorFeed {
   static let groups: UInt64 = 5
   /// Of one queue. rAthena lets 1 MiB wait for a client, besides the kernel's buffers.
   private static let backlogLimit: Int = 2 << 20
-  private static let keptCapacity: Int = 8 << 10
   /// The map-server may be in the middle of a round when a packet arrives, and that round's output may come in two reads.
   private static let promptTurns: Int = 3
   private static let bundleSize: Int = 16 << 10
@@ -55,8 +41,11 @@ struct DoorFeed {
   var hasDueOutput: Bool { !due.isEmpty }
 
   /// False when the stream has more output than may wait.
-  mutating func append(_ output: UnsafeRawBufferPointer, to stream: UInt64, mayWait: Bool) -> Bool {
-    func append(to queue: inout Queue) -> (Bool, Int) { (queue.append(output, mayWait: mayWait), queue.count) }
+  mutating func append(_ output: UnsafeRawBufferPointer, to stream: UInt64, table: FrameTable?, mayWait: Bool) -> Bool {
+    func append(to queue: inout Queue) -> (Bool, Int) {
+      encoder.add(output, to: &queue.output, table: table)
+      return (queue.becomesDue(mayWait: mayWait), queue.count)
+    }
     let (isNewlyDue, count) = append(to: &queues[stream, default: Queue()])
     if isNewlyDue { due.append(stream) }
     return count <= DoorFeed.backlogLimit
@@ -86,17 +75,21 @@ struct DoorFeed {
   }
 
   mutating func remove(_ stream: UInt64) {
-    if queues.removeValue(forKey: stream)?.isDue == true { due.removeAll { $0 == stream } }
+    guard var queue = queues.removeValue(forKey: stream) else { return }
+    encoder.discard(&queue.output)
+    if queue.isDue { due.removeAll { $0 == stream } }
   }
 
-  /// Sends due output until about `room` bytes are used. With a packet table, it goes in bundles.
-  mutating func send(room: Int, table: FrameTable?, _ effects: inout RathenaEffects) {
+  /// Sends due output until about `room` bytes are used.
+  mutating func send(room: Int, inBundles: Bool, _ effects: inout RathenaEffects) {
     var (room, ended): (Int, [UInt64]) = (room, [])
     while room > 0, hasDueOutput {
       let message = effects.buffer.store(maximum: DoorFeed.bundleSize + OutputBundle.encodedSectionLimit) { writer in
-        guard table != nil else { return writeNext(table: nil, into: &writer, ended: &ended) }
+        guard inBundles else { return writeNext(asSection: false, into: &writer, ended: &ended) }
         writer.u8(OutputBundle.kind)
-        while hasDueOutput, writer.count < DoorFeed.bundleSize { writeNext(table: table, into: &writer, ended: &ended) }
+        while hasDueOutput, writer.count < DoorFeed.bundleSize {
+          writeNext(asSection: true, into: &writer, ended: &ended)
+        }
       }
       effects.toPlayerLinks.append((door, message))
       room -= message.count
@@ -104,22 +97,20 @@ struct DoorFeed {
     for stream in ended { end(stream, isForced: queues[stream]?.isForced == true, &effects) }
   }
 
-  private mutating func writeNext(table: FrameTable?, into writer: inout Writer, ended: inout [UInt64]) {
+  private mutating func writeNext(asSection: Bool, into writer: inout Writer, ended: inout [UInt64]) {
     let stream = due.removeFirst()
     guard let index = queues.index(forKey: stream) else { preconditionFailure("a due stream has no queue") }
-    queues.values[index].take { output, unfinished in
-      if let table {
-        return encoder.writeSection(output, of: stream, unfinished: &unfinished, table: table, into: &writer)
+    func write(_ queue: inout Queue) {
+      if asSection {
+        encoder.writeSection(from: &queue.output, of: stream, into: &writer)
+      } else {
+        PlayerMessage.toClient(stream, UnsafeRawBufferPointer(start: nil, count: 0)).write(into: &writer)
+        encoder.writeBytes(from: &queue.output, into: &writer)
       }
-      let part = UnsafeRawBufferPointer(rebasing: output.prefix(OutputBundle.sectionLimit))
-      PlayerMessage.toClient(stream, part).write(into: &writer)
-      return part.count
+      queue.isDue = queue.count > 0
+      if queue.isDue { due.append(stream) } else if queue.hasEnded { ended.append(stream) }
     }
-    if queues.values[index].isDue {
-      due.append(stream)
-    } else if queues.values[index].hasEnded {
-      ended.append(stream)
-    }
+    write(&queues.values[index])
   }
 
   private mutating func makeDue(_ stream: UInt64) {

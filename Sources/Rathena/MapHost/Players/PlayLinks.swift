@@ -7,7 +7,7 @@ struct PlayLinks {
     let shard: ShardID
     let process: ProcessNumber
     /// Nil while the link is being read, and after a malformed frame.
-    var cutter: FrameCutter? = FrameCutter(table: PlayFrame.table)
+    var input: (cutter: FrameCutter, decoder: BundleDecoder)? = (FrameCutter(table: PlayFrame.table), BundleDecoder())
   }
 
   private static let loopback: UInt32 = 0x7f00_0001
@@ -46,12 +46,14 @@ struct PlayLinks {
     _ bytes: UnsafeRawBufferPointer, from link: PlainConnectionID, _ effects: inout RathenaEffects,
     output: (PlainConnectionID, UnsafeRawBufferPointer) -> Void
   ) -> [PlainConnectionID] {
-    guard let shard = links[link]?.shard, var cutter = links[link]?.cutter.take() else { return [] }
+    guard let shard = links[link]?.shard, var (cutter, decoder) = links[link]?.input.take() else { return [] }
     var (closed, isSound): ([PlainConnectionID], Bool) = ([], true)
     try? cutter.cut(bytes) { frame in
       guard isSound else { return }
       switch try? PlayFrame(frame) {
       case .data(let connection, let payload): if linkOfConnection[connection] == link { output(connection, payload) }
+      case .shared(let connection, let items):
+        isSound = decoder.expand(items: items) { if linkOfConnection[connection] == link { output(connection, $0) } }
       case .close(let connection):
         guard linkOfConnection[connection] == link else { return }
         linkOfConnection[connection] = nil
@@ -60,7 +62,7 @@ struct PlayLinks {
       }
     }
     if isSound, cutter.fault == nil {
-      links[link]?.cutter = cutter
+      links[link]?.input = (cutter, decoder)
     } else {
       malformed.append(shard)
       effects.actions.append(.reset(link))

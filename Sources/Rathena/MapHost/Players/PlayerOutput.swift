@@ -60,7 +60,9 @@ struct PlayerOutput {
     let isCrowded = max(pieces.current, pieces.previous) >= PlayerOutput.crowd
     hasBatch = hasBatch || isCrowded
     let index = outlet(of: stream.door)
-    if !outlets[index].feed.append(output, to: stream.number, mayWait: isCrowded) { overrun.insert(stream) }
+    if !outlets[index].feed.append(output, to: stream.number, table: table, mayWait: isCrowded) {
+      overrun.insert(stream)
+    }
   }
 
   mutating func noteInput(on stream: PlayerStream) {
@@ -107,9 +109,9 @@ struct PlayerOutput {
   private static func send(
     _ feed: inout DoorFeed, table: FrameTable?, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
-    guard feed.door != mesh.ownHost else { return feed.send(room: .max, table: nil, &effects) }
+    guard feed.door != mesh.ownHost else { return feed.send(room: .max, inBundles: false, &effects) }
     let window = table == nil ? plainWindow : bundleWindow
-    feed.send(room: window - mesh.playUnderWay(to: feed.door), table: table, &effects)
+    feed.send(room: window - mesh.playUnderWay(to: feed.door), inBundles: table != nil, &effects)
   }
 
   /// Doors are few, so a search is quicker than a hash.

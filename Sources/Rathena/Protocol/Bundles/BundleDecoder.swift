@@ -3,6 +3,7 @@ import Wire
 /// Expands the `OutputBundle`s of one link, in the order in which they were written.
 package struct BundleDecoder {
   private var slots: PacketSlots = PacketSlots()
+  private var room: [UInt8] = []
 
   package init() {}
 
@@ -14,18 +15,31 @@ package struct BundleDecoder {
   {
     var reader = Reader(bundle)
     guard (try? reader.u8()) == OutputBundle.kind else { return false }
-    return withUnsafeTemporaryAllocation(byteCount: OutputBundle.sectionLimit, alignment: 8) { room in
-      while !reader.isAtEnd {
-        var output = Writer(room)
-        guard let stream = try? expandSection(&reader, into: &output) else { return false }
-        body(stream, output.written)
-      }
+    while !reader.isAtEnd {
+      guard let stream = try? reader.u64(), expandItems(&reader, { body(stream, $0) }) else { return false }
+    }
+    return true
+  }
+
+  /// The same for the items of one section, with their end.
+  package mutating func expand(items: UnsafeRawBufferPointer, _ body: (UnsafeRawBufferPointer) -> Void) -> Bool {
+    var reader = Reader(items)
+    return expandItems(&reader, body) && reader.isAtEnd
+  }
+
+  private mutating func expandItems(_ reader: inout Reader, _ body: (UnsafeRawBufferPointer) -> Void) -> Bool {
+    if room.isEmpty { room = [UInt8](repeating: 0, count: OutputBundle.sectionLimit) }
+    return room.withUnsafeMutableBytes { room in
+      var output = Writer(room)
+      guard (try? BundleDecoder.expand(&reader, with: &slots, into: &output)) != nil else { return false }
+      body(output.written)
       return true
     }
   }
 
-  private mutating func expandSection(_ reader: inout Reader, into output: inout Writer) throws(WireError) -> UInt64 {
-    let stream = try reader.u64()
+  private static func expand(_ reader: inout Reader, with slots: inout PacketSlots, into output: inout Writer)
+    throws(WireError)
+  {
     while !output.overflowed {
       let item = Int(try reader.u16())
       if item >= OutputBundle.knownPacket {
@@ -41,7 +55,7 @@ package struct BundleDecoder {
       } else if item > 0 {
         output.append(try reader.take(item))
       } else {
-        return stream
+        return
       }
     }
     throw .tooLarge

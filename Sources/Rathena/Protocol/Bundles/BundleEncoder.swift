@@ -2,69 +2,94 @@ package import Wire
 
 /// Writes the sections of one link's `OutputBundle`s.
 ///
-/// The packet table only finds what can be shared. With a wrong table, the door still gets the exact bytes.
+/// Output is cut when it arrives, while it is in the processor's cache. The packet table only finds what can be shared.
+/// With a wrong table, the door still gets the exact bytes.
 package struct BundleEncoder {
+  /// Which packets of the pool the door has in its slots.
+  private struct Slots {
+    private static let none: UInt32 = .max
+
+    private var slotOfPacket: [UInt32] = []
+    private var packetInSlot: [UInt32] = []
+    private var oldest: Int = 0
+
+    /// The number stands for another packet now.
+    mutating func forget(_ number: UInt32) {
+      if number == slotOfPacket.count { return slotOfPacket.append(Slots.none) }
+      let slot: UInt32 = exchange(&slotOfPacket[Int(number)], with: Slots.none)
+      if slot != Slots.none { packetInSlot[Int(slot)] = Slots.none }
+    }
+
+    @inline(__always)
+    func slot(of number: UInt32) -> Int? {
+      slotOfPacket[Int(number)] == Slots.none ? nil : Int(slotOfPacket[Int(number)])
+    }
+
+    /// Returns the oldest slot, which has this packet from now on.
+    mutating func assign(_ number: UInt32) -> Int {
+      if packetInSlot.isEmpty { packetInSlot = [UInt32](repeating: Slots.none, count: PacketSlots.count) }
+      let slot: Int = exchange(&oldest, with: (oldest + 1) % PacketSlots.count)
+      if packetInSlot[slot] != Slots.none { forget(packetInSlot[slot]) }
+      (packetInSlot[slot], slotOfPacket[Int(number)]) = (number, UInt32(slot))
+      return slot
+    }
+  }
+
   private static let step: Int = OutputBundle.sectionLimit / 2
 
-  private var slots: PacketSlots = PacketSlots()
-  private var slotOfHash: [UInt64: Int] = [:]
-  private var oldest: Int = 0
+  private var pool: PacketPool = PacketPool()
+  private var slots: Slots = Slots()
 
   package init() {}
 
-  /// Writes one section with the start of `output`, and returns how many bytes it has taken.
-  ///
-  /// - Parameter unfinished: the bytes that remain of the stream's current packet.
-  package mutating func writeSection(
-    _ output: UnsafeRawBufferPointer, of stream: UInt64, unfinished: inout Int, table: FrameTable,
-    into writer: inout Writer
-  ) -> Int {
-    var (written, taken, slot) = (0, 0, 0)
-    func writePlainBytes(_ writer: inout Writer) {
-      guard written < taken else { return }
-      writer.u16(UInt16(taken - written))
-      writer.append(UnsafeRawBufferPointer(rebasing: output[written..<taken]))
-    }
-    writer.u64(stream)
-    while taken < min(output.count, BundleEncoder.step) {
-      let rest = UnsafeRawBufferPointer(rebasing: output[taken...])
-      let header = unfinished == 0 ? BundleEncoder.header(of: rest, table) : nil
+  /// Without a table, nothing is shared. The queue must be emptied by this encoder.
+  package mutating func add(_ output: UnsafeRawBufferPointer, to queue: inout WaitingOutput, table: FrameTable?) {
+    guard let table else { return queue.append(plain: output) }
+    if pool.isOversized { self = BundleEncoder() }
+    var (added, offset): (Int, Int) = (0, 0)
+    while offset < output.count {
+      let rest = UnsafeRawBufferPointer(rebasing: output[offset...])
+      let header = queue.unfinished == 0 ? BundleEncoder.header(of: rest, table) : nil
       // Output usually ends with a whole packet, so cutting resumes there after an unknown one.
-      let length = header?.length ?? (unfinished > 0 ? unfinished : rest.count)
-      let count = min(length, rest.count, BundleEncoder.step)
-      if let header, count == length, count <= PacketSlots.packetLimit, BundleEncoder.isPublic(header.id) {
-        writePlainBytes(&writer)
-        slot = write(UnsafeRawBufferPointer(rebasing: rest[..<count]), likelyIn: slot + 1, into: &writer)
-        written = taken + count
+      let length = header?.length ?? (queue.unfinished > 0 ? queue.unfinished : rest.count)
+      let count = min(length, rest.count)
+      if let header, count == length, count <= PacketSlots.packetLimit, BundleEncoder.isPublic(header.id),
+        let (number, isNew) = pool.hold(UnsafeRawBufferPointer(rebasing: rest[..<count]))
+      {
+        if isNew { slots.forget(number) }
+        if added < offset { queue.append(plain: UnsafeRawBufferPointer(rebasing: output[added..<offset])) }
+        queue.append(packet: number, length: count)
+        added = offset + count
       }
-      (taken, unfinished) = (taken + count, length - count)
+      (offset, queue.unfinished) = (offset + count, length - count)
     }
-    writePlainBytes(&writer)
+    queue.append(plain: UnsafeRawBufferPointer(rebasing: output[added...]))
+  }
+
+  /// Writes one section with the start of the queue.
+  package mutating func writeSection(from queue: inout WaitingOutput, of stream: UInt64, into writer: inout Writer) {
+    writer.u64(stream)
+    queue.take(upTo: BundleEncoder.step, from: &pool) { bytes, number in
+      if let number, let slot = slots.slot(of: number) { return writer.u16(UInt16(OutputBundle.knownPacket + slot)) }
+      if let number {
+        writer.u16(UInt16(OutputBundle.newPacket + slots.assign(number)))
+        writer.u8(UInt8(bytes.count))
+      } else {
+        writer.u16(UInt16(bytes.count))
+      }
+      writer.append(bytes)
+    }
     writer.u16(0)
-    return taken
   }
 
-  /// Returns the packet's slot. Neighbours see the same packets in the same order, so a guess saves most look-ups.
-  private mutating func write(_ packet: UnsafeRawBufferPointer, likelyIn guess: Int, into writer: inout Writer) -> Int {
-    func refer(to slot: Int) -> Bool {
-      guard slots.withPacket(in: slot, { BundleEncoder.areEqual($0, packet) }) == true else { return false }
-      writer.u16(UInt16(OutputBundle.knownPacket + slot))
-      return true
-    }
-    if refer(to: guess) { return guess }
-    let hash = BundleEncoder.hash(of: packet)
-    if let slot = slotOfHash[hash], refer(to: slot) { return slot }
-    let slot = oldest
-    oldest = (oldest + 1) % PacketSlots.count
-    if let replaced = slots.withPacket(in: slot, BundleEncoder.hash) { slotOfHash[replaced] = nil }
-    slots.store(packet, in: slot)
-    slotOfHash[hash] = slot
-    writer.u16(UInt16(OutputBundle.newPacket + slot))
-    writer.u8(UInt8(packet.count))
-    writer.append(packet)
-    return slot
+  /// Writes the start of the queue as it came, and at most `OutputBundle.sectionLimit` bytes.
+  package mutating func writeBytes(from queue: inout WaitingOutput, into writer: inout Writer) {
+    queue.take(upTo: OutputBundle.sectionLimit, from: &pool) { bytes, _ in writer.append(bytes) }
   }
 
+  package mutating func discard(_ queue: inout WaitingOutput) { queue.take(upTo: .max, from: &pool) { _, _ in } }
+
+  @inline(__always)
   private static func header(of bytes: UnsafeRawBufferPointer, _ table: FrameTable) -> (id: UInt16, length: Int)? {
     guard bytes.count >= Frame.variableHeader,
       case .success(let length) = FrameCutter.wholeLength(of: bytes, table: table)
@@ -89,29 +114,5 @@ package struct BundleEncoder {
     case 0x009d, 0x009e, 0x084b, 0x0add, 0x00a1, 0x0131, 0x0814: true
     default: false
     }
-  }
-
-  private static func areEqual(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Bool {
-    guard left.count == right.count else { return false }
-    var offset = 0
-    while offset < left.count, word(of: left, at: offset) == word(of: right, at: offset) { offset += 8 }
-    return offset >= left.count
-  }
-
-  private static func hash(of packet: UnsafeRawBufferPointer) -> UInt64 {
-    var (hash, offset) = (UInt64(0), 0)
-    while offset < packet.count {
-      hash = (hash ^ hash >> 32 ^ word(of: packet, at: offset)) &* 0x9e37_79b9_7f4a_7c15
-      offset += 8
-    }
-    return hash
-  }
-
-  /// The last word may overlap the one before it.
-  @inline(__always)
-  private static func word(of bytes: UnsafeRawBufferPointer, at offset: Int) -> UInt64 {
-    bytes.count < 8
-      ? bytes.reduce(0) { $0 << 8 | UInt64($1) }
-      : bytes.loadUnaligned(fromByteOffset: min(offset, bytes.count - 8), as: UInt64.self)
   }
 }

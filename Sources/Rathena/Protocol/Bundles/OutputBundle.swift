@@ -19,7 +19,7 @@ package enum OutputBundle {
   static let knownPacket: Int = 0x8000
 }
 
-/// The recent public packets of one link. Owner and door hold equal copies.
+/// The recent public packets of one link, at its receiving end.
 struct PacketSlots {
   static let count: Int = 4_096
   static let packetLimit: Int = 128

@@ -8,13 +8,15 @@ package enum PlayFrame: MeshMessage {
   case open(PlainConnectionID, address: UInt32)
   case data(PlainConnectionID, UnsafeRawBufferPointer)
   case close(PlainConnectionID)
+  /// From the extension: output as the items of an `OutputBundle`'s section. The slots last as long as the link.
+  case shared(PlainConnectionID, items: UnsafeRawBufferPointer)
 
-  /// The environment variable by which a node offers the link.
-  package static let variable: String = "ATHENA_MESH_PLAY_LINK"
+  /// The environment variable by which a node offers the link, with the version of its frames.
+  package static let offer: String = "ATHENA_MESH_PLAY_LINK=2"
   /// At `ExtensionState.place` in the login frame.
   package static let announcement: [UInt8] = [UInt8(ascii: "M"), UInt8(ascii: "P"), 1, 1]
   package static let table: FrameTable = FrameTable(
-    lengths: [Command.login: Int16(ExtensionState.loginSize), 1: -1, 2: -1, 3: -1])
+    lengths: [Command.login: Int16(ExtensionState.loginSize), 1: -1, 2: -1, 3: -1, 4: -1])
   package static let payloadLimit: Int = FrameTable.largest - headerSize
 
   private static let headerSize: Int = 12
@@ -33,6 +35,7 @@ package enum PlayFrame: MeshMessage {
     case 1: self = .open(connection, address: try reader.u32())
     case 2: self = .data(connection, try reader.take(reader.remaining))
     case 3: self = .close(connection)
+    case 4: self = .shared(connection, items: try reader.take(reader.remaining))
     default: throw .invalid
     }
     try reader.expectEnd()
@@ -46,7 +49,7 @@ package enum PlayFrame: MeshMessage {
     writer.u64(header.connection.rawValue)
     switch self {
     case .open(_, let address): writer.u32(address)
-    case .data(_, let bytes): writer.append(bytes)
+    case .data(_, let bytes), .shared(_, let bytes): writer.append(bytes)
     case .close: break
     }
   }
@@ -56,6 +59,7 @@ package enum PlayFrame: MeshMessage {
     case .open(let connection, _): (1, connection, 4)
     case .data(let connection, let bytes): (2, connection, bytes.count)
     case .close(let connection): (3, connection, 0)
+    case .shared(let connection, let items): (4, connection, items.count)
     }
   }
 }

@@ -6,20 +6,9 @@
 #include <cstddef>
 #include <cstdint>
 
-namespace mesh {
+#include "crowd_packets.hpp"
 
-/// The size of the descriptions and departures of units with which these packets begin: most of a crowd's output.
-inline std::size_t leading_unit_packets(const std::uint8_t* bytes, std::size_t size) {
-  std::size_t offset = 0;
-  while (offset + 4 <= size) {
-    const int id = bytes[offset] | bytes[offset + 1] << 8;
-    const bool is_description = id >= 0x09fd && id <= 0x09ff;
-    const std::size_t length = is_description ? bytes[offset + 2] | bytes[offset + 3] << 8 : id == 0x0080 ? 7 : 0;
-    if (length < 4 || length > size - offset) break;
-    offset += length;
-  }
-  return offset;
-}
+namespace mesh {
 
 /// The weight is such a parameter. It is sent for each item gained or lost, even one that weighs nothing.
 inline constexpr std::uint16_t parameter_packet = 0x00b0;

@@ -9,7 +9,7 @@
 namespace mesh {
 
 struct PlayFrame {
-  enum class Kind : std::uint8_t { open = 1, data, close };
+  enum class Kind : std::uint8_t { open = 1, data, close, shared };
 
   static constexpr std::size_t header_size = 12;
   static constexpr std::size_t longest_payload = 65535 - header_size;
@@ -18,7 +18,7 @@ struct PlayFrame {
   std::uint64_t connection;
   std::string_view payload;
 
-  /// Removes a complete frame from the front of `bytes`. Throws `BadMessage`.
+  /// Removes a complete frame of the node from the front of `bytes`. Throws `BadMessage`.
   static std::optional<PlayFrame> take(std::string_view& bytes) {
     if (bytes.size() < header_size) return std::nullopt;
     const std::uint32_t code = read_little_endian(bytes) & 0xffff;

@@ -1,6 +1,9 @@
 // One connection to the node for all players' packets, with one write per round.
 #pragma once
 
+#include <thread>
+
+#include "../../pure/process/huge_heap.hpp"
 #include "link.hpp"
 #include "play_sessions.hpp"
 
@@ -24,13 +27,16 @@ class PlayLink {
     if (getpeername(char_fd, reinterpret_cast<sockaddr*>(&node), &size) != 0) return;
     fd_ = connect_session(ntohl(node.sin_addr.s_addr), ntohs(node.sin_port), receive_, parse_);
     if (fd_ < 0) return;
+    if (!heap_) heap_.emplace();
     unread_.clear();
+    sessions_.begin_link();
     outbox_ = {};
     outbox_.add_bytes(std::string(login).replace(Link::announcement, 4, "MP\1\1"));
   }
 
   /// Call once per round, before rAthena waits for packets. Returns whether that wait must be short.
   bool begin_round() {
+    if (const int pause = std::exchange(writes_, 0) / crowd; pause > 0) ease_crowd(std::min(pause, longest_pause));
     patience_ = Budget(longest_wait);
     last_round_ = last_tick;
     return sessions_.catch_up() || !outbox_.waiting().empty();
@@ -49,12 +55,25 @@ class PlayLink {
   }
 
  private:
-  static bool is_offered() { return getenv("ATHENA_MESH_PLAY_LINK") != nullptr; }
+  static bool is_offered() {
+    const char* version = getenv("ATHENA_MESH_PLAY_LINK");
+    return version != nullptr && atoi(version) >= 2;
+  }
 
   static constexpr t_tick connect_interval = 1000;
   static constexpr std::size_t largest_write = 512 << 10;
   /// In one round. The node kills a map-server that is silent for 10 s.
   static constexpr std::chrono::seconds longest_wait{5};
+  /// A round that has written to so many players is followed by a pause of 1 ms, and so on.
+  static constexpr int crowd = 200;
+  static constexpr int longest_pause = 5;
+
+  /// Each round visits everybody in sight of an action, here and in the node. After a pause, more actions share that.
+  void ease_crowd(int milliseconds) {
+    const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(milliseconds);
+    heap_->extend();
+    std::this_thread::sleep_until(end);
+  }
 
   void write() {
     if (!session_isActive(fd_)) outbox_ = {};
@@ -70,6 +89,7 @@ class PlayLink {
 
   /// A crowd's round can have more output than the socket takes. A busy node then slows the game, as `send` would.
   void keep_pace() {
+    ++writes_;
     if (outbox_.waiting().size() >= largest_write) write_all(patience_);
   }
 
@@ -110,6 +130,10 @@ class PlayLink {
   PlaySessions sessions_{outbox_, [this] { keep_pace(); }};
   Budget patience_{longest_wait};
   std::string unread_;
+  /// From the first link on, so it has the players.
+  std::optional<HugeHeap> heap_;
+  /// To players, in this round.
+  int writes_ = 0;
   int32 fd_ = -1;
   t_tick next_connect_ = 0;
   /// When rAthena last read its sockets.

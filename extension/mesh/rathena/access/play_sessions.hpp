@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../pure/base/hook.hpp"
-#include "../../pure/players/play_frames.hpp"
+#include "../../pure/players/shared_output.hpp"
 #include "session_numbers.hpp"
 
 extern ParseFunc default_func_parse;
@@ -44,6 +44,9 @@ class PlaySessions {
       if (is_open(fd)) session[fd]->rdata_tick = std::min(last_tick, session[fd]->rdata_tick + seconds);
     }
   }
+
+  /// The node has nothing in the slots of a new link.
+  void begin_link() { output_ = {}; }
 
   /// The link is gone.
   void close_all() {
@@ -137,7 +140,7 @@ class PlaySessions {
     socket_data& socket = *session[fd];
     const std::string_view output(reinterpret_cast<const char*>(socket.wdata), std::exchange(socket.wdata_size, 0));
     if (!players_[fd]) return 0;
-    if (!output.empty()) PlayFrame{PlayFrame::Kind::data, players_[fd]->connection, output}.add_to(outbox_);
+    output_.add(players_[fd]->connection, output, outbox_);
     socket.wdata_tick = last_tick;
     // The next session may get the same descriptor and the same memory.
     if (socket.flag.eof) players_[fd]->socket = nullptr;
@@ -149,6 +152,7 @@ class PlaySessions {
   const RecvFunc receive_ = Hook<RecvFunc>::bind([this](int32 fd) { return receive(fd); });
   const SendFunc send_ = Hook<SendFunc>::bind([this](int32 fd) { return send(fd); });
   Outbox& outbox_;
+  SharedOutput output_;
   const std::function<void()> after_output_;
   /// By descriptor.
   std::array<std::unique_ptr<Player>, MAXCONN> players_;
