@@ -55,6 +55,7 @@ import WorldData
     ("if ($x == 1) end;", "$x", ""), ("$x[2] <<= 1;", "$x", "aa"), ("Fill($x);", "$x", "aa"),
     (#"setd "$x" + .@i, 1;"#, "$x12", "aa"), (#"setd "$x" + .@i, 1;"#, "$xy", ""),
     (#"doevent "B1::OnA";"#, "$a", "aa bb"), (#"doevent "B1::OnA";"#, "$b", "bb"),
+    (#"doevent "B1::OnA"; warp "cc",1,1;"#, "$a", "aa bb cc"), ("end; OnWhisperGlobal: $x++;", "$x", "aa bb cc"),
     (#"addtimer 1, "B1::OnA";"#, "$a", "aa bb cc"), ("end; OnPCLoginEvent: $x++;", "$x", "aa bb cc"),
     ("$x++; sleep2 1;", "$x", "aa"), ("while (1) { $x++; sleep2 1; }", "$x", "aa bb cc"),
     ("if (a) { sleep2 1; end; } $x++;", "$x", "aa"), ("sleep2 1; if (a) end; $x++;", "$x", "aa bb cc"),

@@ -98,8 +98,9 @@ struct WorldScripts {
       try saved.withCache("queries") { (cache: AnalysisCache) throws(ScriptFailure) -> Void in
         try found.addDatabases(among: files, cache: cache, read: read)
       }
-      queries = found
       trust = try needs.value()
+      found.follow(trust)
+      queries = found
       grouper = scripts.hasNPCs ? ScriptGrouper(ties, trust: trust, queries: found.maps) : nil
       fileCount = scripts.fileCount
       notes = scripts.notes + instances.notes

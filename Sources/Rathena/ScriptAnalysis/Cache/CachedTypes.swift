@@ -172,7 +172,8 @@ extension ScriptFlow: Cacheable {
 
 extension ScriptFlow.Step: Cacheable {
   static func restored(from reader: inout CacheReader) throws -> ScriptFlow.Step {
-    try ScriptFlow.Step(position: reader.next(), line: reader.next(), action: reader.next(), rest: reader.next())
+    try ScriptFlow.Step(
+      position: reader.next(), line: reader.next(), action: reader.next(), rest: reader.next(), isInLoop: reader.next())
   }
 
   func save(to writer: inout CacheWriter) {
@@ -180,6 +181,7 @@ extension ScriptFlow.Step: Cacheable {
     writer.add(line)
     writer.add(action)
     writer.add(rest)
+    writer.add(isInLoop)
   }
 }
 

@@ -14,7 +14,7 @@ struct CallPermits {
   private var rows: [CommandTable.Row] { Self.rows(of: command) }
 
   private static func rows(of command: String) -> [CommandTable.Row] {
-    (PermitCommands.rows[command] ?? []).filter { $0.method == .call || $0.method == .guarded }
+    (CommandTable.rows[command] ?? []).filter { $0.method == .call || $0.method == .guarded }
   }
 
   /// The index of the argument that names the NPC on which a forwarded command acts.

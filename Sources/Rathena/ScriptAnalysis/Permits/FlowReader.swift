@@ -2,6 +2,10 @@
 struct FlowReader {
   private static let exitWords: Set<String> = ["end", "close", "close3", "return", "goto"]
   private static let depthLimit: Int = 8
+  private static let questions: Set<String> = ["next", "menu", "select", "prompt", "input"]
+  /// In milliseconds. Scenes and animations have shorter sleeps.
+  private static let longSleep: Int = 10_001
+  private static let longSleepInLoop: Int = 1_000
 
   private(set) var flow: ScriptFlow = ScriptFlow()
   private let tokens: [Token]
@@ -16,6 +20,9 @@ struct FlowReader {
   private var outputs: Set<Int> = []
   /// One wait after each label is enough to know that its code waits.
   private var hasWaited: Bool = false
+  private var lastQuestion: Int = 0
+  /// The positions of sleeps that only a loop would make long.
+  private var shortSleeps: [Int] = []
 
   init(_ tokens: [Token], functions: Set<String>) {
     self.tokens = tokens
@@ -42,7 +49,8 @@ struct FlowReader {
       flow.spans[tokens[index].text] = span(from: min(start, tokens.count - 1))
     }
     for index in words { word(at: index, functions) }
-    addVisitsToPlayers()
+    let short: Set<Int> = Set(shortSleeps)
+    if !short.isEmpty { flow.steps.removeAll { $0.rule == .sleepsLong && short.contains($0.position) } }
   }
 
   private func isLabel(_ index: Int) -> Bool {
@@ -104,6 +112,7 @@ struct FlowReader {
       add(.trust(.waits, "", .unknown), at: index)
       hasWaited = true
     }
+    if Self.questions.contains(name) { lastQuestion = index }
     if name == "next" { return }
     if name == "return" { flow.results += parser.list(from: index + 1).map { parser.expression($0) } }
     if isAssigned(index) { assign(at: index) }
@@ -118,7 +127,8 @@ struct FlowReader {
       addTrust(of: name + PermitCommands.computed, [], at: index)
       add(.command(name + PermitCommands.computed, []), at: index)
     }
-    if flow.spans[name] != nil {
+    if let span = flow.spans[name] {
+      if tokens[index - 1].isSymbol("goto"), span.contains(index) { noteLoop(from: span.lowerBound) }
       let caller = [index - 1, index - 2].first { $0 > 0 && tokens[$0].isSymbol("callsub") } ?? index
       let references = parser.arguments(at: caller).compactMap { target(at: $0.lowerBound) }
       add(.jump(name, references: references), at: index, returns: !tokens[index - 1].isSymbol("goto"))
@@ -128,13 +138,14 @@ struct FlowReader {
       let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)
       let references = ranges.compactMap { target(at: $0.lowerBound) }
       add(.call(function, Array(arguments), references: references), at: index, returns: true)
-    } else if PermitCommands.all.contains(name) {
+    } else if PermitCommands.all.contains(name) || TrustRule.warps[name] != nil {
       let ranges = parser.arguments(at: index)
       addTrust(of: name, ranges, at: index)
-      guard PermitCommands.matters(name, argumentCount: ranges.count) else { return }
+      guard PermitCommands.all.contains(name), PermitCommands.matters(name, argumentCount: ranges.count) else { return }
       let arguments = ranges.map { parser.expression($0) }
       if name == "setd", let variable = arguments.first { add(.write(ScriptFlow.Target(name: variable)), at: index) }
-      add(.command(name, arguments), at: index, returns: Pause.allCases.contains { $0.commands.contains(name) })
+      add(.command(name, arguments), at: index, returns: Pause(command: name) != nil)
+      if Pause(command: name) == .sleepWithPlayer { addSleep(arguments.first, at: index) }
     }
   }
 
@@ -144,28 +155,27 @@ struct FlowReader {
     }
     for (rule, operand) in rules {
       let range: Range<Int>? = operand.flatMap { arguments.dropFirst($0).first }
-      add(.trust(rule, command, range.map { parser.expression($0) } ?? .unknown), at: index)
+      var value: Expression = range.map { parser.expression($0) } ?? .unknown
+      // A player's variable may hold a map of any earlier shard.
+      if rule == .moves, case .variable(let name) = value, !".$'".contains(name.prefix(1)) { value = .unknown }
+      add(.trust(rule, command, value), at: index, returns: rule == .moves)
     }
   }
 
-  /// Such a script goes on where its player is. A volunteer cannot pass it on to the next player of a loop.
-  private mutating func addVisitsToPlayers() {
-    let gains: [Int] = flow.steps.filter { step in
-      guard case .command(let name, let arguments) = step.action else { return false }
-      return !Pause.attachment.commands.contains(name)
-        && PermitCommands.needsClassZero(name, argumentCount: arguments.count)
-    }.map(\.position)
-    let needs: [Int] = flow.steps.filter { $0.rule == .changesWorld || $0.rule == .readsAddress }.map(\.position)
-    for (index, step) in flow.steps.enumerated().reversed() {
-      guard case .command(let name, _) = step.action, Pause.attachment.commands.contains(name) else { continue }
-      func follows(_ positions: [Int]) -> Bool {
-        positions[positions.partitionPoint { $0 >= step.rest.lowerBound }...].first.map(step.rest.contains) ?? false
-      }
-      let isLoop: Bool = name == "attachrid" && span(from: step.position).lowerBound < step.position
-      guard follows(needs) || isLoop && follows(gains) else { continue }
-      let visit: ScriptFlow.Action = .trust(.visitsPlayers, name, .unknown)
-      flow.steps.insert(ScriptFlow.Step(position: step.position, line: step.line, action: visit), at: index)
-    }
+  /// A short sleep is part of a scene, and its player is taken to stay for it.
+  private mutating func addSleep(_ time: Expression?, at index: Int) {
+    let duration: Int = if case .text(let text)? = time { Int(text) ?? .max } else { .max }
+    guard duration >= Self.longSleepInLoop else { return }
+    add(.trust(.sleepsLong, "", .unknown), at: index, returns: true)
+    guard duration < Self.longSleep else { return }
+    shortSleeps.append(index)
+    let start: Int = span(from: index).lowerBound
+    if start < index { noteLoop(from: start) }
+  }
+
+  /// The sleeps of a loop add up, unless it asks its player something.
+  private mutating func noteLoop(from start: Int) {
+    while lastQuestion < start, let last = shortSleeps.last, last >= start { shortSleeps.removeLast() }
   }
 
   private mutating func add(_ action: ScriptFlow.Action, at index: Int, returns: Bool = false) {
@@ -175,6 +185,7 @@ struct FlowReader {
       var start = index
       while start > 1, !followsStatement(start), !tokens[start - 1].isSymbol(")") { start -= 1 }
       let rest = span(from: index)
+      step.isInLoop = rest.lowerBound < index
       step.rest =
         (rest.lowerBound == index && start == index ? index + 1 : min(start, rest.lowerBound))..<rest.upperBound
     }

@@ -153,7 +153,7 @@ private struct PermitCollector {
     for (map, event, _) in scripts.spawnEvents {
       let place = atlas.home(ofMap: map.text) ?? .all
       grant(.event, event, place)
-      guard let row = PermitCommands.rows["summon"]?.first, NamePattern.isExact(event) else { continue }
+      guard let row = CommandTable.rows["summon"]?.first, NamePattern.isExact(event) else { continue }
       addGuest(event, row, [], on: place)
     }
     return finish()
@@ -225,13 +225,13 @@ private struct PermitCollector {
     let (home, isFloating) = (atlas.home(of: npc), scripts.npcs[npc].map == nil)
     add(tracer.run(.play(isFloating: isFloating), in: body, by: npc), of: npc, on: home)
     add(tracer.run(.startUp, in: body, by: npc), of: npc, on: home, isStartUp: true)
-    for label in ["onpc", "onnpckill"].flatMap({ labels(of: npc, like: $0 + NamePattern.anything) }) {
+    for (label, _) in scripts.bodies[body].playerEvents {
       visit(npc, .label(label), on: .all)
       // rAthena turns an event that has waited for another script into a timer of the player.
       if mayBeQueued(label, of: npc) { grant(.timer, name(npc) + "::" + label, .all) }
     }
     var goesOn: [Pause: Bool] = [:]
-    for pause in Pause.allCases where view.can(pause, in: body) {
+    for pause: Pause in [.sleep, .progress, .sleepWithPlayer, .attachment] where view.can(pause, in: body) {
       let run: Int = tracer.run(.after(pause), in: body, by: npc)
       let followsPlayer = pause == .sleepWithPlayer || pause == .attachment
       add(run, of: npc, on: followsPlayer ? .all : home)
@@ -242,6 +242,21 @@ private struct PermitCollector {
     for (kind, pause) in [(Permit.Kind.resume, Pause.sleep), (.resumeWithPlayer, .sleepWithPlayer)]
     where Set([pause, .progress].compactMap { goesOn[$0] }) == [true] {
       grant(kind, name(npc), .all)
+    }
+    if view.can(.queuedEvent, in: body) { addQueuedEvents(Journey(npc: npc, body: body, pause: .queuedEvent)) }
+  }
+
+  /// The events of `doevent` run where their caller has sent its player.
+  private mutating func addQueuedEvents(_ journey: Journey) {
+    let runs: [Int] = journey.runs(in: &tracer)
+    let acts: [ScriptActs.Act] = tracer.acts(of: runs)
+    var place: PermitScope = .shards([])
+    for destination in acts.flatMap({ Journey.destinations(of: $0, at: journey.pause) }) {
+      if case .map(let name) = destination { place = place.union(atlas.homes(ofMapsLike: name)) } else { place = .all }
+    }
+    guard place != .shards([]) else { return }
+    for case .command("doevent", let arguments, _) in acts {
+      for (value, row) in PermitCommands.guests(of: "doevent", arguments) { addGuest(value, row, arguments, on: place) }
     }
   }
 
@@ -295,7 +310,7 @@ private struct PermitCollector {
       for name in names { write(name.before("["), of: npcs, in: body, on: scope, act.isRepeatable) }
     case .timer(let npc, let isAttached): if !isRepeated { addTimer(of: npc, isAttached: isAttached, on: scope) }
     case .command(let command, let arguments, let npc):
-      for (value, row) in Self.guests(of: command, arguments) { addGuest(value, row, arguments, on: scope) }
+      for (value, row) in PermitCommands.guests(of: command, arguments) { addGuest(value, row, arguments, on: scope) }
       if PermitCommands.teams.contains(command) {
         for event in arguments.dropFirst(3).prefix(2).joined() where !event.isEmpty { grant(.event, event, scope) }
       }
@@ -306,16 +321,9 @@ private struct PermitCollector {
     }
   }
 
-  private static func guests(of command: String, _ arguments: [[String]]) -> [(String, CommandTable.Row)] {
-    (PermitCommands.rows[command] ?? []).filter { $0.method == .guest && $0.argument < arguments.count }.flatMap {
-      row in
-      arguments[row.argument].filter { !$0.isEmpty }.map { ($0, row) }
-    }
-  }
-
   private mutating func noteCommonEvents(of act: ScriptActs.Act, in node: Int, on scope: PermitScope) {
     guard case .command(let command, let arguments, _) = act else { return }
-    for (value, row) in Self.guests(of: command, arguments) where row.operand == .event {
+    for (value, row) in PermitCommands.guests(of: command, arguments) where row.operand == .event {
       guard let targets = atlas.npcs(like: value.before("::")), targets.count == 1, atlas.home(of: targets[0]) == .all
       else { continue }
       progress.commonEvents[Placed(subject: targets[0], scope: scope), default: []].append(
@@ -416,11 +424,7 @@ private struct PermitCollector {
     _ value: String, _ row: CommandTable.Row, _ arguments: [[String]], on scope: PermitScope, isOwn: Bool = false
   ) {
     var place = row.name == "addtimer" || row.name == "bindatcmd" ? .all : scope
-    if let map = PermitCommands.rows[row.name]?.first(where: { $0.operand == .map }) {
-      for name in arguments[map.argument].flatMap({ atlas.maps(like: $0) ?? [$0] }) {
-        place = place.union(atlas.home(ofMap: name) ?? (NamePattern.isExact(name) ? scope : .all))
-      }
-    }
+    for name in PermitCommands.spawnMaps(of: row.name, arguments) { place = place.union(atlas.homes(ofMapsLike: name)) }
     let targets = atlas.npcs(like: value.before("::"))
     if targets == nil { grant(.copy, NamePattern.anything, place) }
     for target in targets ?? [] {

@@ -1,22 +1,7 @@
-/// A kind of command after which a script can continue on another map-server.
-enum Pause: CaseIterable {
-  case sleep, progress, sleepWithPlayer, attachment
-
-  var commands: [String] {
-    switch self {
-    case .sleep: ["sleep"]
-    case .progress: ["progressbar_npc"]
-    case .sleepWithPlayer: ["sleep2", "sleep3"]
-    case .attachment: ["attachrid", "addrid"]
-    }
-  }
-}
-
 /// The script commands that permits are about.
 enum PermitCommands {
-  static let rows: [String: [CommandTable.Row]] = Dictionary(grouping: CommandTable.scriptRows, by: \.name)
-  static let all: Set<String> = Set(rows.filter { $0.value.contains { $0.method != .none } }.keys)
-    .union(privileged).union(unchargeable).union(Pause.allCases.flatMap(\.commands))
+  static let all: Set<String> = Set(CommandTable.rows.filter { $0.value.contains { $0.method != .none } }.keys)
+    .union(privileged).union(unchargeable).union(Pause.commands)
     .union(["setd", "rand", "duplicate", "npcshopattach", "attachnpctimer"]).union(teams)
 
   /// They create a battleground team, whose events are their fourth and fifth arguments.
@@ -45,7 +30,7 @@ enum PermitCommands {
   static func needsClassZero(_ name: String, argumentCount: Int) -> Bool {
     if privileged.contains(name) || valuableVariables.contains(name) { return true }
     if ["removespecialeffect", "classchange"].contains(name) { return false }
-    return (rows[name] ?? []).contains { row in
+    return (CommandTable.rows[name] ?? []).contains { row in
       // Scripts give the commands for units the ids of their own monsters.
       guard row.method == .trusted, row.reach == .forwarded, row.operand != .unit else { return false }
       return row.argument < argumentCount || name.hasPrefix("getitem") || name.hasPrefix("rentitem")
@@ -58,12 +43,10 @@ enum PermitCommands {
     if unchargeable.contains(name) || name.hasSuffix(computed) { return true }
     if name == "instance_enter" { return argumentCount > 3 }
     if name.hasPrefix("makeitem") || ["removespecialeffect", "classchange"].contains(name) { return false }
-    return (rows[name] ?? []).contains { row in
+    return (CommandTable.rows[name] ?? []).contains { row in
       // Scripts give the commands for units the ids of their own monsters.
       guard row.method == .trusted, row.reach == .forwarded, row.operand != .unit else { return false }
-      // These name a player only in their last argument, of which there are two forms.
-      if name == "save" || name == "savepoint" { return row.argument + 1 == argumentCount }
-      return row.operand == .world || row.argument < argumentCount
+      return row.applies(argumentCount: argumentCount)
     }
   }
 
@@ -94,11 +77,23 @@ enum PermitCommands {
 
   /// False for the many statements that concern only the attached player.
   static func matters(_ name: String, argumentCount: Int) -> Bool {
-    let namesOther = rows[name]?.contains {
+    let namesOther = CommandTable.rows[name]?.contains {
       $0.argument < argumentCount || ![.name, .character, .account, .player].contains($0.operand)
     }
     return namesOther ?? true || ["attachnpctimer", "setd"].contains(name)
       || needsClassZero(name, argumentCount: argumentCount)
+  }
+
+  /// The operands for which the extension copies an NPC of another shard.
+  static func guests(of command: String, _ arguments: [[String]]) -> [(String, CommandTable.Row)] {
+    (CommandTable.rows[command] ?? []).filter { $0.method == .guest && $0.argument < arguments.count }.flatMap { row in
+      arguments[row.argument].filter { !$0.isEmpty }.map { ($0, row) }
+    }
+  }
+
+  /// The maps on which a command creates the unit that has its event.
+  static func spawnMaps(of command: String, _ arguments: [[String]]) -> [String] {
+    CommandTable.rows[command]?.first { $0.operand == .map }.flatMap { arguments.dropFirst($0.argument).first } ?? []
   }
 
   /// Whether this argument names a map, an NPC or an event.

@@ -1,7 +1,19 @@
 /// The statements of scripts that need a permit, with evaluated operands.
 final class ScriptActs: ScriptView {
-  /// Only the code that can run after such a pause, or `nil` for ordinary runs.
-  typealias Mode = Pause?
+  enum Mode: Hashable {
+    case whole
+    /// Only the code that can run after such a pause.
+    case after(Pause)
+    /// Only the pauses, and the warps and calls that can precede them.
+    case before(Pause)
+
+    var pause: Pause? {
+      switch self {
+      case .whole: nil
+      case .after(let pause), .before(let pause): pause
+      }
+    }
+  }
 
   enum Command: Hashable {
     case command(String, [Expression])
@@ -44,7 +56,7 @@ final class ScriptActs: ScriptView {
       var evaluator = evaluator(of: index)
       for step in body.flow.steps where !step.rest.isEmpty {
         for name in Self.callees(step, &evaluator).map(node(ofName:)) { calls.link(index, to: name) }
-        for pause in Pause.allCases where Self.is(step, pause) { pauses[pause, default: []].append(index) }
+        if let pause = Pause(step) { pauses[pause, default: []].append(index) }
       }
     }
     pausing = pauses.mapValues(calls.reaching)
@@ -53,10 +65,10 @@ final class ScriptActs: ScriptView {
 
   func can(_ pause: Pause, in body: Int) -> Bool { pausing[pause]?.contains(body) ?? false }
 
-  func statements(of body: Int, _ mode: Pause?) -> [Statement<Command, Pause?>] {
-    var (all, paused): ([Statement<Command, Pause?>], [Statement<Command, Pause?>]) = ([], [])
+  func statements(of body: Int, _ mode: Mode) -> [Statement<Command, Mode>] {
+    var (all, paused): ([Statement<Command, Mode>], [Statement<Command, Mode>]) = ([], [])
     for step in bodies[body].flow.steps {
-      var forms: [Statement<Command, Pause?>.Form] = []
+      var forms: [Statement<Command, Mode>.Form] = []
       switch step.action {
       case .command(let name, let written):
         let arguments: [Expression] = Self.significant(written, of: name)
@@ -67,9 +79,9 @@ final class ScriptActs: ScriptView {
       case .jump(let label, let references):
         forms = [.jump(label)] + (writing.contains(body) ? references.map { .command(.write($0)) } : [])
       case .call(let function, let arguments, let references):
-        forms = [.call(function, arguments, nil)]
+        forms = [.call(function, arguments, .whole)]
         if !references.isEmpty { forms.append(.command(.references(function: function, references))) }
-        if mode != nil {
+        if mode != .whole {
           paused.append(Statement(form: .call(function, arguments, mode), position: Self.paused.lowerBound))
         }
       }
@@ -78,23 +90,32 @@ final class ScriptActs: ScriptView {
     return all + paused
   }
 
-  /// Behind a body stand its calls again, for the code after the pauses within the functions.
+  /// Behind a body stand its calls again, for the code around the pauses within the functions.
   private static let paused: Range<Int> = Int.max - 1..<Int.max
 
-  func spans(from label: String, in body: Int, _ mode: Pause?) -> [Range<Int>] {
+  func spans(from label: String, in body: Int, _ mode: Mode) -> [Range<Int>] {
     let flow: ScriptFlow = bodies[body].flow
-    guard let pause = mode, label.isEmpty else { return flow.spans[label].map { [$0] } ?? [] }
+    guard let pause = mode.pause, label.isEmpty else { return flow.spans[label].map { [$0] } ?? [] }
     var evaluator = evaluator(of: body)
-    let pauses: [Int] = flow.steps.indices.filter { index in
-      Self.is(flow.steps[index], pause)
+    let direct: [Int] = flow.steps.indices.filter { index in
+      Pause(flow.steps[index]) == pause
         || Self.callees(flow.steps[index], &evaluator).contains { isAny(named: $0, in: pausing[pause] ?? []) }
     }
-    return flow.rests(after: pauses) + [Self.paused]
+    let pauses: [ScriptFlow.Step] = flow.steps(leadingTo: direct)
+    guard mode == .before(pause) else { return pauses.map(\.rest) + [Self.paused] }
+    let earlier: [ScriptFlow.Step] = flow.steps.filter { step in
+      if Pause(step) == pause { return true }
+      // A menu does not come back.
+      if case .jump(let label, _) = step.action, bodies[body].subroutineArguments[label] == nil { return false }
+      let later = pauses[pauses.partitionPoint { $0.position >= step.rest.lowerBound }...]
+      return later.first { $0.position != step.position }.map { step.rest.contains($0.position) } ?? false
+    }
+    return earlier.map { $0.position..<$0.position + 1 } + [Self.paused]
   }
 
-  func functions(named name: String, _ mode: Pause?) -> [Int] {
+  func functions(named name: String, _ mode: Mode) -> [Int] {
     let all: [Int] = functionIndex.allNames(like: name.lowercased()).compactMap { functions[$0] }
-    return mode.map { pause in all.filter { can(pause, in: $0) } } ?? all
+    return mode.pause.map { pause in all.filter { can(pause, in: $0) } } ?? all
   }
 
   func evaluator(of body: Int) -> Evaluator { Evaluator(bodies[body], shared: shared, isComplete: true) }
@@ -127,20 +148,16 @@ final class ScriptActs: ScriptView {
     if let known = nameNodes[name] { return known }
     let node: Int = calls.addNode()
     nameNodes[name] = node
-    for body in functions(named: name, nil) { calls.link(node, to: body) }
+    for body in functions(named: name, .whole) { calls.link(node, to: body) }
     return node
   }
 
   private func isAny(named name: String, in nodes: Set<Int>) -> Bool {
-    nameNodes[name].map(nodes.contains) ?? functions(named: name, nil).contains(where: nodes.contains)
+    nameNodes[name].map(nodes.contains) ?? functions(named: name, .whole).contains(where: nodes.contains)
   }
 
   private static func callees(_ step: ScriptFlow.Step, _ evaluator: inout Evaluator) -> [String] {
     if case .call(let function, _, _) = step.action { evaluator.values(of: function) } else { [] }
-  }
-
-  private static func `is`(_ step: ScriptFlow.Step, _ pause: Pause) -> Bool {
-    if case .command(let name, _) = step.action { pause.commands.contains(name) } else { false }
   }
 
   private static func timerFlag(_ command: String, _ arguments: [Expression]) -> Expression? {

@@ -22,8 +22,10 @@ struct ScriptFlow {
     let position: Int
     var line: Int
     var action: Action
-    /// What can run after a wait or a call, apart from jumps.
+    /// What can run after a wait, a warp or a call, apart from jumps.
     var rest: Range<Int> = 0..<0
+    /// Otherwise, `rest` begins before the step only to include the statement that uses its result.
+    var isInLoop: Bool = false
 
     var rule: TrustRule? { if case .trust(let rule, _, _) = action { rule } else { nil } }
   }
@@ -40,8 +42,9 @@ struct ScriptFlow {
   /// Whether a call of this body can affect a permit.
   var hasEffects: Bool { !steps.isEmpty || writesArguments }
 
-  /// What can run after any of the steps at these indices, apart from jumps: also after a jump that leads to one.
-  func rests(after pauses: [Int]) -> [Range<Int>] {
+  /// The steps at these indices, and the jumps that lead to one. Ascending.
+  func steps(leadingTo pauses: [Int]) -> [Step] {
+    guard !pauses.isEmpty else { return [] }
     // A node stands for the steps from one index to the end of a span, so labels that fall through share theirs.
     var (edges, nodes, pending) = (Digraph(), [Range<Int>: Int](), [(node: Int, steps: Range<Int>)]())
     func node(_ indices: Range<Int>) -> Int {
@@ -63,7 +66,7 @@ struct ScriptFlow {
     }
     let leading: Set<Int> = edges.reaching(goals)
     pausing.formUnion(jumps.filter { leading.contains($0.value) }.keys)
-    return pausing.sorted().map { steps[$0].rest }
+    return pausing.sorted().map { steps[$0] }
   }
 }
 

@@ -6,7 +6,7 @@ struct ScriptTracer {
     case play(isFloating: Bool)
     case startUp
     case timers
-    case after(Pause)
+    case after(Pause), before(Pause)
   }
 
   private static let startUpLabels: [String] = ["oninit", "oninterifinit", "oninterifinitonce"]
@@ -24,8 +24,13 @@ struct ScriptTracer {
   /// Returns a new node for the run.
   mutating func run(_ start: Start, in body: Int, by npc: Int?) -> Int {
     let first: Int = graph.edges.count
-    let pause: Pause? = if case .after(let pause) = start { pause } else { nil }
-    let entry = entries[body]?[start] ?? graph.entry(at: labels(of: start, in: body), in: body, pause)
+    let mode: ScriptActs.Mode =
+      switch start {
+      case .after(let pause): .after(pause)
+      case .before(let pause): .before(pause)
+      default: .whole
+      }
+    let entry = entries[body]?[start] ?? graph.entry(at: labels(of: start, in: body), in: body, mode)
     entries[body, default: [:]][start] = entry
     let (node, graph) = (graph.run(entry, by: npc), graph)
     graph.edges.extend(&privileged, from: first) { graph.acts[$0].contains { Self.needsClassZero($0.act) } }
@@ -42,6 +47,11 @@ struct ScriptTracer {
     return node
   }
 
+  /// What the runs can do.
+  func acts(of runs: [Int]) -> [ScriptActs.Act] {
+    graph.edges.reached(from: runs).flatMap { graph.acts[$0].map(\.act) }
+  }
+
   func needsClassZero(_ run: Int) -> Bool { privileged.contains(run) }
 
   func endsOnClassZero(_ run: Int) -> Bool { ending.contains(run) }
@@ -54,7 +64,7 @@ struct ScriptTracer {
     let all = view.bodies[body].flow.spans.keys
     return switch start {
     case .label(let label): [label]
-    case .after: [""]
+    case .after, .before: [""]
     case .startUp: Self.startUpLabels
     case .timers: all.filter { $0.hasPrefix("ontimer") }.sorted()
     case .play(let isFloating):

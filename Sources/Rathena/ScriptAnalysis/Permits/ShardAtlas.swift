@@ -32,6 +32,11 @@ struct ShardAtlas {
 
   func home(ofMap name: String) -> PermitScope? { scopes[name] ?? scopes[name.before(".gat")] }
 
+  /// The shards of all maps that a pattern can mean.
+  mutating func homes(ofMapsLike pattern: String) -> PermitScope {
+    maps(like: pattern)?.compactMap(home(ofMap:)).reduce(.shards([])) { $0.union($1) } ?? .all
+  }
+
   func home(of npc: Int) -> PermitScope { scripts.npcs[npc].map.flatMap { scopes[$0.text] } ?? .all }
 
   /// Nil if the pattern could be nearly any name.

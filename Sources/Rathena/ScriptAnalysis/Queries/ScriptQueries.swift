@@ -26,6 +26,14 @@ package struct ScriptQueries {
     }
   }
 
+  /// Gives each query to the further shards on which its NPC's code runs, in a copy or with a player.
+  package mutating func follow(_ trust: ScriptTrust) {
+    for (index, entry) in entries.enumerated() {
+      guard let own = entry.maps, let others = trust.queryMaps[entry.site.place] else { continue }
+      entries[index].maps = others?.union(own)
+    }
+  }
+
   /// Adds the queries in the scripts of items and other YAML databases.
   package mutating func addDatabases(among files: [String], cache: AnalysisCache = AnalysisCache(), read: TreeReader)
     throws(ScriptFailure)

@@ -82,6 +82,8 @@ struct BodyParser {
     "onclock", "onminute", "onhour", "onday", "onsun", "onmon", "ontue", "onwed", "onthu", "onfri", "onsat",
   ]
   private static let automaticLabels: [String] = ["oninit", "oninterif", "onagit"] + clockLabels
+  /// The extension copies an NPC with such a label to every shard. Forks have many that begin with `OnPC`.
+  private static let playerLabels: [String] = ["onpc", "onnpckill", "onwhisperglobal"]
 
   private(set) var body: ScriptBody
   private let tokens: [Token]
@@ -149,7 +151,7 @@ struct BodyParser {
     if name.hasPrefix("on") { body.eventLabels.append(name) }
     if name.hasPrefix("ontimer") { body.hasTimer = true }
     if Self.automaticLabels.contains(where: name.hasPrefix) { body.startsItself = true }
-    if name.hasPrefix("onpc") && name.hasSuffix("event") || name == "onnpckillevent" || name == "onwhisperglobal" {
+    if Self.playerLabels.contains(where: name.hasPrefix) {
       body.playerEvents.append((name, tokens[index].line))
       trigger = .anyPlayer
     } else if name == "oninit", !isEntered {

@@ -26,8 +26,6 @@ enum ShardNeed: Int {
 
   private static let copying: Set<String> = ["callshop", "duplicate", "duplicate_dynamic"]
 
-  private static let rows: [String: [CommandTable.Row]] = Dictionary(grouping: CommandTable.scriptRows, by: \.name)
-
   /// The commands that can have a need besides those of their operands.
   static let commands: Set<String> = Set(
     CommandTable.scriptRows.filter { isAboutUnit($0) || needsPlayer($0) }.map(\.name)
@@ -39,9 +37,11 @@ enum ShardNeed: Int {
 
   /// The need of one operand. `argument` gives the texts of an argument's tokens, without spaces.
   init(of command: String, operand: ScriptCommands.Operand, argument: (Int) -> String?) {
-    let row = Self.rows[command]?.first { $0.argument == operand.index && [.map, .npc, .event].contains($0.operand) }
+    let row = CommandTable.rows[command]?.first {
+      $0.argument == operand.index && [.map, .npc, .event].contains($0.operand)
+    }
     switch command {
-    case "unitwarp": self = Self.isOwnPlayer(argument(0)) ? .never : .operand
+    case "unitwarp": self = CommandTable.isOwn(argument(0)) ? .never : .operand
     case "initnpctimer", "startnpctimer": self = [nil, "0", "false"].contains(argument(1)) ? .never : .operand
     case "searchstores": self = .operand
     case "getfreecell": self = .cells
@@ -57,7 +57,7 @@ enum ShardNeed: Int {
 
   /// The need of one of the `commands`.
   init(of command: String, argument: (Int) -> String?) {
-    let rows: [CommandTable.Row] = (Self.rows[command] ?? []).filter { argument($0.argument) != nil }
+    let rows: [CommandTable.Row] = (CommandTable.rows[command] ?? []).filter { argument($0.argument) != nil }
     switch command {
     case "searchstores" where [nil, "0", "searchstore_effect_normal"].contains(argument(1)): self = .never
     case "searchstores":
@@ -67,7 +67,7 @@ enum ShardNeed: Int {
     case "duplicate": self = .createdName
     case _ where rows.contains(where: Self.isAboutUnit): self = .unit
     default:
-      self = rows.filter(Self.needsPlayer).allSatisfy { Self.isOwnPlayer(argument($0.argument)) } ? .never : .everyMap
+      self = rows.filter(Self.needsPlayer).allSatisfy { CommandTable.isOwn(argument($0.argument)) } ? .never : .everyMap
     }
   }
 
@@ -75,10 +75,5 @@ enum ShardNeed: Int {
 
   private static func needsPlayer(_ row: CommandTable.Row) -> Bool {
     row.reach == .oneShard && (row.operand == .name || row.operand == .player)
-  }
-
-  private static func isOwnPlayer(_ argument: String?) -> Bool {
-    // Scripts like to add empty strings.
-    ["0", "getcharid(0)", "getcharid(3)", "playerattached()", "strcharinfo(0)"].contains(argument?.filter { $0 != "+" })
   }
 }

@@ -31,7 +31,7 @@ struct Digraph {
   }
 
   /// Goes back from each node for which `enter` is true.
-  func walkBack(from node: Int, enter: (Int) -> Bool) { Self.walk(predecessors, from: [node], enter: enter) }
+  func walkBack(from nodes: [Int], enter: (Int) -> Bool) { Self.walk(predecessors, from: nodes, enter: enter) }
 
   /// Keeps `found` equal to `reaching` the goals while the graph grows. No older node may lead to one from `first` on.
   func extend(_ found: inout Set<Int>, from first: Int, isGoal: (Int) -> Bool) {

@@ -18,7 +18,14 @@ package struct ScriptTrust {
     case apart(from: Set<MapName>)
   }
 
-  private typealias Statement = (node: Int, cause: String, place: Place)
+  private struct Statement: Hashable {
+    let cause: String
+    let place: Place
+
+    static func precedes(_ left: Statement, _ right: Statement) -> Bool {
+      (left.place.file, left.place.line, left.cause) < (right.place.file, right.place.line, right.cause)
+    }
+  }
 
   /// Stored worlds are searched for this text. A site cannot have a flag instead: hosts of 0.4.0 would drop all sites.
   private static let leaderCause: String = "it runs the NPCs without a map"
@@ -26,6 +33,8 @@ package struct ScriptTrust {
   private static let causesOfShard: Int = 3
 
   private(set) var needs: [Need] = []
+  /// The maps on whose shards the query of an NPC with a map can run. `nil` stands for all maps.
+  private(set) var queryMaps: [Place: Set<MapName>?] = [:]
   /// The first NPC without a map that starts by itself.
   private let leaderPlace: Place?
   package let monsterMaps: Set<MapName>
@@ -45,17 +54,21 @@ package struct ScriptTrust {
       Need(cause: "\($0) is a castle", place: Place(file: "db/castle_db.yml", line: 1), maps: [$0])
     }
     var names = ScriptNames(scripts, maps: maps.sorted())
-    let tracer = TrustTracer(scripts, databases, instances: instances, names: names)
-    var (statements, waits): ([Condition: [Statement]], [Int]) = ([:], [])
+    var tracer = TrustTracer(scripts, databases, instances: instances, names: names)
+    var (statements, waits): ([Condition: [Statement: [Int]]], [Int]) = ([:], tracer.awakenings)
+    var queries: [Place: [Int]] = [:]
     for (node, acts) in tracer.graph.acts.enumerated() {
       for case (.trust(let rule, let command, let values), let lines) in acts {
         if rule == .waits { waits.append(node) }
+        if rule == .queries { for place in lines.places { queries[place, default: []].append(node) } }
         guard let condition = Self.condition(of: rule, values, scripts, &names, aliases) else { continue }
-        statements[condition, default: []].append((node, rule.cause(command), lines.first))
+        statements[condition, default: [:]][Statement(cause: rule.cause(command), place: lines.first), default: []]
+          .append(node)
       }
     }
     let waiting: Set<Int> = tracer.graph.edges.reaching(waits)
-    for (condition, own) in statements { add(own, if: condition, tracer, waiting: waiting) }
+    for (condition, own) in statements { add(own, if: condition, &tracer, waiting: waiting) }
+    queryMaps = queries.mapValues { tracer.maps(starting: Array(tracer.graph.edges.reaching($0))) }
     needs.sort { ($0.place.file, $0.place.line, $0.cause) < ($1.place.file, $1.place.line, $1.cause) }
   }
 
@@ -65,8 +78,8 @@ package struct ScriptTrust {
   ) -> Condition? {
     var targets: Set<MapName> = []
     switch rule {
-    case .waits, .findsPlayers: return nil
-    case .changesWorld, .reachesPlayers, .visitsPlayers, .readsAddress, .labelled, .actsOnUnit: return .always
+    case .waits, .findsPlayers, .moves, .sleepsLong, .queries: return nil
+    case .changesWorld, .reachesPlayers, .readsAddress, .labelled, .actsOnUnit: return .always
     case .endsAtMove: return .afterWait
     case .atCommand, .atCommandForSelf:
       let words: [String] = values.map { $0.dropFirst().prefix { $0 != " " }.lowercased() }.map { aliases[$0] ?? $0 }
@@ -86,25 +99,20 @@ package struct ScriptTrust {
 
   /// Gives each origin the first statement that it can reach.
   private mutating func add(
-    _ statements: [Statement], if condition: Condition, _ tracer: TrustTracer, waiting: Set<Int>
+    _ statements: [Statement: [Int]], if condition: Condition, _ tracer: inout TrustTracer, waiting: Set<Int>
   ) {
-    let sorted: [Statement] = statements.sorted { ($0.place.file, $0.place.line) < ($1.place.file, $1.place.line) }
-    var (firsts, maps): ([Int: Int], [Int: Set<MapName>?]) = ([:], [:])
-    for (index, statement) in sorted.enumerated() {
-      tracer.graph.edges.walkBack(from: statement.node) { node in
-        guard firsts[node] == nil else { return false }
-        firsts[node] = index
+    let targets: Set<MapName> = if case .apart(let targets) = condition { targets } else { [] }
+    var seen: Set<Int> = []
+    for (statement, nodes) in statements.sorted(by: { Statement.precedes($0.key, $1.key) }) {
+      var starts: [Int] = []
+      tracer.graph.edges.walkBack(from: nodes) { node in
+        guard seen.insert(node).inserted else { return false }
+        if condition != .afterWait || waiting.contains(node) { starts.append(node) }
         return true
       }
-    }
-    for (node, index) in firsts where condition != .afterWait || waiting.contains(node) {
-      for origin in tracer.origins[node] ?? [] {
-        if case .map(let map) = origin { maps[index, default: []]?.insert(map) } else { maps[index] = .some(nil) }
-      }
-    }
-    let targets: Set<MapName> = if case .apart(let targets) = condition { targets } else { [] }
-    for (index, own) in maps where targets.count != 1 || own != targets {
-      needs.append(Need(cause: sorted[index].cause, place: sorted[index].place, maps: own, targets: targets))
+      let own: Set<MapName>? = tracer.maps(starting: starts)
+      guard own != [], targets.count != 1 || own != targets else { continue }
+      needs.append(Need(cause: statement.cause, place: statement.place, maps: own, targets: targets))
     }
   }
 

@@ -2,8 +2,6 @@
 enum TrustRule: Int, Hashable {
   case changesWorld
   case reachesPlayers
-  /// The script goes on where another player is, and needs class 0 there.
-  case visitsPlayers
   case readsAddress
   /// The operator has asked for class 0.
   case labelled
@@ -19,6 +17,10 @@ enum TrustRule: Int, Hashable {
   case waits
   /// Causes only in a body that has both. A script normally gives such commands the ids of its own monsters.
   case actsOnUnit, findsPlayers
+  /// Not causes. They tell where else code runs: at the operand of a warp or an attachment, or on any shard.
+  case moves, sleepsLong
+  /// Not a cause. The call site belongs to the shards that run it.
+  case queries
 
   /// An NPC or function with this label runs on class 0.
   static let classZeroLabel: String = "mesh_class0"
@@ -37,40 +39,49 @@ enum TrustRule: Int, Hashable {
   private static let playerCommands: Set<String> = [
     "attachrid", "addrid", "marriage", "party_addmember", "charcommand",
   ]
-  private static let ownIDs: Set<String> = [
-    "0", "getcharid(0)", "getcharid(1)", "getcharid(2)", "getcharid(3)", "playerattached()", "strcharinfo(0)",
+  /// The commands that can send a script's own player away, with the argument that says where.
+  static let warps: [String: Int] = [
+    "warp": 0, "warpchar": 0, "warpparty": 0, "warpguild": 0, "warpwaitingpc": 0, "mapwarp": 1, "areawarp": 5,
+    "unitwarp": 1, "instance_enter": 0, "atcommand": 0, "useatcmd": 0,
   ]
 
   /// The rules of one statement, each with the index of its operand if it has one.
   ///
   /// - Parameter argument: the texts of an argument's tokens, without spaces.
   static func rules(of command: String, argumentCount: Int, argument: (Int) -> String) -> [(TrustRule, Int?)] {
+    func isOwn(_ index: Int) -> Bool { index < argumentCount && CommandTable.isOwn(argument(index)) }
+    var others: [(TrustRule, Int?)] = warps[command].map { [(.moves, $0)] } ?? []
+    if command == "attachrid", !isOwn(0) { others = [(.moves, nil)] }
+    // The types 1 and 4 add players of the same map, and 5 those of a named one.
+    if command == "addrid", argumentCount > 0, !["1", "4"].contains(argument(0)) {
+      others = [(.moves, argument(0) == "5" ? 2 : nil)]
+    }
+    if command.hasPrefix("query_") { others = [(.queries, nil)] }
     var found: [(TrustRule, Int?)] = []
     if PermitCommands.endsOnClassZero(command, argumentCount: argumentCount) { found.append((.endsAtMove, nil)) }
-    if command == "getcharip" { return [(.readsAddress, nil)] }
+    func only(_ rule: TrustRule) -> [(TrustRule, Int?)] { [(rule, nil)] + others }
+    if command == "getcharip" { return only(.readsAddress) }
     if command == "atcommand" || command == "useatcmd" {
       let isForSelf: Bool = argumentCount > 0 && argument(0).hasSuffix("+strcharinfo(0)")
-      return found + [(isForSelf ? .atCommandForSelf : .atCommand, 0)]
+      return found + [(isForSelf ? .atCommandForSelf : .atCommand, 0)] + others
     }
-    if playerCommands.contains(command) { return [(.reachesPlayers, nil)] }
+    if playerCommands.contains(command) { return only(.reachesPlayers) }
     // A volunteer knows only the master of a guild that has no member on its shard.
-    if command == "getguildmember", argumentCount > 0, !ownIDs.contains(argument(0)) { return [(.reachesPlayers, nil)] }
-    if playerLists.contains(command) || command == "getcharid" && argumentCount > 1 { return [(.findsPlayers, nil)] }
-    let rows: [CommandTable.Row] = (PermitCommands.rows[command] ?? []).filter(\.needsClassZero)
-    for row in rows where row.operand == .world || row.argument < argumentCount {
+    if command == "getguildmember", argumentCount > 0, !isOwn(0) { return only(.reachesPlayers) }
+    if playerLists.contains(command) || command == "getcharid" && argumentCount > 1 { return only(.findsPlayers) }
+    let rows: [CommandTable.Row] = (CommandTable.rows[command] ?? []).filter(\.needsClassZero)
+    for row in rows where row.applies(argumentCount: argumentCount) {
       switch row.operand {
-      case .world: if !rows.contains(where: { $0.operand == .npc }) { return [(.changesWorld, nil)] }
+      case .world: if !rows.contains(where: { $0.operand == .npc }) { return only(.changesWorld) }
       case .map, .castle: found.append((.reachesMap, row.argument))
       case .npc, .event: found.append((.reachesNPC, row.argument))
-      case .unit: if !ownIDs.contains(argument(row.argument)) { found.append((.actsOnUnit, nil)) }
+      case .unit: if !isOwn(row.argument) { found.append((.actsOnUnit, nil)) }
       case .name, .character, .account, .player, .party, .guild:
-        // These name a player only in their last argument, of which there are two forms.
-        if command.hasPrefix("save"), row.argument + 1 < argumentCount { continue }
-        if !ownIDs.contains(argument(row.argument)) { return [(.reachesPlayers, nil)] }
+        if !isOwn(row.argument) { return only(.reachesPlayers) }
       case .none: break
       }
     }
-    return found
+    return found + others
   }
 
   /// For people: what the command does.
@@ -78,11 +89,11 @@ enum TrustRule: Int, Hashable {
     switch self {
     case .changesWorld: "`\(command)` changes the whole world"
     case .reachesPlayers, .actsOnUnit, .findsPlayers: "`\(command)` can reach players on other shards"
-    case .visitsPlayers: "`\(command)` takes a script that needs class 0 to any shard"
     case .readsAddress: "`\(command)` reads a player's address"
     case .labelled: "the script has the label `Mesh_Class0`"
     case .reachesMap, .reachesNPC, .atCommand, .atCommandForSelf: "`\(command)` reaches other shards"
     case .endsAtMove, .waits: "`\(command)` follows a wait, and class 0 would not continue it"
+    case .moves, .sleepsLong, .queries: preconditionFailure("it is no cause")
     }
   }
 }

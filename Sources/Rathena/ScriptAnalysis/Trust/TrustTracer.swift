@@ -1,11 +1,14 @@
 import WorldData
 
-/// Finds where code starts, and follows it through the events and timers that run on the same shard.
+/// Finds where code starts, and follows it through events and timers, and with its player to other shards.
 struct TrustTracer {
-  /// The shards on which some code starts.
-  enum Origin: Hashable {
+  /// The shards on which some code starts or goes on.
+  private enum Origin: Hashable {
     case map(MapName)
     case everywhere
+    case instance(String)
+    /// Few journeys lead to anything that needs trust, so their destinations are looked up on demand.
+    case journey(Journey)
   }
 
   private struct Run: Hashable {
@@ -13,16 +16,19 @@ struct TrustTracer {
     let start: ScriptTracer.Start
   }
 
-  private static let playerEvents: [String] = ["onpc", "onnpckillevent", "onwhisperglobal"]
-
+  /// The nodes of runs that begin at the end of a sleep.
+  private(set) var awakenings: [Int] = []
   /// By the node of `graph` at which a run starts.
-  private(set) var origins: [Int: Set<Origin>] = [:]
+  private var origins: [Int: Set<Origin>] = [:]
   private let scripts: LoadedScripts
   private let view: ScriptActs
   private let instances: [String: [MapName]]
   private let npcsByMap: [MapName?: [Int]]
   private var names: ScriptNames
+  private var instanceIndex: NameIndex
   private var tracer: ScriptTracer
+  /// Finds the warps of journeys. Its runs do not lead on to events, whose warps concern other players.
+  private var warpTracer: ScriptTracer
   private var runs: [Run: Int] = [:]
   private var events: [String: Int] = [:]
   private var instanceNodes: [String: Int] = [:]
@@ -34,11 +40,14 @@ struct TrustTracer {
     _ scripts: LoadedScripts, _ databases: DatabaseScripts, instances: InstanceDatabase,
     names: ScriptNames
   ) {
-    view = ScriptActs((scripts.bodies + databases.bodies).map(Self.reduced), functions: scripts.functions)
+    let placed: Set<Int> = Set(scripts.npcs.filter { $0.map != nil }.compactMap(\.body))
+    let bodies = (scripts.bodies + databases.bodies).enumerated().map { Self.reduced($1, hasMap: placed.contains($0)) }
+    view = ScriptActs(bodies, functions: scripts.functions)
     (self.scripts, self.names) = (scripts, names)
     self.instances = instances.mapsByName.mapValues { $0.sorted() }
     npcsByMap = Dictionary(grouping: scripts.npcs.indices) { scripts.npcs[$0].map }
-    tracer = ScriptTracer(view, npcs: scripts.npcs)
+    instanceIndex = NameIndex(self.instances.keys)
+    (tracer, warpTracer) = (ScriptTracer(view, npcs: scripts.npcs), ScriptTracer(view, npcs: scripts.npcs))
     for npc in scripts.npcs.indices { addStarts(of: npc) }
     for (map, event, _) in scripts.spawnEvents { origins[node(ofEvent: event), default: []].insert(.map(map)) }
     for body in scripts.bodies.count..<view.bodies.count {
@@ -51,19 +60,62 @@ struct TrustTracer {
     }
   }
 
+  /// The maps on whose shards the runs at these nodes start or go on. `nil` stands for all maps.
+  mutating func maps(starting nodes: [Int]) -> Set<MapName>? {
+    var (maps, seen): (Set<MapName>, Set<Origin>) = ([], [])
+    var found: [Origin] = nodes.flatMap { origins[$0] ?? [] }
+    while !found.isEmpty {
+      var (runs, created): ([Pause: [Int]], [Int]) = ([:], [])
+      for origin in found where seen.insert(origin).inserted {
+        switch origin {
+        case .everywhere: return nil
+        case .map(let map): maps.insert(map)
+        case .instance(let name): if let node = instanceNodes[name] { created.append(node) }
+        case .journey(let journey): runs[journey.pause, default: []] += journey.runs(in: &warpTracer)
+        }
+      }
+      found = graph.edges.reaching(created).flatMap { origins[$0] ?? [] }
+      for (pause, own) in runs {
+        for destination in Set(warpTracer.acts(of: own).flatMap { Journey.destinations(of: $0, at: pause) }) {
+          found += origins(at: destination)
+        }
+      }
+    }
+    return maps
+  }
+
+  private mutating func origins(at destination: Journey.Destination) -> [Origin] {
+    switch destination {
+    case .instance(let name): return instanceIndex.allNames(like: name).map(Origin.instance)
+    case .map(NamePattern.local), .map(NamePattern.number): return []
+    case .map(let name): return names.maps(like: name)?.filter { !$0.isTemplate }.map(Origin.map) ?? [.everywhere]
+    }
+  }
+
   /// Keeps the steps that need trust or lead to other code. Evaluating the others would take most of the time.
-  private static func reduced(_ whole: ScriptBody) -> ScriptBody {
+  private static func reduced(_ whole: ScriptBody, hasMap: Bool) -> ScriptBody {
     var body: ScriptBody = whole
     let rules: Set<TrustRule> = Set(body.flow.steps.compactMap(\.rule))
     let isExempt: Bool = body.flow.spans[TrustRule.anyHostLabel] != nil
+    let isWedding: Bool = body.flow.steps.contains {
+      if case .command("marriage", _) = $0.action { true } else { false }
+    }
     body.flow.steps = body.flow.steps.filter { step in
       switch step.action {
       case _ where isExempt: false
+      // The partners stand side by side.
+      case .trust(.moves, "attachrid", _): !isWedding
+      // Other queries belong to every shard anyway.
+      case .trust(.queries, _, _): hasMap
       case .trust(let rule, _, _): rule != .findsPlayers && (rule != .actsOnUnit || rules.contains(.findsPlayers))
       case .command(let name, _): leadingCommands.contains(name)
       case .call, .jump: true
       case .write: false
       }
+    }
+    // `if (attachrid(...))` does not attach again on its player's shard.
+    for (index, step) in body.flow.steps.enumerated() where !step.isInLoop && step.rest.contains(step.position) {
+      body.flow.steps[index].rest = step.position + 1..<step.rest.upperBound
     }
     if rules.contains(.actsOnUnit), !isExempt { body.flow.steps = whole.flow.withFarUnits(body.flow.steps) }
     return body
@@ -72,7 +124,7 @@ struct TrustTracer {
   private static let leadingCommands: Set<String> = Set(
     CommandTable.scriptRows.filter { $0.method == .guest }.map(\.name) + [
       "donpcevent", "cmdothernpc", "initnpctimer", "startnpctimer", "attachnpctimer", "instance_create",
-    ])
+    ] + Pause.commands)
 
   private mutating func addStarts(of npc: Int) {
     guard let body = scripts.npcs[npc].body, !view.bodies[body].flow.steps.isEmpty else { return }
@@ -84,8 +136,21 @@ struct TrustTracer {
       // The leader has class 0, so only what these runs hand on to other shards counts.
       for start: ScriptTracer.Start in [.play(isFloating: true), .startUp] { _ = node(of: start, in: npc) }
     }
-    for label in scripts.bodies[body].eventLabels {
-      if Self.playerEvents.contains(where: label.hasPrefix) { add(.label(label), of: npc, at: .everywhere) }
+    for (label, _) in scripts.bodies[body].playerEvents { add(.label(label), of: npc, at: .everywhere) }
+    if view.can(.queuedEvent, in: body) { addQueuedEvents(Journey(npc: npc, body: body, pause: .queuedEvent)) }
+    // No other shard has the NPCs of an instance, so their scripts stay.
+    guard map?.isTemplate != true else { return }
+    for pause: Pause in [.sleepWithPlayer, .longSleep, .attachment] where view.can(pause, in: body) {
+      let node: Int = tracer.run(.after(pause), in: body, by: npc)
+      origins[node] = [pause == .longSleep ? .everywhere : .journey(Journey(npc: npc, body: body, pause: pause))]
+      if pause != .attachment { awakenings.append(node) }
+    }
+  }
+
+  private mutating func addQueuedEvents(_ journey: Journey) {
+    let run: Int = warpTracer.run(.before(journey.pause), in: journey.body, by: journey.npc)
+    for case .command("doevent", let arguments, _) in warpTracer.acts(of: [run]) {
+      for event in arguments.first ?? [] { origins[node(ofEvent: event), default: []].insert(.journey(journey)) }
     }
   }
 
@@ -106,10 +171,11 @@ struct TrustTracer {
 
   private mutating func follow(_ act: ScriptActs.Act, from node: Int) {
     switch act {
-    case .trust(.visitsPlayers, _, _): origins[node, default: []].insert(.everywhere)
     case .timer(let npc, let isAttached): followTimer(of: npc, isAttached: isAttached, from: node)
     case .command("instance_create", let arguments, _):
-      for name in arguments.first ?? [] { graph.link(node, to: self.node(ofInstance: name)) }
+      for name in (arguments.first ?? []).flatMap({ instanceIndex.allNames(like: $0) }) {
+        graph.link(node, to: self.node(ofInstance: name))
+      }
     case .command("initnpctimer", let arguments, _), .command("startnpctimer", let arguments, _):
       for npc in (arguments.first ?? []).flatMap({ names.npcs(like: $0) ?? [] }) {
         followTimer(of: npc, isAttached: arguments.last == ["1"], from: node)
@@ -121,9 +187,7 @@ struct TrustTracer {
         graph.link(node, to: self.node(ofEvent: name + "::oncommand" + NamePattern.anything, isFloating: true))
       }
     case .command(let name, let arguments, _):
-      for row in PermitCommands.rows[name] ?? [] where row.method == .guest && row.argument < arguments.count {
-        for value in arguments[row.argument] { followGuest(value, row, from: node) }
-      }
+      for (value, row) in PermitCommands.guests(of: name, arguments) { followGuest(value, row, arguments, from: node) }
     case .write, .trust: break
     }
   }
@@ -134,11 +198,15 @@ struct TrustTracer {
     if scripts.npcs[npc].map == nil { link(node, to: .timers, in: npc) }
   }
 
-  private mutating func followGuest(_ value: String, _ row: CommandTable.Row, from node: Int) {
+  private mutating func followGuest(_ value: String, _ row: CommandTable.Row, _ arguments: [[String]], from node: Int) {
     if row.name == "addtimer" || row.name == "bindatcmd" {
       origins[self.node(ofEvent: value), default: []].insert(.everywhere)
     } else if row.operand == .event {
-      graph.link(node, to: self.node(ofEvent: value))
+      let event: Int = self.node(ofEvent: value)
+      graph.link(node, to: event)
+      // A monster's event runs where the monster is.
+      let places: [Origin] = PermitCommands.spawnMaps(of: row.name, arguments).flatMap { origins(at: .map($0)) }
+      origins[event, default: []].formUnion(places)
     } else if row.name != "getvariableofnpc" {
       for npc in names.npcs(like: value) ?? [] { link(node, to: .play(isFloating: false), in: npc) }
     }
@@ -167,12 +235,11 @@ struct TrustTracer {
     return node
   }
 
-  private mutating func node(ofInstance pattern: String) -> Int {
-    if let known = instanceNodes[pattern] { return known }
+  private mutating func node(ofInstance name: String) -> Int {
+    if let known = instanceNodes[name] { return known }
     let node: Int = graph.addNode()
-    instanceNodes[pattern] = node
-    let matching: [String] = instances.keys.filter { NamePattern.matches(Array(pattern.utf8), Array($0.utf8)) }
-    for npc in Set(matching.flatMap { instances[$0] ?? [] }).sorted().flatMap({ npcsByMap[$0] ?? [] }) {
+    instanceNodes[name] = node
+    for npc in (instances[name] ?? []).flatMap({ npcsByMap[$0] ?? [] }) {
       link(node, to: .play(isFloating: false), in: npc)
     }
     return node
@@ -180,17 +247,25 @@ struct TrustTracer {
 }
 
 extension ScriptFlow {
-  /// A body that acts on units needs class 0 for those that it spawns or looks up on another shard.
+  /// A body that acts on units needs class 0 for those that it spawns or looks up on another shard. The next such act
+  /// has that need too, because the script may have followed its player by then.
   fileprivate func withFarUnits(_ kept: [Step]) -> [Step] {
-    let far: [Step] = steps.compactMap { step in
-      guard case .command(let name, let arguments) = step.action else { return nil }
+    var (far, open): ([Step], [Step]) = ([], [])
+    for step in steps {
+      if step.rule == .actsOnUnit {
+        far += open.map { Step(position: step.position, line: $0.line, action: $0.action) }
+        open = []
+      }
+      guard case .command(let name, let arguments) = step.action else { continue }
       var need: Step = step
       if name == "monster" || name == "areamonster", let map = arguments.first {
         need.action = .trust(.reachesMap, name, map)
       } else if name == "getnpcid", arguments.count > 1 {
         need.action = .trust(.reachesNPC, name, arguments[1])
       }
-      return need.rule == nil ? nil : need
+      guard need.rule != nil else { continue }
+      far.append(need)
+      open.append(need)
     }
     return (kept + far).sorted { $0.position < $1.position }
   }
