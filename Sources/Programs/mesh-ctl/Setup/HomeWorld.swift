@@ -9,6 +9,9 @@ import WorldData
 
 /// Gives the mesh a world that matches home's tree.
 struct HomeWorld {
+  /// Twice what a usual game needs.
+  private static let trialAndAnalysisBytes: UInt64 = 1_500_000_000
+
   let root: String
   /// `--shards`; `nil` keeps the layout, or chooses the first one.
   let shards: String?
@@ -28,7 +31,10 @@ struct HomeWorld {
     if newest == nil { before?.voters = WorldVoter(stored.voter).map { [$0] } ?? [] }
     let saved = AnalysisFolder(path: try console.releaseStore(of: network).folder)
     let memo: FileMemo = saved.loadMemo()
-    let records: TreeRecords = try recordFiles(isFirst: before == nil, network, memo)
+    var records = try TreeRecords(of: root, isRestored: predecessor != nil, memo: memo, console)
+    try records.dumpTables()
+    // Later worlds keep the files of the first, and `deploy` observes the map-server again.
+    var trial: Trial? = before == nil ? try startFirstTrial(&records, network) : nil
     let publication = try Publication(of: root, records: records, after: before, in: network, memo: memo, console)
     if let newest, shards == nil, publication.isDeployed, oneShardCause == nil || newest.shards.count == 1,
       try fits(newest)
@@ -49,13 +55,16 @@ struct HomeWorld {
       try GameGuarantees(of: running, root: root, store: publication.store, accepting: [], console)
         .check(publication, build: measured)
     }
-    // `recordFiles` has started the map-server of a first world.
+    if let trial { try awaitLoading(of: trial, records) }
+    // `startFirstTrial` has started the map-server of a first world.
     if before != nil, publication.hasNewProgram { try console.requireExtensionByStart(of: root, in: network) }
-    if rehearses, publication.needsRehearsal(of: built.world, after: before),
-      let cause = try rehearse(built.world, mayChoose: shards == nil && before == nil, network)
-    {
-      built = try build(rule, after: before, measured: measured, oneShardCause: cause, network)
+    var cause: String?
+    if rehearses, publication.needsRehearsal(of: built.world, after: before) {
+      let reference: Trial = if let trial { trial } else { try Trial(at: console.trialSite(root, in: network)) }
+      cause = try rehearse(built.world, against: reference, mayChoose: shards == nil && before == nil)
     }
+    trial = nil
+    if let cause { built = try build(rule, after: before, measured: measured, oneShardCause: cause, network) }
     for line in built.joins { console.say("note: " + line) }
     if let running { try console.passOnState(of: running, to: &built.world) }
     if let predecessor { built.world.joins = built.world.joins(after: predecessor) }
@@ -81,8 +90,8 @@ struct HomeWorld {
   }
 
   /// Returns why the world needs one shard. With `mayChoose`, a failed or inconclusive rehearsal is a reason too.
-  private func rehearse(_ world: World, mayChoose: Bool, _ network: Network) throws(Fault) -> String? {
-    let rehearsal = console.rehearse(world, against: try Trial(at: console.trialSite(root, in: network)))
+  private func rehearse(_ world: World, against reference: Trial, mayChoose: Bool) throws(Fault) -> String? {
+    let rehearsal = console.rehearse(world, against: reference)
     if let refusal = rehearsal.refusal {
       guard mayChoose else { throw refusal }
       console.say([refusal.sentence] + refusal.evidence, as: "note", limit: 10)
@@ -92,22 +101,26 @@ struct HomeWorld {
     return "one shard is always safe; see `mesh-ctl explain \(ErrorCode.rehearsalFailed.rawValue)`"
   }
 
-  /// Later worlds keep the files of the first, and `deploy` observes the map-server again.
-  private func recordFiles(isFirst: Bool, _ network: Network, _ memo: FileMemo) throws(Fault) -> TreeRecords {
-    var records = try TreeRecords(of: root, isRestored: predecessor != nil, memo: memo, console)
-    try records.dumpTables()
-    guard isFirst else { return records }
+  /// Returns a map-server that loads while the world is built, and then serves the rehearsal. One that may show more
+  /// files of the game, or that would leave the analysis too little memory, ends before that.
+  private func startFirstTrial(_ records: inout TreeRecords, _ network: Network) throws(Fault) -> Trial? {
     let observer: OpenedFiles? = try records.observer()
     guard observer != nil || rehearses else {
       try console.requireExtensionByStart(of: root, in: network)
-      return records
+      return nil
     }
-    console.say("starting a map-server to see which files it opens ...")
+    let hasRoom: Bool = !MemoryShortage.leavesLess(than: HomeWorld.trialAndAnalysisBytes)
     let trial = try Trial(at: console.trialSite(root, in: network), observer: observer)
+    if observer == nil, hasRoom { return trial }
+    try awaitLoading(of: trial, records)
+    _ = try records.add(opened: trial.end())
+    return nil
+  }
+
+  private func awaitLoading(of trial: Trial, _ records: TreeRecords) throws(Fault) {
+    console.say("trying the game on a map-server ...")
     if let failure = try trial.load() { records.warnUnobserved(failure) }
     if rehearses { console.say(try trial.measure(), as: "warning", limit: 3) }
-    _ = try records.add(opened: trial.end())
-    return records
   }
 
   private func fits(_ world: World) throws(Fault) -> Bool {
