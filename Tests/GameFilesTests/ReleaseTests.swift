@@ -68,6 +68,25 @@ struct ReleaseTests {
     #expect(String(decoding: stored, as: UTF8.self) == "mes \"one\";\n")
   }
 
+  @Test(arguments: ["npc/a.txt", "db/large.yml", "conf/battle_athena.conf"], [false, true])
+  func aDamagedOrMissingCopyIsNeverInstalled(path: String, isMissing: Bool) throws {
+    let (home, host) = (try Site.home(), try Site.host())
+    let release = try home.deploy()
+    try host.fetch(release, from: home)
+    let file = try #require(release[path])
+    let object: String = host.store.path(of: file.address)
+    if isMissing {
+      unlink(object)
+    } else {
+      try Data(repeating: 0x20, count: file.size).write(to: URL(filePath: object))
+    }
+    let fault = #expect(throws: Fault.self) { try host.installer().install(release) }
+    #expect(fault?.code == ErrorCode.releaseRefused.rawValue && host.text(path) == nil)
+    #expect(try host.fetch(release, from: home) == file.size)
+    try host.installer().install(release)
+    #expect(try host.rules() == release.rules)
+  }
+
   @Test func aHostWithItsOwnBuildKeepsIt() throws {
     let (home, host) = (try Site.home(), try Site.host())
     for path in ["map-server", "Makefile"] { try host.write(path, "own") }

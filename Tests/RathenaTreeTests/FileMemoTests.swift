@@ -84,8 +84,18 @@ struct FileMemoTests {
     let memo = FileMemo(entries: [:], now: TreeStamp.now)
     try tree.write("npc/a.txt", "new\n")
     _ = try outcome(memo)
-    let keys: [String] = memo.entries.keys.filter { $0.hasSuffix("npc/a.txt") }
+    let keys: [String] = memo.entries.keys.filter { $0.hasSuffix(" a.txt") }
     #expect(keys.isEmpty)
+  }
+
+  @Test func aCopyReadsEachFileOnceThroughAllOfItsLinks() throws {
+    let other = try SampleTree()
+    try other.write("npc/b.txt", "other\n")
+    try FileManager.default.linkItem(atPath: tree.root + "/npc/a.txt", toPath: other.root + "/npc/a.txt")
+    let memo = FileMemo(entries: [:], now: later)
+    _ = try RuleCopy(from: tree.root, to: other.root, memo: memo).write()
+    #expect(memo.entries.keys.count { $0.hasSuffix(" a.txt") } == 1)
+    #expect(try TreeFiles.rules(of: other.root) == TreeFiles.rules(of: tree.root))
   }
 
   @Test func anUnchangedFileIsNotRead() throws {

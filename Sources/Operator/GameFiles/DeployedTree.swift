@@ -115,36 +115,35 @@ package struct DeployedTree: Sendable {
     defer { try? FolderRemoval.remove(next) }
     try LocalFiles.copy(of: source, into: next, interConfiguration: interConfiguration)
     try linkObjects(of: release, into: staged)
-    _ = try installer(staged).copyRules(of: release, isCopy: true)
-    try FolderRemoval.remove(staged + "/.mesh-backup")
-    for name in try FolderWalk.names(in: source) where !TreeListing.roots.contains(name) {
-      guard symlink("\(source)/\(name)", "\(staged)/\(name)") == 0 || errno == EEXIST else {
-        throw Fault.unwritable("\(staged)/\(name)")
+    _ = try installer(staged).copyRules(of: release, isCopy: true) { memo throws(Fault) in
+      try FolderRemoval.remove(staged + "/.mesh-backup")
+      for name in try FolderWalk.names(in: source) where !TreeListing.roots.contains(name) {
+        guard symlink("\(source)/\(name)", "\(staged)/\(name)") == 0 || errno == EEXIST else {
+          throw Fault.unwritable("\(staged)/\(name)")
+        }
+      }
+      guard try TreeFiles.read(staged, interConfiguration: interConfiguration, memo: memo).rules.digest == release.rules
+      else {
+        throw Fault(.releaseRefused, ["reason": "a file outside conf, db and npc has changed since the deploy"])
       }
     }
     let program = "\(staged)/\(ReleasePath.program)"
     if let reason = access(program, X_OK) == 0 ? obstacle(program) : "programs in \(store.folder) may not be run" {
       throw Fault(.releaseRefused, ["reason": reason])
     }
-    guard try TreeFiles.rules(of: staged, interConfiguration: interConfiguration).digest == release.rules else {
-      throw Fault(.releaseRefused, ["reason": "a file outside conf, db and npc has changed since the deploy"])
-    }
     unlink(markPath)
     try DeployedTree.move(next, onto: folder)
   }
 
   private func linkObjects(of release: Release, into staged: String) throws(Fault) {
-    for file in release.files where !ReleasePath.schemaFiles.contains(file.path) {
-      let (object, path) = (store.path(of: file.address), "\(staged)/\(file.path)")
-      if file.path == ReleasePath.program {
-        // Hashing takes a second, and a program that is in use has been verified.
-        let isInUse = root.map { Self.status("\($0)/\(file.path)").st_ino == Self.status(object).st_ino } == true
-        if !isInUse || !store.has(file) { _ = try store.content(of: file) }
-        chmod(object, 0o700)
-      }
-      try PrivateFile.makeFolder(PrivateFile.folder(of: path))
-      guard link(object, path) == 0 || errno == EEXIST else { throw Fault.unwritable(path) }
+    if let file = release[ReleasePath.program] {
+      let object: String = store.path(of: file.address)
+      // Hashing takes a second, and a program that is in use has been verified.
+      let isInUse = root.map { Self.status("\($0)/\(file.path)").st_ino == Self.status(object).st_ino } == true
+      if !isInUse || !store.has(file) { _ = try store.content(of: file) }
+      chmod(object, 0o700)
     }
+    try store.link(release.files.filter { !ReleasePath.schemaFiles.contains($0.path) }, into: staged)
   }
 
   /// Folders stay, because the sandbox ties running map-servers to them.

@@ -3,6 +3,7 @@ import Glibc
 import Hashing
 import KeyStore
 import RathenaTree
+import WorldData
 
 /// Gives a tree the files of a stored release. All methods block.
 ///
@@ -71,7 +72,7 @@ package struct ReleaseInstaller: Sendable {
     return backup
   }
 
-  /// The files to reload, if nothing else differs and they hold no edits or passwords of the host. This saves three
+  /// The files to reload, if nothing else differs and they hold no edits or passwords of the host. This saves two
   /// readings of the tree.
   func replaceableFiles(from installed: Release, to release: Release) -> [Release.File]? {
     guard release.base == installed.rules, !release.reloads.isEmpty, release.version != installed.version,
@@ -80,27 +81,31 @@ package struct ReleaseInstaller: Sendable {
     return release.reloads.compactMap { release[$0] }
   }
 
-  /// - Parameter isCopy: the tree is a `DeployedTree`, so files outside it are the operator's and must not change.
-  func copyRules(of release: Release, isCopy: Bool = false) throws(Fault) -> String? {
+  /// - Parameters:
+  ///   - isCopy: the tree is a `DeployedTree`, so files outside it are the operator's and must not change.
+  ///   - finish: gets what is known of the files, which the removal of their temporary links will outdate.
+  func copyRules(of release: Release, isCopy: Bool = false, finish: (FileMemo) throws(Fault) -> Void = { _ in })
+    throws(Fault) -> String?
+  {
     // The node may fill its copy while `mesh-ctl` restores the workspace.
     let staging = store.folder + (isCopy ? "/staging-copy" : "/staging")
     try FolderRemoval.remove(staging)
     defer { try? FolderRemoval.remove(staging) }
-    var folders: Set<String> = []
-    for file in release.files where ReleasePath.kind(of: file.path) == .rule {
-      _ = try store.content(of: file)
-      let path = "\(staging)/\(file.path)"
-      let folder = PrivateFile.folder(of: path)
-      if folders.insert(folder).inserted { try PrivateFile.makeFolder(folder) }
-      guard link(store.path(of: file.address), path) == 0 else { throw Fault.unwritable(path) }
-    }
-    let copy = try RuleCopy(from: staging, to: root, interConfiguration: interConfiguration)
+    let rules: [Release.File] = release.files.filter { ReleasePath.kind(of: $0.path) == .rule }
+    try store.link(rules, into: staging)
+    let memo: FileMemo = .afterChanges()
+    // The same reading verifies the scripts and databases, and serves the copy.
+    let summaries: [String: FileSummary] = (try? TreeFiles.read(staging, memo: memo))?.summaries ?? [:]
+    for file in rules where summaries[file.path]?.address != file.address.hex { _ = try store.content(of: file) }
+    let copy = try RuleCopy(from: staging, to: root, interConfiguration: interConfiguration, memo: memo)
     // An absolute path is a file that this host's own configuration imports.
     let foreign = copy.changes.first { $0.path.hasPrefix("/") ? isCopy : ReleasePath.kind(of: $0.path) != .rule }
     if let change = foreign {
       throw Fault(.releaseRefused, ["reason": "they would change \(change.path), which is not among the game's rules"])
     }
-    return copy.changes.isEmpty ? nil : try copy.write()
+    let backup: String? = copy.changes.isEmpty ? nil : try copy.write()
+    try finish(memo)
+    return backup
   }
 
   private func write(_ files: [Release.File]) throws(Fault) {

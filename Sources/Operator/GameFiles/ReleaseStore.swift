@@ -107,6 +107,20 @@ package struct ReleaseStore: Sendable {
     throw Fault(.releaseRefused, ["reason": "the stored copy of \(file.path) is missing or damaged"], at: path)
   }
 
+  /// Gives the objects their paths in a folder, where these are free. Their content is not verified.
+  func link(_ files: [Release.File], into root: String) throws(Fault) {
+    var folders: Set<String> = []
+    for file in files {
+      let place: String = "\(root)/\(file.path)"
+      let parent: String = PrivateFile.folder(of: place)
+      if folders.insert(parent).inserted { try PrivateFile.makeFolder(parent) }
+      guard Glibc.link(path(of: file.address), place) != 0, errno != EEXIST else { continue }
+      let fault: Fault = .unwritable(place)
+      _ = try content(of: file)
+      throw fault
+    }
+  }
+
   /// `nil` unless the object has all of these bytes.
   func read(_ piece: FilePiece) -> [UInt8]? {
     let bytes = try? FileDescriptor.reading(path(of: piece.address), .noFollow) {

@@ -4,7 +4,7 @@ import KeyStore
 import Synchronization
 import SystemPackage
 
-/// Remembers facts that were derived from files, so that an unchanged file is not read again.
+/// Remembers facts that were derived from files, so that an unchanged file is not read again, even through another link.
 package final class FileMemo: Sendable {
   /// Remembers nothing, so every file is read.
   package static let unused: FileMemo = FileMemo(entries: [:], now: nil)
@@ -19,6 +19,12 @@ package final class FileMemo: Sendable {
   package init(entries: [String: [String]], now: UInt64?) {
     earlier = entries
     self.now = now
+  }
+
+  /// An empty memo that also remembers the files which this thread has just written or linked. It blocks for a moment.
+  package static func afterChanges() -> FileMemo {
+    usleep(UInt32(2 * TreeStamp.clockLag / 1_000))
+    return FileMemo(entries: [:], now: TreeStamp.now)
   }
 
   /// The facts that this memo was asked for.
@@ -39,7 +45,7 @@ package final class FileMemo: Sendable {
 
   /// - Parameters:
   ///   - kind: a name for `derive`.
-  ///   - derive: reads the file, and depends on nothing else.
+  ///   - derive: reads the file, and depends only on its content and its name.
   package func facts(_ kind: String, of path: String, derive: () throws(Fault) -> [String]?) throws(Fault)
     -> [String]?
   {
@@ -79,7 +85,7 @@ package final class FileMemo: Sendable {
 
   private func makeKey(_ kind: String, _ path: String) -> String? {
     guard let now, let state = FileMemo.identity(of: path, now: now) else { return nil }
-    return "\(kind) \(state) \(path)"
+    return "\(kind) \(state) \(PrivateFile.name(of: path))"
   }
 
   private func recall(_ key: String?) -> [String]? {

@@ -3,7 +3,7 @@ import Glibc
 /// Tells whether files have been written, replaced or removed since they were read. That costs far less than reading them.
 package struct TreeStamp: Sendable {
   /// Nanoseconds by which the time of a file can be older than its content: two of the kernel's slowest ticks.
-  private static let clockLag: UInt64 = 20_000_000
+  static let clockLag: UInt64 = 20_000_000
   /// The same on a file system that keeps no fractions of a second.
   private static let coarseLag: UInt64 = 2_020_000_000
 

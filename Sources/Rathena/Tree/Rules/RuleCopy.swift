@@ -20,15 +20,19 @@ package struct RuleCopy {
   private let source: RuleSet
   private let destination: RuleSet
   private let destinationInter: String
+  private let memo: FileMemo
 
   /// - Parameter interConfiguration: `supervisor.inter_config`. It applies to a folder that has a map-server.
-  package init(from sourceRoot: String, to root: String, interConfiguration: String = "") throws(Fault) {
+  package init(
+    from sourceRoot: String, to root: String, interConfiguration: String = "",
+    memo: FileMemo = FileMemo(entries: [:], now: TreeStamp.now)
+  ) throws(Fault) {
     func inter(_ folder: String) -> String { PrivateFile.exists(folder + "/map-server") ? interConfiguration : "" }
     try TreeFiles.requireTree(sourceRoot)
     if PrivateFile.exists(root), try !FolderWalk.names(in: root).isEmpty { try TreeFiles.requireTree(root) }
-    destinationInter = inter(root)
-    source = try RuleSet(of: sourceRoot, interConfiguration: inter(sourceRoot))
-    destination = try RuleSet(of: root, interConfiguration: destinationInter)
+    (destinationInter, self.memo) = (inter(root), memo)
+    source = try RuleSet(of: sourceRoot, interConfiguration: inter(sourceRoot), memo: memo)
+    destination = try RuleSet(of: root, interConfiguration: destinationInter, memo: memo)
     // The map configuration comes first, so that an interrupted copy is recognized and can be repeated.
     try planSettings(source.map, over: destination.map)
     try planSettings(source.inter, over: destination.inter)
@@ -62,7 +66,7 @@ package struct RuleCopy {
         throw Fault.unwritable(path)
       }
     }
-    let left = try RuleSet(of: root, interConfiguration: destinationInter).listing()
+    let left = try RuleSet(of: root, interConfiguration: destinationInter, memo: memo).listing()
       .differences(from: source.listing(), limit: .max).filter { TreePath.isInside($0.path) }
     guard left.isEmpty else {
       throw Fault(
