@@ -96,6 +96,17 @@ TEST(directory_finds_names_as_rathena_does) {
   CHECK(!players.find_name("Bob") && !players.find_account(101) && players.size() == 2);
 }
 
+TEST(directory_counts_the_members_of_clans) {
+  Directory players;
+  for (const auto& [character, clan] : {std::pair{1, 7}, {2, 7}, {3, 8}, {3, 7}, {4, 9}}) {
+    RemotePlayer member = player(character, "Ann");
+    member.clan = clan;
+    players.put(member);
+  }
+  players.erase(1);
+  CHECK(players.clan_sizes() == std::map<std::int32_t, std::size_t>{{7, 2}, {9, 1}});
+}
+
 TEST(echo_passes_only_messages_and_acknowledgements) {
   const std::string text("\x8e\0\x07\0hi\0", 7);
   const std::string change_server = std::string("\x92\0", 2) + std::string(26, '\0');

@@ -202,3 +202,19 @@ TEST(modules_run_by_stage_and_then_by_row) {
   for (const auto& module : modules) order.push_back(module.get());
   CHECK(order == std::vector{first, second, third, fourth});
 }
+
+TEST(a_round_calls_only_the_modules_that_override_its_hooks) {
+  struct Early : Module {
+    void before_timers(std::int64_t) override {}
+  };
+  struct Both : Early {
+    bool before_commit() override { return false; }
+  };
+  ModuleList modules;
+  Module* third = &modules.add<Early>(ModuleStage::locks);
+  modules.add<Module>(ModuleStage::sql);
+  Module* first = &modules.add<Both>(ModuleStage::sql);
+  Module* second = &modules.add<Early>(ModuleStage::state);
+  CHECK(modules.before_timers == std::vector{first, second, third});
+  CHECK(modules.after_timers.empty() && modules.before_commit == std::vector{first});
+}

@@ -10,11 +10,13 @@
 #include "access/client_holds.hpp"
 #include "access/link.hpp"
 #include "access/play_link.hpp"
+#include "access/routine_timers.hpp"
 #include "access/spare_sockets.hpp"
 #include "access/wrap.hpp"
 #include "modules.hpp"
 #include "players/addresses.hpp"
 #include "players/following_answers.hpp"
+#include "players/player_prefetch.hpp"
 #include "runs/script_runs.hpp"
 #include "runs/start_up.hpp"
 
@@ -52,6 +54,7 @@ class Runtime : private Link::Listener {
     has_one_reload_function_ = is_same_at_command("reload", "reloadscript");
     frozen_at_ = gettick_nocache();
     for (auto& module : modules_) module->baseline();
+    routine_timers_.find();
     context.at_command_wrappers.apply();
     malloc_trim(0);
     context.stage = Stage::standby;
@@ -62,12 +65,14 @@ class Runtime : private Link::Listener {
       serve_relay();
       bool has_more = before_commit();
       send_to_clients();
-      commit();
+      const bool is_recorded = commit();
       link_.flush();
       // What a checkpoint writes would otherwise wait for the next round.
       send_to_clients();
       has_more |= play_link_.begin_round();
-      if (playing()) pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
+      // Nothing changes between two rounds.
+      if (playing() && !(is_recorded && rests()))
+        pause = std::clamp<t_tick>(next_checkpoint_ - gettick_nocache(), 1, pause);
       context.client_holds.serve(link_.outbox().waiting().empty() && !has_more ? pause : 1);
     }
     stop();
@@ -80,6 +85,7 @@ class Runtime : private Link::Listener {
   /// The char-server answers within milliseconds. If it is down, the game must go on without the castles.
   static constexpr t_tick longest_start_up = 2000;
   static constexpr std::chrono::microseconds slice{250};
+  static constexpr std::chrono::microseconds slice_without_players{5000};
   /// The node kills a map-server that takes 10 s to stop.
   static constexpr std::chrono::seconds longest_exit{8};
   /// Before that, while a module asks for it.
@@ -132,10 +138,19 @@ class Runtime : private Link::Listener {
 
   t_tick run_timers() {
     const t_tick now = gettick_nocache();
-    for (auto& module : modules_) module->before_timers(now);
-    const t_tick pause = do_timer(now);
-    for (auto& module : modules_) module->after_timers();
+    for (Module* module : modules_.before_timers) module->before_timers(now);
+    t_tick pause = do_timer(now);
+    if (now >= next_checkpoint_) {
+      routine_timers_.align(now, rests());
+      pause = do_timer(now);
+    }
+    for (Module* module : modules_.after_timers) module->after_timers();
     return pause;
+  }
+
+  static bool rests() {
+    return map_usercount() == 0 && gettick_nocache() >= context.awake_until && context.suspended_runs.is_empty() &&
+           !context.relay.awaits_answers();
   }
 
   /// One round without timers. Returns how long to wait for packets.
@@ -207,6 +222,7 @@ class Runtime : private Link::Listener {
       // The relay's queue would not keep an answer's place among the frames.
       const bool is_answer = !message.payload.empty() && static_cast<Topic>(message.payload.front()) == Topic::answer;
       if (is_answer) return modules_.answers->receive(message.payload);
+      if (message.payload.empty() || static_cast<Topic>(message.payload.front()) != Topic::presence) keep_awake();
       context.relay.receive(message.payload);
       if (playing() && has_restore_) context.relay.dispatch();
     } else if (message.kind == MessageKind::address) {
@@ -215,6 +231,8 @@ class Runtime : private Link::Listener {
   }
 
   void receive(Frame& frame) {
+    const bool is_keepalive = frame.command() == command::user_count || frame.command() == command::keepalive_answer;
+    if (!is_keepalive) keep_awake();
     if (!playing()) {
       if (frame.command() == command::entry_accepted) {
         const std::uint32_t account = frame.u32(4);
@@ -230,7 +248,7 @@ class Runtime : private Link::Listener {
         return;
       }
       // Start-up events may start timers, which must not be moved by the time before them. Keepalives start none.
-      if (frame.command() != command::user_count && frame.command() != command::keepalive_answer) postpone_timers();
+      if (!is_keepalive) postpone_timers();
       questions_.answered(frame);
     }
     Departures::note_answer(frame);
@@ -303,6 +321,7 @@ class Runtime : private Link::Listener {
     send_restored(restoration_->applied(), restoration_->dropped(), restore_time_);
     context.stage = Stage::playing;
     has_played_ = 1;
+    keep_awake();
     context.relay.dispatch();
     for (auto& [account, bytes] : std::exchange(held_entries_, {})) receive_held(bytes);
     for (auto& bytes : std::exchange(held_answers_, {})) receive_held(bytes);
@@ -329,29 +348,32 @@ class Runtime : private Link::Listener {
 
   bool before_commit() {
     bool has_more = false;
-    for (auto& module : modules_) has_more |= module->before_commit();
+    for (Module* module : modules_.before_commit) has_more |= module->before_commit();
     needs_checkpoint_ |= std::exchange(context.is_checkpoint_wanted, false) || context.relay.needs_checkpoint();
     return has_more;
   }
 
   /// Ends the batch, with a checkpoint if one is due or a frame needs it. Only the main loop writes to the socket, so
-  /// the saves of rAthena's crash handler never leave the process.
-  void commit() {
-    if (!link_.is_open()) return;
+  /// the saves of rAthena's crash handler never leave the process. Returns whether it had a checkpoint.
+  bool commit() {
+    if (!link_.is_open()) return false;
     const t_tick now = gettick_nocache();
     const bool is_due = now >= next_checkpoint_;
-    // All shards follow the wall clock, so that their batches share the nodes' wake-ups and disk writes.
-    if (is_due) next_checkpoint_ = now + checkpoint_interval - unix_now() % checkpoint_interval;
-    const bool scans = is_due && link_.outbox().waiting().size() < congested;
-    if (playing() && can_checkpoint() && (scans || needs_checkpoint_ || replaces_all_)) {
-      if (scans) {
-        for (auto& module : modules_) module->scan(Budget(slice));
-      }
-      checkpoint();
-      end_batch(add_records());
-    } else {
+    if (is_due) next_checkpoint_ = RoutineTimers::next_beat(now, checkpoint_interval);
+    const bool is_regular = is_due && link_.outbox().waiting().size() < congested;
+    if (!playing() || !can_checkpoint() || !(is_regular || needs_checkpoint_ || replaces_all_)) {
       end_batch(false);
+      return false;
     }
+    prefetch_players();
+    if (is_regular && (now >= next_resting_scan_ || !rests())) {
+      next_resting_scan_ = RoutineTimers::next_beat(now, RoutineTimers::rest_interval);
+      const std::chrono::microseconds length = map_usercount() > 0 ? slice : slice_without_players;
+      for (auto& module : modules_) module->scan(Budget(length));
+    }
+    checkpoint();
+    end_batch(add_records());
+    return true;
   }
 
   void checkpoint() {
@@ -365,6 +387,7 @@ class Runtime : private Link::Listener {
   /// Returns whether the records replace all others.
   bool add_records() {
     const auto add = [&](const Key& key, const std::string* value) {
+      keep_awake();
       link_.outbox().add(value ? MessageKind::put : MessageKind::erase, key.encoded(),
                          value ? std::string_view(*value) : std::string_view());
     };
@@ -456,10 +479,12 @@ class Runtime : private Link::Listener {
   Link link_;
   PlayLink play_link_;
   Modules modules_;
+  RoutineTimers routine_timers_;
   TimerFunc connect_ = nullptr;
   t_tick frozen_at_ = 0;
   t_tick next_connect_ = 0;
   t_tick next_checkpoint_ = 0;
+  t_tick next_resting_scan_ = 0;
   t_tick next_reports_ = 0;
   t_tick next_measure_ = 0;
   std::optional<t_tick> stop_requested_at_;

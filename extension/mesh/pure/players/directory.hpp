@@ -103,6 +103,7 @@ class Directory {
     if (players_.size() >= capacity) return false;
     by_name_[lower_case(player.name)] = player.character;
     by_account_[player.account] = player.character;
+    ++clan_sizes_[player.clan];
     players_.emplace(player.character, std::move(player));
     return true;
   }
@@ -112,6 +113,7 @@ class Directory {
     if (player == nullptr) return;
     if (find_name(player->name) == player) by_name_.erase(lower_case(player->name));
     if (find_account(player->account) == player) by_account_.erase(player->account);
+    if (--clan_sizes_[player->clan] == 0) clan_sizes_.erase(player->clan);
     players_.erase(character);
   }
 
@@ -151,11 +153,14 @@ class Directory {
   }
 
   std::size_t size() const { return players_.size(); }
+  /// How many players each clan has here. Clan 0 has those without one.
+  const std::map<std::int32_t, std::size_t>& clan_sizes() const { return clan_sizes_; }
 
  private:
   std::map<std::uint32_t, RemotePlayer> players_;
   std::map<std::string, std::uint32_t> by_name_;
   std::unordered_map<std::uint32_t, std::uint32_t> by_account_;
+  std::map<std::int32_t, std::size_t> clan_sizes_;
 };
 
 }  // namespace mesh

@@ -124,10 +124,11 @@ class Module {
   /// Runs once per process for each phase, also when there is no earlier state.
   virtual void restore(Phase, Restoration&) {}
 
-  /// Every 100 ms after the restore: record a slice of the changes that hold no value, such as places and HP.
+  /// Every 100 ms after the restore: record a slice of the changes that hold no value, such as places and HP. While the
+  /// shard rests, only once a second, so call `keep_awake` if work is left.
   virtual void scan(const Budget&) {}
 
-  /// Record every change of value since the last call. Runs every 100 ms and before any batch that carries value.
+  /// Record every change of value since the last call. Runs within 100 ms of a round, and before any batch with value.
   virtual void checkpoint() {}
 
   /// Before a planned exit and after a last `checkpoint`: record everything exactly.

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -44,13 +45,35 @@ class ModuleList {
     stages_.insert(stages_.begin() + place, stage);
     // `make_unique` would make the compiler instantiate a smart pointer for each kind.
     modules_.insert(begin() + place, std::unique_ptr<Module>(new Kind(std::forward<Arguments>(arguments)...)));
-    return static_cast<Kind&>(*modules_[place]);
+    Module* added = modules_[place].get();
+    if (overrides(&Kind::before_timers)) enlist(before_timers, added);
+    if (overrides(&Kind::after_timers)) enlist(after_timers, added);
+    if (overrides(&Kind::before_commit)) enlist(before_commit, added);
+    return static_cast<Kind&>(*added);
   }
+
+  /// The modules that override a hook of every round, in the same order. Most override none.
+  std::vector<Module*> before_timers;
+  std::vector<Module*> after_timers;
+  std::vector<Module*> before_commit;
 
   std::vector<std::unique_ptr<Module>>::const_iterator begin() const { return modules_.begin(); }
   std::vector<std::unique_ptr<Module>>::const_iterator end() const { return modules_.end(); }
 
  private:
+  template <typename Function, typename Owner>
+  static constexpr bool overrides(Function Owner::*) {
+    return !std::is_same_v<Owner, Module>;
+  }
+
+  void enlist(std::vector<Module*>& list, Module* added) const {
+    auto place = list.begin();
+    for (auto module = begin(); module->get() != added; ++module) {
+      if (place != list.end() && *place == module->get()) ++place;
+    }
+    list.insert(place, added);
+  }
+
   std::vector<ModuleStage> stages_;
   std::vector<std::unique_ptr<Module>> modules_;
 };

@@ -231,6 +231,8 @@ class Relay {
     flush(false);
   }
 
+  bool awaits_answers() const { return !requests_.empty(); }
+
   /// Ends overdue requests. A request's time starts with the first call after `ask`.
   void expire(std::int64_t now) {
     std::vector<std::uint32_t> overdue;

@@ -138,7 +138,10 @@ class VariableLocks {
       entry = own.names.empty() ? own_.erase(entry) : std::next(entry);
     }
     if (needs_probe) probe(now);
-    erase_where(uses_, [this](const auto& entry) { return is_taken_over(entry.first, entry.second.source); });
+    if (now >= next_cleaning_) {
+      next_cleaning_ = now + cleaning_interval;
+      erase_where(uses_, [this](const auto& entry) { return is_taken_over(entry.first, entry.second.source); });
+    }
     return has_granted;
   }
 
@@ -150,6 +153,8 @@ class VariableLocks {
   /// It sorts before the key of a shard's maps, so it reaches each bridge first.
   static constexpr std::string_view use_key = "lock\tuse";
   static constexpr std::int64_t longest_step = 200;
+  /// A use that has been taken over blocks nobody meanwhile.
+  static constexpr std::int64_t cleaning_interval = 1000;
   static constexpr std::int64_t retry_interval = 500;
   static constexpr std::size_t most_probes = 64;
 
@@ -429,6 +434,7 @@ class VariableLocks {
   ForeignClaims foreign_;
   /// By a map of the shard.
   std::map<std::string, Use> uses_;
+  std::int64_t next_cleaning_ = 0;
   std::optional<Use> announced_;
   /// By source: when its probation ends.
   std::map<std::uint32_t, std::int64_t> late_;

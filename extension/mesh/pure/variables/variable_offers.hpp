@@ -47,7 +47,7 @@ class VariableOffers {
 
   /// Sends the next group, if the bridge has answered the last one. Returns whether it has answered all.
   bool advance(std::uint64_t scripts, const std::string& shard, std::uint64_t world, bool is_table_private) {
-    if (!next_key_) return true;
+    if (is_done()) return true;
     const SharedValues::Entry* echo = values_.find(echo_key);
     if (!values_.is_loaded() || (echo != nullptr && echo->pending)) return false;
     const std::size_t room = relay_.trust_class() == 0 ? group_size : volunteer_group_size;
@@ -78,6 +78,8 @@ class VariableOffers {
     if (!is_table_private) mark(mark_prefix, "1");
     return true;
   }
+
+  bool is_done() const { return !next_key_; }
 
  private:
   struct Renewal {

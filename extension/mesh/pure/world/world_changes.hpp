@@ -89,6 +89,8 @@ class WorldChanges {
   bool is_settled() const { return is_settled_; }
   bool may_write() const { return is_settled_ && relay_.trust_class() == 0; }
 
+  bool has_unwritten() const { return !own_.empty(); }
+
   /// Writes the changes that are due.
   void flush(std::int64_t now, std::uint64_t scripts) {
     if (!may_write()) return;

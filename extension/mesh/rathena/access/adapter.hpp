@@ -62,7 +62,7 @@ enum class Adapted {
   clif_search_store_info_failed, clif_sitting, clif_spawn, clif_tradecancelled, clif_updatestatus, clif_wedding_effect,
   clif_wis_message, compare_item,
   db_data2ptr, db_i642key, decode_zip, delete_timer, distance, do_close, do_final_mob, do_timer, duel_accept,
-  duel_create, duel_exist, duel_get_duelid, duel_invite, duel_leave,
+  duel_counttotal, duel_create, duel_exist, duel_get_duelid, duel_invite, duel_leave,
   flush_fifo, flush_fifos,
   get_atcommandbind_byname, get_com, get_num, get_str, get_timer, get_val, getring, gettick, gettick_nocache,
   guild2storage2, guild_agit2_end, guild_agit2_start, guild_agit3_end, guild_agit3_start, guild_agit_end,

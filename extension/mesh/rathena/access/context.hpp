@@ -55,6 +55,10 @@ struct Context {
   Stage stage = Stage::loading;
   /// Set to end the current batch with a checkpoint.
   bool is_checkpoint_wanted = false;
+  /// See `keep_awake`.
+  t_tick awake_until = 0;
+  /// Set when a map's flags have changed, until the other shards are told.
+  bool has_new_map_flags = false;
   Store records;
   Reports reports;
   Relay relay{reports};
@@ -106,6 +110,9 @@ struct Context {
 extern Context context;
 
 inline bool playing() { return context.stage == Stage::playing; }
+
+/// A shard without players rests, and scans only once a second. This keeps the full pace for a few scans.
+inline void keep_awake() { context.awake_until = gettick() + 300; }
 
 /// Warns the operator through the node.
 inline void report(std::string_view text) { context.reports.add(text); }

@@ -118,12 +118,17 @@ void each_timer(Visit visit) {
   }
 }
 
+/// `timer_function`, or its outermost wrapper.
+inline TimerFunc& running_timer_function(const char* name) {
+  static std::map<std::string, TimerFunc> outermost;
+  return outermost.emplace(name, timer_function(name)).first->second;
+}
+
 /// Call from `Module::baseline`, with `[](TimerFunc original, int32 tid, t_tick tick, int32 id, intptr_t data) {...}`.
 /// It affects only timers that already run, and rAthena cannot delete them afterwards, so it suits permanent interval
 /// timers. Returns false if none runs.
 inline bool wrap_timer(const char* name, Hook<TimerFunc>::Wrapper wrapper) {
-  static std::map<std::string, TimerFunc> outermost;
-  TimerFunc& current = outermost.emplace(name, timer_function(name)).first->second;
+  TimerFunc& current = running_timer_function(name);
   if (current == nullptr) return false;
   const TimerFunc original = std::exchange(current, Hook<TimerFunc>::wrap(current, std::move(wrapper)));
   bool found = false;

@@ -42,6 +42,7 @@ class MaplessNpcs {
 
   void baseline() {
     const TimerFunc tick = Hook<TimerFunc>::bind([this](auto...) { return run_clock(), 0; });
+    add_timer_func_list(tick, "mesh_world_clock");
     add_timer_interval(gettick() + clock_interval, tick, 0, 0, clock_interval);
   }
 

@@ -66,8 +66,10 @@ class InstanceLists {
     erase_where(shards_, [&](auto& shard) {
       std::optional<t_tick>& deadline = shard.second.deadline;
       // A volunteer can prevent the withdrawal of its list.
-      const bool has_left = RemoteMaps::is_served_by_other(shard.second.list.gate, shard.first);
-      if (!deadline && !shard.second.is_trusted && has_left) deadline = gettick() + longest_outage;
+      const bool may_linger = !deadline && !shard.second.is_trusted;
+      if (may_linger && RemoteMaps::is_served_by_other(shard.second.list.gate, shard.first)) {
+        deadline = gettick() + longest_outage;
+      }
       return deadline && gettick() >= *deadline;
     });
     // Two instances must not have the same names for their maps. This shard and class 0 come first.

@@ -57,6 +57,7 @@ class MapFlags {
       const Flags& loaded = found->second.loaded;
       const Flags current(*map);
       const Flags recorded = std::exchange(found->second.recorded, current);
+      context.has_new_map_flags |= current.values != recorded.values || current.arguments != recorded.arguments;
       for (int32 flag = 0; flag < MF_MAX; ++flag) {
         const int32 value = current.values[flag];
         if (value == recorded.values[flag]) continue;

@@ -125,19 +125,12 @@ class MonsterTracker {
   void scan(const Budget& budget) {
     // Without `dynamic_mobs`, a round of the empty maps takes seconds, for which occupied maps must not wait.
     if (urgent_slice_.empty()) {
-      for (Area* area : active_) plan_slice(*area, urgent_slice_);
+      for (Area* area : active_) plan_slice(*area, urgent_slice_, gettick());
     }
     while (!urgent_slice_.empty() && !budget.spent()) examine_some(urgent_slice_);
-    // A round of all maps takes four calls, unless the budget runs out.
-    for (std::size_t visited = 0; !slice_.empty() || (!areas_.empty() && visited++ <= areas_.size() / 4);) {
-      if (slice_.empty()) {
-        const auto next = areas_.upper_bound(last_scanned_);
-        Area& area = (next != areas_.end() ? next : areas_.begin())->second;
-        last_scanned_ = area.map;
-        if (active_.count(&area) == 0) plan_slice(area, slice_);
-      }
+    while (!slice_.empty() || plan_empty_map()) {
       examine_some(slice_);
-      if (budget.spent()) break;
+      if (budget.spent()) return keep_awake();
     }
   }
 
@@ -161,6 +154,7 @@ class MonsterTracker {
   static constexpr t_tick remembered_time = 300000;
   /// One place per map in this interval costs about 20 B/s.
   static constexpr t_tick place_interval = 5000;
+  static constexpr t_tick pause_between_rounds = 500;
   static constexpr t_tick long_ago = std::numeric_limits<t_tick>::min() / 2;
 
   struct Area {
@@ -395,14 +389,28 @@ class MonsterTracker {
     }
   }
 
-  void plan_slice(Area& area, std::vector<int32>& slice) {
+  /// Continues the round of the maps without players up to one that is due. Returns false between two rounds.
+  bool plan_empty_map() {
     const t_tick now = gettick();
+    if (now < next_round_) return false;
+    for (auto next = areas_.upper_bound(last_scanned_); next != areas_.end(); ++next) {
+      Area& area = next->second;
+      last_scanned_ = area.map;
+      if (active_.count(&area) == 0) plan_slice(area, slice_, now);
+      if (!slice_.empty() || area.last_full_scan == now) return true;
+    }
+    last_scanned_ = -1;
+    next_round_ = now + pause_between_rounds;
+    return false;
+  }
+
+  void plan_slice(Area& area, std::vector<int32>& slice, t_tick now) {
     const bool is_active = now - area.last_occupied <= active_time;
     if (now - area.last_full_scan >= (is_active ? 3000 : 30000)) {
       area.last_full_scan = area.last_watched_scan = now;
       slice.insert(slice.end(), area.members.begin(), area.members.end());
       record_unborn_bosses(area);
-    } else if (now - area.last_watched_scan >= (is_active ? 1000 : 3000)) {
+    } else if (now - area.last_watched_scan >= (is_active ? 1000 : 2500)) {
       area.last_watched_scan = now;
       for (const auto& entry : area.watched) slice.push_back(entry.first);
     }
@@ -465,6 +473,7 @@ class MonsterTracker {
   /// Maps where a boss has been freed since the last checkpoint.
   std::set<Area*> lost_bosses_;
   int16 last_scanned_ = -1;
+  t_tick next_round_ = 0;
   int32 last_marker_ = START_NPC_NUM - 1;
   std::uint64_t last_serial_ = 0;
   bool is_sealing_ = false;

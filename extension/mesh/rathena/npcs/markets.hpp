@@ -78,6 +78,7 @@ class Markets {
   void scan(const Budget& budget) {
     while (write_one_row() && !budget.spent()) {
     }
+    if (!unwritten_.empty()) keep_awake();
   }
 
   /// A reload reads the tables again, and so does plain rAthena after a stop.
@@ -90,6 +91,7 @@ class Markets {
   static constexpr std::string_view barter_prefix = "barter\t";
   static constexpr const char* copy_name = "mesh_market_copy";
   static constexpr std::uint32_t played_field = 2;
+  static constexpr t_tick listing_interval = 5000;
 
   struct Market {
     int32 id;
@@ -179,13 +181,23 @@ class Markets {
   void plan_rows(const Key&, const npc_data&) {}
 #endif
 
-  void collect_barters() {
-    Fingerprint checksum;
+  /// Few of the thousands of offers have a stock. A reload replaces all shops, and a fork may limit an offer later.
+  void list_limited_offers() {
+    if (!listed_barter_.expired() && gettick() < next_listing_) return;
+    next_listing_ = gettick() + listing_interval;
+    limited_offers_.clear();
     for (const auto& barter : barter_db) {
+      listed_barter_ = barter.second;
       for (const auto& offer : barter.second->items) {
-        if (offer.second->stockLimited) checksum.add(std::uint64_t{offer.second->nameid} << 32 | offer.second->stock);
+        if (offer.second->stockLimited) limited_offers_.push_back(offer.second);
       }
     }
+  }
+
+  void collect_barters() {
+    list_limited_offers();
+    Fingerprint checksum;
+    for (const auto& offer : limited_offers_) checksum.add(offer->nameid, offer->stock, offer->stockLimited);
     if (std::exchange(barter_checksum_, checksum.value()) == checksum.value()) return;
     std::set<Key> limited;
     for (const auto& [name, barter] : barter_db) {
@@ -242,6 +254,9 @@ class Markets {
 
   NpcDirectory& directory_;
   std::map<Key, Market> markets_;
+  std::vector<std::shared_ptr<s_npc_barter_item>> limited_offers_;
+  std::weak_ptr<s_npc_barter> listed_barter_;
+  t_tick next_listing_ = 0;
   std::uint64_t barter_checksum_ = 0;
   /// As last recorded, by name.
   std::map<std::string, std::string> barter_stocks_;

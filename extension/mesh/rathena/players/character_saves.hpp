@@ -5,6 +5,7 @@
 
 #include "../../pure/base/fingerprint.hpp"
 #include "../../pure/base/roster.hpp"
+#include "../../pure/base/turn.hpp"
 #include "../../pure/players/item_news.hpp"
 #include "../access/wrap.hpp"
 
@@ -67,20 +68,23 @@ class CharacterSaves : public Module {
 
   void checkpoint() override {
     each_character([&](map_session_data& sd, Saved& saved) {
-      const bool has_new_summary = summary(sd) != saved.summary;
-      const int parts = take_item_news(sd) || has_new_summary ? changed_containers(sd, saved) : 0;
-      if (parts != 0 || has_new_summary || has_unsaved_flag(sd, saved)) save(sd, saved, parts);
+      const bool has_changed = summary(sd) != saved.summary || has_unsaved_flag(sd, saved);
+      const int parts = take_item_news(sd) || has_changed ? changed_containers(sd, saved) : 0;
+      if (parts == 0 && !has_changed) return;
+      saved.turn.postpone(scans_);
+      save(sd, saved, parts);
     });
   }
 
-  /// Each character has a turn every five seconds, for places, HP and changes that `checkpoint` cannot see.
+  /// A character has a turn after five seconds without a save, for places, HP and changes that `checkpoint` cannot see.
   void scan(const Budget&) override {
-    turn_ = (turn_ + 1) % turns;
+    ++scans_;
     for (auto& [account, saved] : saved_) {
-      map_session_data* sd = account % turns == turn_ ? map_id2sd(account) : nullptr;
+      const bool is_due = saved.turn.take(scans_, account), checks_time = (scans_ + account) % turns == 0;
+      map_session_data* sd = is_due || checks_time ? map_id2sd(account) : nullptr;
       if (sd == nullptr || !sd->state.pc_loaded) continue;
-      check_vip_time(*sd);
-      save_if_different(*sd, saved);
+      if (checks_time) check_vip_time(*sd);
+      if (is_due) save_if_different(*sd, saved);
     }
   }
 
@@ -107,7 +111,6 @@ class CharacterSaves : public Module {
   };
 
   static constexpr std::uint32_t turns = 50;
-  static constexpr std::size_t prefetch_distance = 3;
   /// A client that returns to character selection disconnects within this time.
   static constexpr t_tick longest_selection = 5000;
 
@@ -119,6 +122,7 @@ class CharacterSaves : public Module {
     std::uint64_t cart = 0;
     std::uint64_t guild_storage = 0;
     t_tick selection_end = 0;
+    Turn<turns> turn = {};
     int saved_containers = 0;
     bool has_cart = false;
     bool has_saved_storage = false;
@@ -128,30 +132,14 @@ class CharacterSaves : public Module {
   template <typename Visit>
   void each_character(Visit visit) {
     std::vector<std::uint32_t> gone;
-    loaded_.clear();
     for (auto& [account, saved] : saved_) {
       if (map_session_data* sd = map_id2sd(account)) {
-        loaded_.emplace_back(sd, &saved);
+        if (sd->state.active && sd->state.pc_loaded) visit(*sd, saved);
       } else if (chrif_search(account) == nullptr) {
         gone.push_back(account);
       }
     }
-    for (std::size_t index = 0; index < loaded_.size(); ++index) {
-      if (index + prefetch_distance < loaded_.size()) prefetch(*loaded_[index + prefetch_distance].first);
-      const auto [sd, saved] = loaded_[index];
-      if (sd->state.active && sd->state.pc_loaded) visit(*sd, *saved);
-    }
     for (const std::uint32_t account : gone) saved_.erase(account);
-  }
-
-  /// A character takes over 200 kB, and a checkpoint spends most of its time waiting for a few lines of that.
-  static void prefetch(const map_session_data& sd) {
-    for (const void* member : std::initializer_list<const void*>{
-             &sd.state, &sd.fd, &sd.status, &sd.status.party_id, &sd.status.base_level, &sd.status.save_point,
-             &sd.weight, &sd.cart_weight, &sd.bonus_script, &sd.pd, &sd.vars_dirty, &sd.storage, &sd.premiumStorage,
-             &sd.save_quest, &sd.achievement_data}) {
-      __builtin_prefetch(member);
-    }
   }
 
   /// What is valuable and lies in a few cache lines, and the totals that follow the containers.
@@ -353,9 +341,8 @@ class CharacterSaves : public Module {
   std::array<Client, MAXCONN> clients_{};
 
   Roster<Saved> saved_;
-  std::vector<std::pair<map_session_data*, Saved*>> loaded_;
   std::tuple<bool, bool, bool> unsaved_;
-  std::uint32_t turn_ = 0;
+  std::uint64_t scans_ = 0;
   bool omits_bonus_scripts_ = false;
   bool keeps_items_ = false;
 };

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "../../pure/base/roster.hpp"
+#include "../../pure/base/turn.hpp"
 #include "../../pure/players/player_key.hpp"
 #include "player_state.hpp"
 
@@ -56,7 +57,10 @@ class Players : public Module {
   void sent_frame(Frame& frame) override {
     // A fork's bot may have no entry frame.
     if (const map_session_data* sd = entering_player(frame); sd != nullptr && is_clientless(*sd)) begin_stay(*sd, true);
-    if (frame.command() == command::save_character) changed_.push_back(frame.u32(4));
+    if (Presence* saved = frame.command() == command::save_character ? present_.find(frame.u32(4)) : nullptr) {
+      changed_.push_back(frame.u32(4));
+      saved->turn.postpone(scans_);
+    }
     if (frame.command() != command::save_statuses) return;
     // This list would erase the true one, which the node may have sent just as the client has left.
     if (const map_session_data* sd = map_id2sd(frame.u32(4)); sd != nullptr && !sd->state.pc_loaded) frame.truncate(0);
@@ -69,11 +73,12 @@ class Players : public Module {
   }
 
   void scan(const Budget&) override {
-    turn_ = (turn_ + 1) % turns;
-    for (const auto& [account, presence] : present_) {
-      // Counts are compared five times a second, and whole records once in two seconds.
-      if (account % 2 != turn_ % 2) continue;
-      const map_session_data* sd = account % turns != turn_ ? map_id2sd(account) : nullptr;
+    ++scans_;
+    for (auto& [account, presence] : present_) {
+      // Counts are compared five times a second, and whole records when they are two seconds old.
+      const bool is_due = presence.turn.take(scans_, account);
+      if (!is_due && (scans_ + account) % 2 != 0) continue;
+      const map_session_data* sd = is_due ? nullptr : map_id2sd(account);
       if (sd == nullptr || PlayerState::counts(*sd) != presence.counts) changed_.push_back(account);
     }
     if (unclaimed_.empty() || gettick() < claim_deadline_) return;
@@ -103,6 +108,7 @@ class Players : public Module {
     /// False for a new login.
     bool is_returning = false;
     std::uint64_t counts = 0;
+    Turn<turns> turn = {};
   };
 
   /// A shop without a client re-enters without its login.
@@ -160,7 +166,7 @@ class Players : public Module {
   t_tick claim_deadline_ = 0;
   Roster<Presence> present_;
   std::vector<std::uint32_t> changed_;
-  std::uint32_t turn_ = 0;
+  std::uint64_t scans_ = 0;
   bool is_sealing_ = false;
 };
 

@@ -21,6 +21,7 @@ class FirstClaims {
         locks_.claim_free(VariablePlans::of_npc(*npc).names);
       }
     }
+    if (!unread_.empty()) keep_awake();
     locks_.send_free_claims();
   }
 

@@ -40,12 +40,15 @@ class Clans : public Module {
 
   void count_all_but(std::uint32_t character) {
     for (auto& [id, count] : counts_) count = 0;
-    const auto add = [this](int32 id) {
+    const auto add = [this](int32 id, std::size_t members) {
       const clan* known = id != 0 ? clan_search(id) : nullptr;
-      if (known != nullptr && counts_[id] < known->max_member) ++counts_[id];
+      if (known != nullptr) counts_[id] = std::min<std::size_t>(counts_[id] + members, known->max_member);
     };
-    each_local_player([&](const map_session_data& sd) { add(sd.status.clan_id); });
-    context.directory.each([&](const RemotePlayer& player) { add(player.character != character ? player.clan : 0); });
+    each_local_player([&](const map_session_data& sd) { add(sd.status.clan_id, 1); });
+    const RemotePlayer* left_out = context.directory.find_character(character);
+    for (const auto& [id, size] : context.directory.clan_sizes()) {
+      add(id, size - (left_out != nullptr && left_out->clan == id));
+    }
   }
 
   /// Of the clans that have had a member online.

@@ -31,7 +31,7 @@ class Duels : public Module {
   }
 
   void scan(const Budget&) override {
-    if (context.other_shards.exist()) settle();
+    if (context.other_shards.exist() && (duel_counttotal() > 0 || !seats_.empty() || !keys_.empty())) settle();
   }
 
  private:

@@ -92,12 +92,12 @@ class Presence : public Module {
   }
 
   void scan(const Budget&) override {
-    for (auto entry = sent_.begin(); entry != sent_.end();) {
-      entry = map_charid2sd(entry->first) == nullptr ? sent_.erase(entry) : std::next(entry);
+    if (sent_.size() > static_cast<std::size_t>(map_usercount())) {
+      erase_where(sent_, [](const auto& entry) { return map_charid2sd(entry.first) == nullptr; });
     }
     erase_where(asked_for_,
                 [this](std::uint32_t character) { return !is_held(character) && (sent_.erase(character), true); });
-    each_local_player([this](map_session_data& sd) { update(sd); });
+    each_local_player([this, tick = gettick()](map_session_data& sd) { update(sd, tick); });
     if (unconfirmed_.empty() || gettick() < confirmation_deadline_) return;
     for (const std::uint32_t character : std::exchange(unconfirmed_, {})) remove(character);
   }
@@ -137,11 +137,11 @@ class Presence : public Module {
     return print.add(pc_isinvisible(&sd) != 0).add(pc_isdead(&sd)).add(sd.state.autotrade != 0).value();
   }
 
-  void update(map_session_data& sd) {
+  void update(map_session_data& sd, t_tick tick = gettick()) {
     if (!context.relay.is_ready()) return;
     Sent& sent = sent_[sd.status.char_id];
-    if (sd.ud.walktimer != INVALID_TIMER) sent.walks_until = gettick() + longest_pause;
-    const Sent now{state_of(sd), {block(sd).x, block(sd).y}, gettick(), sent.walks_until};
+    if (sd.ud.walktimer != INVALID_TIMER) sent.walks_until = tick + longest_pause;
+    const Sent now{state_of(sd), {block(sd).x, block(sd).y}, tick, sent.walks_until};
     const t_tick interval = now.time < sent.walks_until ? walking_interval : standing_interval;
     const bool is_far = distance(now.place.first - sent.place.first, now.place.second - sent.place.second) > far;
     const bool has_moved = now.place != sent.place && (is_far || now.time - sent.time >= interval);

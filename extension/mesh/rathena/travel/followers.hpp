@@ -22,6 +22,8 @@ class Followers : public Module {
   }
 
   void scan(const Budget&) override {
+    if (gettick() < next_listing_) return;
+    next_listing_ = gettick() + interval / 2;
     followers_.clear();
     each_local_player([this](const map_session_data& sd) {
       if (leader_of(sd) != 0) followers_.push_back(sd.status.account_id);
@@ -52,6 +54,7 @@ class Followers : public Module {
 
   /// Accounts.
   std::vector<uint32> followers_;
+  t_tick next_listing_ = 0;
 };
 
 }  // namespace mesh

@@ -10,7 +10,7 @@ namespace mesh {
 /// Calls `visit(player)` for each player of this map-server. `visit` may make the player leave.
 template <typename Visit>
 void each_local_player(Visit visit) {
-  each_unit(BL_PC, [&](const block_list& unit) { visit(*map_id2sd(unit.id)); });
+  each_unit(BL_PC, [&](block_list& unit) { visit(object_at<map_session_data>(unit)); });
 }
 
 /// The player on another shard whom a name means, or null if it means a local player or nobody.

@@ -109,11 +109,17 @@ class RemoteMaps : public Module {
   }
 
   void scan(const Budget&) override {
-    if (turn_++ % turns == 0) context.relay.publish(Topic::map_rules, "map rules", encode());
+    const t_tick interval = context.has_new_map_flags ? shortest_interval : longest_interval;
+    if (published_at_ && gettick() - *published_at_ < interval) return;
+    published_at_ = gettick();
+    context.has_new_map_flags = false;
+    context.relay.publish(Topic::map_rules, "map rules", encode());
   }
 
  private:
-  static constexpr std::uint32_t turns = 30;
+  /// The rules of a thousand maps take milliseconds. Without new flags, only a reload of the jobs changes them.
+  static constexpr t_tick shortest_interval = 3000;
+  static constexpr t_tick longest_interval = 30000;
 
   struct Shard {
     std::map<std::string, MapRules> maps;
@@ -156,7 +162,7 @@ class RemoteMaps : public Module {
   }
 
   static inline std::map<std::uint32_t, Shard> published_;
-  std::uint32_t turn_ = 0;
+  std::optional<t_tick> published_at_;
 };
 
 }  // namespace mesh

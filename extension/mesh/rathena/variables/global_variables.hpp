@@ -62,7 +62,8 @@ class GlobalVariables {
 
   /// Brings the `mapreg` table up to date, a few rows at a time.
   void scan() {
-    if (gettick() >= next_table_write_ && !table_.write_some()) next_table_write_ = gettick() + table_interval;
+    if (gettick() < next_table_write_) return;
+    table_.write_some() ? keep_awake() : void(next_table_write_ = gettick() + table_interval);
   }
 
   /// Calls `visit(variable)` for each variable that is not local. `visit` may not add or remove one.

@@ -238,7 +238,9 @@ class SharedVariables : public Module {
   }
 
   std::uint64_t world() const { return world_ + context.start_up.game().id; }
-  bool offer() { return offers_.advance(checksum(), shard(), world(), globals_.is_table_private()); }
+  bool offer() {
+    return offers_.is_done() || offers_.advance(checksum(), shard(), world(), globals_.is_table_private());
+  }
 
   /// Decides what the table and the start-up events of this process add to the bridge's global variables.
   void compare_globals(Restoration& restoration) {

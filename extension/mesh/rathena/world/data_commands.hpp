@@ -36,7 +36,8 @@ class DataCommands : public Module, public ChangedData {
       context.relay.on(topic, [this](const RelayMessage&) { data_.catch_up(); });
     }
     context.relay.before_sending([this](bool) {
-      if (!context.other_shards.is_starting()) changes_.flush(gettick(), context.start_up.version());
+      if (context.other_shards.is_starting() || !changes_.has_unwritten()) return;
+      changes_.flush(gettick(), context.start_up.version());
     });
   }
 
