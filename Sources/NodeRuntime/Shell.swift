@@ -55,7 +55,6 @@ package final class Shell {
     case persistFailed(UInt64)
     case closed(ConnectionID)
     case drained(ConnectionID)
-    case log(LogInput)
     case world(WorldInput)
     case objects([UInt8]?, to: HostID)
     case plainClosed(PlainConnectionID)
@@ -154,7 +153,6 @@ package final class Shell {
         case .persistFailed(let token): .persistFailed(token: token)
         case .closed(let connection): .closed(connection)
         case .drained(let connection): .drained(connection)
-        case .log(let input): .log(input)
         case .world(let input): .world(input)
         case .objects(let bytes, let host): .objects(bytes, to: host)
         case .plainClosed(let connection): .rathena(.closed(connection))
@@ -247,7 +245,7 @@ extension Shell: DiskClient {
 }
 
 extension Shell: StoreDiskClient {
-  func storeDid(_ input: LogInput) { give(.log(input)) }
+  func storeDid(_ input: LogInput) { gather(.log(input)) }
 }
 
 extension Shell: WorldDiskClient {

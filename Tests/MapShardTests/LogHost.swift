@@ -4,6 +4,8 @@ import Wire
 
 /// A host with a log on a simulated disk, and an account of what it was told: what must be there after any crash.
 final class LogHost {
+  /// Whether each append is the last of its turn.
+  var endsTurn: Bool = true
   /// What was done to a shard, in order.
   enum Deed {
     case entries([Entry])
@@ -229,6 +231,7 @@ final class LogHost {
       waiting.append((token, .record(shard, records[shard]?.count ?? 0)))
     }
     writer.append(record, urgency: urgency, token: token, now: now, into: &effects)
+    if endsTurn { writer.handle(.flush, now: now, into: &effects) }
     execute()
   }
 

@@ -34,6 +34,21 @@ struct LogWriterTests {
     #expect(host.recovered.shards.shards[shardA]?.last.sequence == 20)
   }
 
+  @Test("the shards of one turn share a sync")
+  func oneSyncPerTurn() {
+    let host = LogHost(seed: 2, smallLog())
+    host.write(shardA)
+    host.run(milliseconds: 100)
+    let before = host.writer.counters.batches
+    host.endsTurn = false
+    host.write(shardA)
+    host.endsTurn = true
+    host.write(shardB)
+    host.run(milliseconds: 100)
+    #expect(host.waiting.isEmpty)
+    #expect(host.writer.counters.batches == before + 1)
+  }
+
   @Test("what arrives during a write forms the next batch: one sync for many")
   func groupCommit() {
     let host = LogHost(seed: 2, smallLog())

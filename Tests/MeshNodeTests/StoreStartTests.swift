@@ -30,6 +30,7 @@ struct StoreStartTests {
     let now = Now(monotonic: 1, wall: 1)
     var writer = LogWriter(settings, entropy: try entropy(), recovered: recovered, now: now, into: &effects)
     writer.append(.register(key: 1, [1]), urgency: .urgent, token: 1, now: now, into: &effects)
+    writer.handle(.flush, now: now, into: &effects)
     while !effects.jobs.isEmpty {
       let jobs = effects.jobs
       effects.removeAll()

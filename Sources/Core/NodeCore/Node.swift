@@ -52,6 +52,7 @@ package struct Node<Channel: PeerChannel> {
     self.hosts = hosts
   }
 
+  @_specialize(where Channel == SecureChannel.Channel)
   package mutating func handle(_ input: NodeInput, now: Now, into effects: inout NodeEffects) {
     switch input {
     case .datagram(let bytes, let from):
@@ -93,6 +94,7 @@ package struct Node<Channel: PeerChannel> {
 
   /// After the last of the inputs that came in one turn of the loop, before their effects are carried out.
   package mutating func endTurn(now: Now, into effects: inout NodeEffects) {
+    while store.needsFlush { handle(.log(.flush), now: now, into: &effects) }
     channel.endTurn(now: now, into: &effects.channel)
   }
 

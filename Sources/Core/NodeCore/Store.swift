@@ -7,6 +7,7 @@ package struct NodeStore {
   /// None or one; in an array, because a value that is taken out of an optional is copied.
   private var writers: [LogWriter] = []
   var effects = LogEffects()
+  private(set) var needsFlush: Bool = false
 
   package static var none: NodeStore { NodeStore() }
 
@@ -25,10 +26,12 @@ package struct NodeStore {
   mutating func append(_ append: ShardEffects.Append, now: Now) {
     guard !writers.isEmpty else { return }
     writers[0].append(append.record, urgency: append.urgency, token: append.token, now: now, into: &effects)
+    needsFlush = true
   }
 
   mutating func handle(_ input: LogInput, now: Now) {
     guard !writers.isEmpty else { return }
+    if case .flush = input { needsFlush = false }
     writers[0].handle(input, now: now, into: &effects)
   }
 }

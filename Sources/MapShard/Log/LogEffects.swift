@@ -94,6 +94,8 @@ package struct DiskFailure: Error, Hashable, Sendable {
 
 /// What can happen to the log besides appends.
 package enum LogInput: Sendable {
+  /// Follows the appends of a turn, which then share one write and one sync.
+  case flush
   /// The job is done; what its read steps gave.
   case done(DiskJob.Lane, UInt64, reads: [[UInt8]])
   case failed(DiskJob.Lane, UInt64, DiskFailure)

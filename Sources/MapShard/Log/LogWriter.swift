@@ -47,6 +47,7 @@ package struct LogWriter {
   var closed: [ClosedSegment]
   var checkpoint: Checkpoint
   var available: UInt64?
+  private var isNearlyFull: Bool = false
 
   /// Snapshot files that go when the batch that says so is durable.
   var pendingRemovals: [Removal] = []
@@ -167,6 +168,7 @@ package struct LogWriter {
   }
 
   /// Takes a record. `token` comes back in `effects.durable` once the record and all before it are durable.
+  /// `LogInput.flush` must follow.
   package mutating func append(
     _ record: LogRecord, urgency: Urgency, token: UInt64, now: Now, into effects: inout LogEffects
   ) {
@@ -195,12 +197,14 @@ package struct LogWriter {
     } else {
       setLazyTimer(now, &effects)
     }
-    goOn(now, &effects)
   }
 
   package mutating func handle(_ input: LogInput, now: Now, into effects: inout LogEffects) {
     switch input {
-    case .done(.log, let number, _): batchDone(number, now, &effects)
+    case .flush: return goOn(now, &effects, measuresSpace: false)
+    case .done(.log, let number, _):
+      batchDone(number, now, &effects)
+      return goOn(now, &effects, measuresSpace: false)
     case .failed(.log, let number, let failure): batchFailed(number, failure)
     case .done(.side, let number, let reads): sideDone(number, reads, now, &effects)
     case .failed(.side, let number, let failure): sideFailed(number, failure, now, &effects)
@@ -225,13 +229,14 @@ package struct LogWriter {
   /// Bytes that wait for the disk.
   package var waitingBytes: Int { waiting }
 
-  /// Starts whatever can start.
-  mutating func goOn(_ now: Now, _ effects: inout LogEffects) {
+  /// Starts whatever can start. Batches go into reserved space, so they need not add up all files again.
+  mutating func goOn(_ now: Now, _ effects: inout LogEffects, measuresSpace: Bool = true) {
     writeBatch(now, &effects)
     prepareSegment(now, &effects)
     goOnWithSnapshots(now, &effects)
     goOnAside(now, &effects)
     tellFailure(&effects)
+    if measuresSpace { measureSpace() }
     judgeAdmission(&effects)
   }
 
@@ -282,12 +287,12 @@ package struct LogWriter {
     effects.events.append(.admission(judged))
   }
 
-  private var isNearlyFull: Bool {
+  private mutating func measureSpace() {
     let used = self.used
     var given = settings.spaceGiven == 0 ? UInt64.max : settings.spaceGiven
     if let available { given = min(given, used &+ available) }
     // 90 %, without an overflow.
-    return given != .max && used >= given - given / 10
+    isNearlyFull = given != .max && used >= given - given / 10
   }
 
   private func isWithinLimits(_ record: LogRecord) -> Bool {
