@@ -182,6 +182,7 @@ package struct ShardHost {
     if isOwner(index) {
       own(index, &effects)
     } else {
+      answerIfDue(index, &effects)
       watch(index, &effects)
     }
     compare(index, &effects)

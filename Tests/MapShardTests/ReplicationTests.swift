@@ -22,6 +22,38 @@ import Wire
     #expect(world.violations == [])
   }
 
+  @Test func aCriticalBatchIsAnsweredOnce() {
+    let world = TestWorld.settled()
+    var answers: Int = 0
+    world.holdsBack = { message in
+      if case .appended = message.replica { answers += 1 }
+      return false
+    }
+    for number in 0..<20 {
+      let request = world.write(1, "k", "\(number)")
+      world.run(100)
+      #expect(world.isAcknowledged(request))
+    }
+    // Two followers. A batch that comes just before the shared timer is answered twice.
+    #expect((40...48).contains(answers))
+    #expect(world.violations == [])
+  }
+
+  @Test func aSlowDiskDoesNotMakeTheOwnerSendAgain() {
+    let world = TestWorld.settled()
+    world.nodes[world.host(2)]!.disk.isStuck = true
+    var copies: Int = 0
+    world.holdsBack = { [slow = world.host(2)] message in
+      if case .append(let append) = message.replica, message.to == slow { copies += append.entries.count }
+      return false
+    }
+    let request = world.write(1, "k", "1")
+    world.run(2_000)
+    #expect(copies == 1)
+    #expect(!world.isAcknowledged(request))
+    #expect(world.view(1)?.rec?.record.members.count == 3)
+  }
+
   /// Hosts 1 and 2 have written more than their rings hold: host 3 can only learn from a snapshot.
   private func worldWithAShortRing() -> TestWorld {
     var settings = ShardSettings.lanFast

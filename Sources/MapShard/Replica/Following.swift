@@ -37,7 +37,15 @@ extension ShardHost {
       }
     }
     if plan.isMatched { raiseCommit(index, to: min(append.commit, plan.match), &effects) }
-    answer(.ok, match: plan.match, index, to: from, &effects)
+    if hasMatched, append.record == nil, replicas[index].answerDue == nil, !settings.breaks(.criticalFromMemory),
+      plan.entries.contains(where: { $0.entryClass == .critical })
+    {
+      // The owner waits for the disk anyway, so one answer is enough. All shards share the timer for a slow disk.
+      let period: UInt64 = settings.retransmit / 2
+      replicas[index].answerDue = (now / period &+ 1) &* period
+    } else {
+      answer(.ok, match: plan.match, index, to: from, &effects)
+    }
     if append.isUrgent, replicas[index].durable < plan.match, let rec = replicas[index].rec {
       // Whatever is written urgently makes everything before it durable.
       store(.reign(replicas[index].shard, rec, sealed: replicas[index].matchedEpoch), .urgent, &effects)
@@ -245,9 +253,16 @@ extension ShardHost {
       to: replicas[index].rec?.record.owner ?? me, &effects)
   }
 
+  /// The owner must hear of a slow disk's entries before it takes them for lost.
+  mutating func answerIfDue(_ index: Int, _ effects: inout ShardEffects) {
+    guard let due = replicas[index].answerDue else { return }
+    if now >= due { tellDurable(index, &effects) } else { replicas[index].wake(at: due) }
+  }
+
   /// More became durable: the owner of the reign is told, unless this host is in doubt about him.
   mutating func tellDurable(_ index: Int, _ effects: inout ShardEffects) {
-    guard let record = replicas[index].rec?.record, !isOwner(index), replicas[index].stopped == nil,
+    replicas[index].answerDue = nil
+    guard !isOwner(index), let record = replicas[index].rec?.record, replicas[index].stopped == nil,
       replicas[index].matchedEpoch == record.epoch, !isInDoubt(index)
     else { return }
     answer(.ok, match: replicas[index].log.last.sequence, index, to: record.owner, &effects)

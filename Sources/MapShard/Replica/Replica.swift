@@ -40,6 +40,8 @@ struct Replica: Hashable, Sendable {
   var freedAt: UInt64?
   /// An append of the owner came last.
   var ownerHeard: UInt64 = 0
+  /// An APPEND is answered when its entries are durable, or at this time.
+  var answerDue: UInt64?
   var readAt: UInt64 = 0
   var recovery = Recovery()
   /// What hosts have answered since a person asked; `nil`: nobody has.
