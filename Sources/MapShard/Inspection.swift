@@ -31,8 +31,14 @@ extension ShardHost {
         queues.underWay, replica.log.bytes(after: progress.match ?? progress.sent, through: progress.sent))
       queues.progress = max(queues.progress, progress.match ?? 0, progress.durable)
     }
-    queues.movingSince = replica.proposal == nil ? replica.move?.since : nil
+    queues.movingSince = movingSince(shard)
     return queues
+  }
+
+  /// The monotonic time at which this host began a planned move of the shard that it can still give up.
+  package func movingSince(_ shard: ShardID) -> UInt64? {
+    guard let index = index(of: shard), let since = replicas[index].move?.since else { return nil }
+    return isOwner(index) && replicas[index].proposal == nil ? since : nil
   }
 
   /// Shard and version of the record in what a voter has in its log; `nil`: it is about something else.

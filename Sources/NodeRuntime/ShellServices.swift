@@ -14,7 +14,9 @@ package protocol ShellServices: AnyObject {
   func tick()
   /// The node has stood still for so many nanoseconds. This comes before anything else of the turn.
   func stalled(by span: UInt64)
+  /// Any event but a shard's commit.
   func follow(_ event: NodeEvent)
+  func committed(_ shard: ShardID, through position: Position)
   /// After `Shell.settings` has changed.
   func reloaded()
   /// The node is closing.

@@ -430,7 +430,7 @@ extension Node {
   /// entries that its successor neither knows nor erases, so it stops serving at the start of the move.
   private mutating func endBridgeEarly(_ now: Now, _ effects: inout NodeEffects) {
     guard rathena.isActive else { return }
-    let isMoving = shards.queues(of: .bridge)?.movingSince != nil
+    let isMoving = shards.movingSince(.bridge) != nil
     guard withRoles(now, { isMoving && !$1.otherBridges.isEmpty || $0.mustEndPause($1) }) else { return }
     run(now, &effects) { $0.serve(false, $1, &$2) }
     waitingWrites.forget(.bridge)
@@ -543,7 +543,7 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.isLinked(to: host) }
   func isCongested(_ host: HostID) -> Bool { node.pointee.linkQueues.isCongested(host) }
   func playUnderWay(to host: HostID) -> Int {
-    LinkChannel.players.credit - node.pointee.channel.linkRoom(.players, to: host)
+    LinkChannel.players.credit - borrow(&node.pointee.channel) { $0.linkRoom(.players, to: host) }
   }
   func placement(of shard: ShardID) -> ShardPlacement? {
     node.pointee.stewardship.directory[shard].map(ShardPlacement.init)
@@ -555,7 +555,7 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
     }
   }
 
-  func mayAct(for shard: ShardID) -> Bool { node.pointee.shards.acts(for: shard, at: now) }
+  func mayAct(for shard: ShardID) -> Bool { borrow(&node.pointee.shards) { $0.acts(for: shard, at: now) } }
   func holdsCopy(of shard: ShardID) -> Bool { node.pointee.shards.holds(shard) }
 
   func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {
@@ -570,6 +570,10 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   func verify(_ signature: Signature, of message: [UInt8], key: [UInt8]) -> Bool {
     message.withUnsafeBytes { SigningKeyPair.verify(signature, $0, publicKey: key) }
   }
+
+  /// A call through the pointer would copy the whole part, and retain each of its tables.
+  @inline(never)
+  private func borrow<Part, Result>(_ part: inout Part, _ read: (Part) -> Result) -> Result { read(part) }
 }
 
 extension ShardPlacement {

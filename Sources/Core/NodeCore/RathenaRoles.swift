@@ -444,7 +444,14 @@ package struct RathenaRoles {
     if door.awaitsCharServer, ownBridge?.acceptsLogins == true {
       door.handle(.charServerReady, in: mesh, into: &effects)
     }
-    for account in door.accountsWithHeldEdits where multiplexer?.mayEdit(account: account) ?? true && !isStandby(mesh) {
+    let accounts: [UInt32] = door.accountsWithHeldEdits
+    if !accounts.isEmpty { allowEdits(of: accounts, mesh, &effects) }
+  }
+
+  /// Inlined, it would copy the bridge before each look at the list.
+  @inline(never)
+  private mutating func allowEdits(of accounts: [UInt32], _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    for account in accounts where multiplexer?.mayEdit(account: account) ?? true && !isStandby(mesh) {
       door.handle(.editAllowed(account: account), in: mesh, into: &effects)
     }
   }

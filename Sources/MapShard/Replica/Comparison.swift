@@ -43,8 +43,13 @@ extension ShardHost {
 
   /// Goes on with hashing; begins a comparison at an owner when it is time.
   mutating func compare(_ index: Int, _ effects: inout ShardEffects) {
-    if isOwner(index) { beginComparison(index, &effects) }
-    guard replicas[index].comparison.frozen != nil, replicas[index].comparison.root == nil else { return }
+    if isOwner(index) {
+      if now >= replicas[index].comparison.nextAt { beginComparison(index, &effects) }
+      if replicas[index].others.contains(where: \.isMember) {
+        replicas[index].wake(at: replicas[index].comparison.nextAt)
+      }
+    }
+    guard replicas[index].comparison.root == nil, case .some = replicas[index].comparison.frozen else { return }
     let slice = settings.sliceBytes
     let isDone = replicas[index].comparison.frozen?.hashSlice(bytes: slice) ?? true
     guard isDone else { return replicas[index].wake(at: now &+ ShardHost.sliceGap) }
@@ -67,11 +72,10 @@ extension ShardHost {
   static let sliceGap = Nanoseconds.milliseconds(2)
 
   private mutating func beginComparison(_ index: Int, _ effects: inout ShardEffects) {
-    let next = replicas[index].comparison.nextAt
-    if next == 0 || now >= next && !(acts(index) && replicas[index].commit > 0) {
+    if replicas[index].comparison.nextAt == 0 || !acts(index) || replicas[index].commit == 0 {
       // Nothing to compare: the next time, not at every turn until there is.
       replicas[index].comparison.nextAt = now &+ settings.checkPeriod
-    } else if now >= next {
+    } else {
       replicas[index].comparison = Comparison()
       replicas[index].comparison.nextAt = now &+ settings.checkPeriod
       replicas[index].comparison.frozen = replicas[index].state
@@ -81,9 +85,6 @@ extension ShardHost {
           .check(replicas[index].shard, replicas[index].epoch, sequence: replicas[index].commit),
           to: progress.member.host, &effects)
       }
-    }
-    if replicas[index].others.contains(where: \.isMember) {
-      replicas[index].wake(at: replicas[index].comparison.nextAt)
     }
   }
 

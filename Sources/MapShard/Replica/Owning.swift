@@ -121,7 +121,7 @@ extension ShardHost {
     acknowledge(index, &effects)
     goOnRestoring(index, &effects)
     closeBatch(index, &effects)
-    buildSnapshot(index, &effects)
+    if case .some = replicas[index].snapshot { buildSnapshot(index, &effects) }
     pump(index, &effects)
     care(index, &effects)
     goOnMoving(index, &effects)

@@ -132,6 +132,7 @@ final class Services: ShellServices {
 
   func stalled(by span: UInt64) { mapServers.stalled(by: span) }
   func follow(_ event: NodeEvent) { for service in all { service.follow(event) } }
+  func committed(_ shard: ShardID, through position: Position) { routes.shards.tellWatches(shard, position) }
   func reloaded() { for service in all { service.reloaded() } }
   func stop() { for service in all { service.stop() } }
 

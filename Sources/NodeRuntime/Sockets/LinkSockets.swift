@@ -25,6 +25,11 @@ package final class LinkSockets {
     var overfull: UInt64 = 0
   }
 
+  private struct Piece {
+    let connection: ConnectionID
+    let bytes: UnsafeRawBufferPointer
+  }
+
   /// Bytes of one connection that may wait for the kernel: the channel has a credit of 1 MiB per link channel (4 MiB for
   /// the char-link) under way, and stops writing until `drained`.
   static let writeLimit = 16 << 20
@@ -35,9 +40,8 @@ package final class LinkSockets {
   private var streams: [ConnectionID: Stream] = [:]
   private var lastAccepted = ConnectionID.acceptedBit
   private var isClosing = false
-  /// What this turn writes, by connection; at most what the links' credit allows. Points into the turn's buffer.
-  private var gathered: [(connection: ConnectionID, pieces: [UnsafeRawBufferPointer])] = []
-  private var placeInGathered: [ConnectionID: Int] = [:]
+  /// What this turn writes; at most what the links' credit allows. Points into the turn's buffer.
+  private var gathered: [Piece] = []
   /// Bytes that the kernel took at once, so `drained` is due. Told in the next turn, since one connection to a quick
   /// reader must not fill this one; and for small writes, after which the channel has room for more, once a second.
   private var takenAtOnce: [ConnectionID: Int] = [:]
@@ -82,7 +86,8 @@ package final class LinkSockets {
   func perform(_ action: ChannelEffects.ConnectionAction, _ buffer: MessageBuffer) {
     switch action {
     case .connect(let connection, let endpoint): connect(connection, to: endpoint)
-    case .write(let connection, let message): gather(UnsafeRawBufferPointer(buffer.bytes(of: message)), for: connection)
+    case .write(let connection, let message):
+      gathered.append(Piece(connection: connection, bytes: UnsafeRawBufferPointer(buffer.bytes(of: message))))
     case .read(let connection, let isWanted):
       if isWanted { streams[connection]?.resumeReading() } else { streams[connection]?.pauseReading() }
     case .measure(let connection):
@@ -94,20 +99,18 @@ package final class LinkSockets {
   }
 
   /// Small writes of a turn to one connection are one call of the kernel, and often one segment.
-  private func gather(_ bytes: UnsafeRawBufferPointer, for connection: ConnectionID) {
-    guard let place = placeInGathered[connection] else {
-      placeInGathered[connection] = gathered.count
-      return gathered.append((connection, [bytes]))
-    }
-    gathered[place].pieces.append(bytes)
-  }
-
   func writeGathered() {
     guard !gathered.isEmpty else { return }
-    for (connection, pieces) in gathered {
-      guard let stream = streams[connection] else { continue }
-      switch pieces.count == 1 ? stream.write(pieces[0]) : stream.write(pieces) {
-      case .sent: tookAtOnce(pieces.reduce(0) { $0 + $1.count }, connection)
+    // The sort is stable.
+    gathered.sort { $0.connection.rawValue < $1.connection.rawValue }
+    var start: Int = 0
+    while start < gathered.count {
+      let first: Piece = gathered[start]
+      let pieces: ArraySlice<Piece> = gathered[start...].prefix { $0.connection == first.connection }
+      start = pieces.endIndex
+      guard let stream = streams[first.connection] else { continue }
+      switch pieces.count == 1 ? stream.write(first.bytes) : stream.write(pieces.map(\.bytes)) {
+      case .sent: tookAtOnce(pieces.reduce(0) { $0 + $1.bytes.count }, first.connection)
       case .queued: break
       case .refused:
         counters.overfull &+= 1
@@ -115,7 +118,6 @@ package final class LinkSockets {
       }
     }
     gathered.removeAll(keepingCapacity: true)
-    placeInGathered.removeAll(keepingCapacity: true)
   }
 
   private func measure(_ connection: ConnectionID) {

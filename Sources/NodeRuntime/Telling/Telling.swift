@@ -14,6 +14,11 @@ import WorldData
 extension Shell {
   /// An event of the node: remembered, told, and acted upon where it concerns the process.
   func follow(_ event: NodeEvent) {
+    // This comes with each batch of each shard, and concerns one service.
+    if case .shard(.committed(let shard, let position)) = event {
+      services?.committed(shard, through: position)
+      return
+    }
     remember(event)
     services?.follow(event)
     act(on: event)

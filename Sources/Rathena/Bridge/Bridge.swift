@@ -396,10 +396,10 @@ package struct Bridge {
         guard streams[id, stream] != nil else { return }
         return startOver(id, mesh, &effects)
       }
-      let whole = frame.withUnsafeBytes {
-        CharLinkMessage.FromHost.frame(stream: stream, epoch, sequence: sequence, $0).encoded()
+      updateTrust(of: host, mesh, &effects)
+      return frame.withUnsafeBytes {
+        apply(.frame(stream: stream, epoch, sequence: sequence, $0), from: host, mesh, &effects)
       }
-      return whole.withUnsafeBytes { receive($0, from: id, mesh, &effects) }
     }
     guard knowsReign(of: message, from: id, mesh, &effects) else {
       return admission.postpone(bytes, from: id, &effects)

@@ -144,7 +144,7 @@ package struct MapServerLinks {
   mutating func handle(
     _ input: SocketInput, on id: PlainConnectionID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) -> Bool {
-    guard entries[id] != nil else { return false }
+    guard entries.keys.contains(id) else { return false }
     switch input {
     case .received(let bytes) where mayPass(id) && entries[id]?.waiting.isEmpty == true: read(bytes, id, mesh, &effects)
     case .received(let bytes):
@@ -413,7 +413,7 @@ package struct MapServerLinks {
   }
 
   private func links(of shard: ShardID) -> [PlainConnectionID] {
-    entries.filter { $0.value.link.reign.shard == shard }.keys.sorted()
+    entries.keys.filter { entries[$0]?.link.reign.shard == shard }.sorted()
   }
 
   // MARK: Joins
@@ -602,7 +602,7 @@ package struct MapServerLinks {
     handle(.answered(mail, shard, dialect.mail), mesh, &effects)
   }
 
-  private func connection(_ stream: UInt32) -> PlainConnectionID? { entries.first { $0.value.number == stream }?.key }
+  private func connection(_ stream: UInt32) -> PlainConnectionID? { entries.keys.first { entries[$0]?.number == stream } }
 
   // MARK: Cores
 

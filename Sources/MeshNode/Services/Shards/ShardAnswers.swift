@@ -27,10 +27,6 @@ final class ShardService: Service {
 
   func tick(_ count: UInt64) { endWatchesWithoutCopy() }
 
-  func follow(_ event: NodeEvent) {
-    if case .shard(.committed(let shard, let position)) = event { tellWatches(shard, position) }
-  }
-
   func replied(_ reply: ShardReply, to request: UInt64) {
     shardRequests.answer(request, reply, at: Timestamp(nanoseconds: SystemClock.wall))
   }
@@ -135,7 +131,7 @@ final class ShardService: Service {
     shardWatches.removeAll { !$0.connection.isOpen || !shell.keepsCopy(of: $0.shard) }
   }
 
-  private func tellWatches(_ shard: ShardID, _ position: Position) {
+  func tellWatches(_ shard: ShardID, _ position: Position) {
     guard !shardWatches.isEmpty else { return }
     shardWatches.removeAll { !$0.connection.isOpen }
     guard shardWatches.contains(where: { $0.shard == shard }),
