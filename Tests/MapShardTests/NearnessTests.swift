@@ -184,16 +184,16 @@ private struct Regions {
     #expect(Self.sites.site(ofPlayerWith: Self.table(measured)) == site.map { Self.hosts[$0] })
   }
 
-  @Test mutating func aShortVisitCountsLittleAndIsForgotten() throws {
-    let (short, long) = (pass(minutes: 3, atThird: 1), pass(minutes: 120, atThird: 100))
-    #expect(try #require(short) < NearnessRules.leastGain && #require(long) > 155)
-    let (recent, old) = (pass(minutes: 10, atThird: 0), pass(minutes: 300, atThird: 0))
-    #expect(try #require(recent) > 150 && old == nil)
+  @Test mutating func onePlayerMovesNoShardAndACrowdIsSlowlyForgotten() throws {
+    let (alone, long) = (pass(minutes: 300, atThird: 1), pass(minutes: 300, atThird: 100))
+    #expect(try #require(alone) < NearnessRules.leastGain && #require(long) > 145)
+    let (recent, old) = (pass(minutes: 10, atThird: 0), pass(minutes: 600, atThird: 0))
+    #expect(try #require(recent) > 140 && old == nil)
   }
 
   @Test mutating func playersFarFromAllSitesCancelTheGain() throws {
     let (few, many) = (pass(minutes: 200, atThird: 75, elsewhere: 25), pass(minutes: 200, atThird: 45, elsewhere: 55))
-    #expect(try (75...80).contains(#require(few)) && many == nil)
+    #expect(try (70...75).contains(#require(few)) && many == nil)
   }
 
   @Test mutating func pingsEndWithTheCounts() {

@@ -13,10 +13,11 @@ import Testing
 
   /// Without a preference the regions are closest to a tie. Without a rhythm, only chance can move a shard.
   @Test(arguments: [true, false]) func shardsDoNotOscillateInAWeek(hasRhythm: Bool) {
-    for seed: UInt64 in tier(quick: [1], full: [1, 2, 3, 4]) {
+    for seed: UInt64 in tier(quick: [2], full: [1, 2, 3, 4]) {
       let week = RegionalScene(preference: 0, hasRhythm: hasRhythm).run(days: 7, followsPlayers: true, seed: seed)
       #expect(
-        week.movesPerShardAndDay <= 4 && week.quickReturns <= 12 && week.complaints.isEmpty, "seed \(seed): \(week)")
+        week.movesPerShardAndDay <= (hasRhythm ? 3 : 1) && week.quickReturns <= 12 && week.complaints.isEmpty,
+        "seed \(seed): \(week)")
     }
   }
 }

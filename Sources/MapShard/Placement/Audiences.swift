@@ -33,8 +33,10 @@ package struct Whereabouts: Hashable, Sendable {
 package struct Audiences: Sendable {
   /// One player, in the unit of the averages.
   private static let player: Int = 1_024
-  /// Each count has this part in an average, which gives a half-life of 15 minutes.
-  private static let inertia: Int = 22
+  /// Each count has this part in an average, which gives a half-life of 30 minutes.
+  private static let inertia: Int = 44
+  /// Players who are assumed to gain nothing. Without them, chance alone moves a small shard four times a day.
+  private static let ballast: Int = 8
   /// Outlasts a change of bridges.
   private static let life: UInt64 = 10 * Whereabouts.period
 
@@ -52,10 +54,10 @@ package struct Audiences: Sendable {
 
   package mutating func note(_ count: Whereabouts, now: Now) {
     countedAt = now.monotonic
-    // What has faded below one count of one player is forgotten, so the tables hold only the last hours.
+    // What has faded below half a count of one player is forgotten, so the tables hold only the last hours.
     averages = averages.compactMapValues { average in
       let faded = average.mapValues { $0 - ($0 + Audiences.inertia - 1) / Audiences.inertia }.filter { $0.value > 0 }
-      return faded.values.reduce(0, +) < Audiences.player / 25 ? nil : faded
+      return faded.values.reduce(0, +) < Audiences.player / Audiences.inertia / 2 ? nil : faded
     }
     for (shard, players) in count.shards where averages.count < PlacementView.shardsLimit || averages[shard] != nil {
       func add(_ number: UInt16, at site: HostID?) {
@@ -68,7 +70,7 @@ package struct Audiences: Sendable {
   }
 
   /// The mean round trip from the players' sites, reduced where it is doubtful. Each player elsewhere may lose what
-  /// another gains, and so cancels one. One more player is assumed to gain nothing, so that a short visit moves no shard.
+  /// another gains, and so cancels one.
   private static func pings(of average: [HostID?: Int], _ sites: Sites) -> RoundTrips {
     let located = sites.roundTrips.keys.compactMap { site in average[site].map { (site: site, players: $0) } }
     let (all, known) = (average.values.reduce(0, +), located.reduce(0) { $0 + $1.players })
@@ -77,7 +79,8 @@ package struct Audiences: Sendable {
     for host in sites.roundTrips.keys {
       let costs = located.compactMap { site, players in sites.roundTrip(from: site, to: host).map { $0 * players } }
       guard costs.count == located.count else { continue }
-      pings[host] = UInt16(clamping: costs.reduce(0, +) / known * (2 * known - all) / (all + Audiences.player))
+      pings[host] = UInt16(
+        clamping: costs.reduce(0, +) / known * (2 * known - all) / (all + Audiences.ballast * Audiences.player))
     }
     return pings
   }

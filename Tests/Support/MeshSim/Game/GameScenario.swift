@@ -38,7 +38,7 @@ package struct GameScenario: Sendable {
   /// Between any two hosts, in nanoseconds. Nil: one LAN.
   package var roundTrip: UInt64?
   package var prefersNearDoors: Bool = true
-  /// All players are beside this machine, and all machines have class 0. The game first runs for seven minutes.
+  /// All players are beside this machine, and all machines have class 0. The game first runs for a quarter of an hour.
   package var playersBeside: Int?
   /// The faults of a round come up to a second apart. The next round starts when every player has recovered.
   package var rounds: [[GameFault]]
@@ -55,7 +55,7 @@ package struct GameScenario: Sendable {
   package func run() -> Outcome {
     var chance = Chance(seed: seed)
     let (world, game) = SecureSimulation.playing(worldSettings, &chance)
-    if playersBeside != nil { world.run(for: Nanoseconds.seconds(420)) }
+    if playersBeside != nil { world.run(for: Nanoseconds.seconds(900)) }
     world.awaitRecovery(game)
     for round in rounds where world.violation == nil {
       for fault in round {
