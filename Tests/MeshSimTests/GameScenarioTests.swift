@@ -109,13 +109,19 @@ import Wire
     }
   }
 
-  /// Simulated hosts report no players, so the shards wait only for `check_interval`.
-  @Test func shardsMoveToTheirPlayersAndDisconnectNobody() {
+  /// The move takes a quarter of an hour, although simulated hosts report no players and so need no hour of rest.
+  @Test(arguments: tier(quick: [2], full: [1, 2])) func theStewardLearnsWherePlayersAreAndMovesTheirShard(machine: Int)
+    throws
+  {
     var scenario = GameScenario(seed: 1, rounds: [])
-    (scenario.hasDoorsEverywhere, scenario.playersBeside, scenario.players) = (true, 2, 32)
-    scenario.roundTrip = Nanoseconds.milliseconds(100)
+    (scenario.hasDoorsEverywhere, scenario.playersBeside, scenario.players, scenario.shards) = (true, machine, 16, 1)
+    (scenario.roundTrip, scenario.lead) = (
+      Nanoseconds.milliseconds(100), Nanoseconds.seconds(tier(quick: 130, full: 900))
+    )
     let outcome = expectClean(scenario)
-    #expect(outcome.owners == [2] && outcome.playersAtOwner >= scenario.players - 2)
+    let gain = try #require(outcome.pingGains[machine])
+    #expect(outcome.pingGains.values.count { $0 < gain } == 3, "\(outcome.pingGains)")
+    #expect(tier(quick: gain >= 0, full: gain == 0 && outcome.playersAtOwner >= scenario.players - 2))
     #expect(outcome.disconnects == 0 && outcome.logins == scenario.players)
   }
 

@@ -23,9 +23,10 @@ package struct Sites: Hashable, Sendable {
     let misfits = roundTrips.keys.compactMap { site -> (misfit: Int, site: HostID)? in
       if let own = measured[site] { return (Int(own) - Sites.usualLine, site) }
       let errors = measured.compactMap { door, time in
-        roundTrip(from: door, to: site).map { abs(Int(time) - Sites.usualLine - $0) }
+        roundTrip(from: door, to: site).map { Int(time) - Sites.usualLine - $0 }
       }
-      return errors.max().map { ($0, site) }
+      // A slow line is likelier than a route that is faster than the hosts' own.
+      return errors.map { max($0, -$0 * 3 / 2) }.max().map { ($0, site) }
     }
     return misfits.filter { $0.misfit <= Sites.tolerance }.min(by: <)?.site
   }

@@ -1,3 +1,4 @@
+import MapShard
 import NodeCore
 package import RathenaBridge
 import RathenaMapHost
@@ -18,8 +19,8 @@ package struct GameScenario: Sendable {
     package let redirects: Int
     /// Players whose door was on the host of their map-server at the end.
     package let playersAtOwner: Int
-    /// The machines that owned shards of maps at the end.
-    package let owners: Set<Int>
+    /// Of the first shard at the end, by machine: what the steward expects its players' ping to gain there.
+    package let pingGains: [Int: Int]
     package let mapChanges: Int
     package let bridge: MultiplexerCounters
   }
@@ -38,8 +39,10 @@ package struct GameScenario: Sendable {
   /// Between any two hosts, in nanoseconds. Nil: one LAN.
   package var roundTrip: UInt64?
   package var prefersNearDoors: Bool = true
-  /// All players are beside this machine, and all machines have class 0. The game first runs for a quarter of an hour.
+  /// All players are beside this machine, and all machines have class 0.
   package var playersBeside: Int?
+  /// Of play before the first round, in nanoseconds.
+  package var lead: UInt64 = 0
   /// The faults of a round come up to a second apart. The next round starts when every player has recovered.
   package var rounds: [[GameFault]]
   /// If true, all map-servers crash at the end and the clients leave during the outage.
@@ -55,7 +58,7 @@ package struct GameScenario: Sendable {
   package func run() -> Outcome {
     var chance = Chance(seed: seed)
     let (world, game) = SecureSimulation.playing(worldSettings, &chance)
-    if playersBeside != nil { world.run(for: Nanoseconds.seconds(900)) }
+    if lead > 0 { world.run(for: lead) }
     world.awaitRecovery(game)
     for round in rounds where world.violation == nil {
       for fault in round {
@@ -66,7 +69,7 @@ package struct GameScenario: Sendable {
     }
     let disconnects = game.ledger.disconnects
     let playersAtOwner = world.playersAtOwner(game)
-    let owners = world.owners
+    let pingGains = world.pingGains
     if endsInLimbo { world.crashAllMapServers(game) }
     world.endPlay(game)
     world.run(for: GameSoak.leaving)
@@ -75,7 +78,8 @@ package struct GameScenario: Sendable {
     return Outcome(
       violation: violation, reentries: game.ledger.reentries, disconnects: disconnects,
       logins: game.ledger.entries, redirects: game.ledger.redirects, playersAtOwner: playersAtOwner,
-      owners: owners, mapChanges: game.ledger.mapChanges, bridge: world.homeBridge?.counters ?? MultiplexerCounters())
+      pingGains: pingGains, mapChanges: game.ledger.mapChanges,
+      bridge: world.homeBridge?.counters ?? MultiplexerCounters())
   }
 
   private var worldSettings: WorldSettings {
@@ -125,9 +129,12 @@ extension Simulation {
       && (game.charServer?.part as? StockCharServer)?.isPlaying(account: account) == true
   }
 
-  fileprivate var owners: Set<Int> {
-    let entries = machines[0].process?.node.stewardship.directory.all.filter { $0.shard != .bridge } ?? []
-    return Set(entries.compactMap { $0.owner.flatMap(directory.index(of:)) })
+  fileprivate var pingGains: [Int: Int] {
+    let stewardship = machines[0].process?.node.stewardship
+    let shard = stewardship?.directory.all.first { $0.shard != .bridge }?.shard
+    let rows = shard.flatMap { stewardship?.explanation(of: $0) }?.rows ?? []
+    return Dictionary(
+      uniqueKeysWithValues: rows.compactMap { row in directory.index(of: row.host).map { ($0, row.pingGain) } })
   }
 
   fileprivate func playersAtOwner(_ game: Game) -> Int {

@@ -183,6 +183,18 @@ extension Simulation {
 
   // MARK: What it hears
 
+  /// Returns the players' address. Every host measures it, because with equal distances no position can be inferred.
+  private func timePlayer(_ game: Game) -> Endpoint? {
+    guard let scenario = game.settings.scenario, let near = scenario.playersBeside else { return nil }
+    let address = Endpoint(ipv4: 0x7f00_0001, port: 1)
+    for machine in machines.indices {
+      guard let process = machines[machine].process else { continue }
+      let time = Nanoseconds.milliseconds(20) + (machine == near ? 0 : scenario.roundTrip ?? 0)
+      handle(.command(.steward(.playerRoundTrip(time, from: address))), on: machine, process)
+    }
+    return address
+  }
+
   func take(_ news: GameInput, on machine: Int, _ process: Process<Channel>, _ game: Game) {
     switch news {
     case .accepted(let id, let guest):
@@ -190,12 +202,7 @@ extension Simulation {
         process.whole.mapServers?.links[id] = server
         keep(.news(.linked, of: server), machine, process, game)
       }
-      var peer: Endpoint?
-      if let scenario = game.settings.scenario, let near = scenario.playersBeside, guest == .player || guest == .charClient {
-        let (address, time) = (Endpoint(ipv4: 0x7f00_0001, port: 1), machine == near ? 0 : scenario.roundTrip ?? 0)
-        peer = address
-        handle(.command(.steward(.playerRoundTrip(Nanoseconds.milliseconds(20) + time, from: address))), on: machine, process)
-      }
+      let peer: Endpoint? = guest == .player || guest == .charClient ? timePlayer(game) : nil
       handle(.rathena(.accepted(id, guest, from: peer)), on: machine, process)
     case .opened(let id): handle(.rathena(.opened(id)), on: machine, process)
     case .received(let id, let bytes):
