@@ -13,12 +13,12 @@ struct CommandFigures {
     try run(
       """
       status; members; maps; players; console; events; doctor; ring; ratings; version; manual; help; schema; key; service
-      completion bash; explain M251; explain geffen; map geffen; who --map geffen; player Player_1
+      completion bash; explain M251; explain geffen; map geffen; who --map geffen; player Player_2
       backup status; ?home status; config check; config show; config explain firewall.hourly_zeny; connect-config
       voters show; audit show; audit verify; clients show; crashes show; drill history; sql list
       bridge status; bridge frames; bridge queue; bridge logs; bridge calls; bridge saves
       firewall status; firewall list; ?firewall show 1; world show; world history
-      ?char history 150001; ?char diff 150001 1; char touched host2 --since 1h; takeover geffen
+      ?char history 150002; ?char diff 150002 1; char touched host2 --since 1h; takeover geffen
       """)
   }
 
@@ -28,7 +28,7 @@ struct CommandFigures {
       config set firewall.hourly_zeny 70000000; config unset firewall.hourly_zeny; reload; renew all \(key)
       clients block 2100000; clients unblock 2100000; drill schedule off; backup schedule off
       invite --class 0 \(key); invite --cancel; ?sql approve --all --yes \(key); ?sql revoke --all --yes \(key)
-      voters set home --dry-run; ?char restore 150001 1 --dry-run; ?crashes lift 1; ?firewall release 1 --dry-run
+      voters set home --dry-run; ?char restore 150002 1 --dry-run; ?crashes lift 1; ?firewall release 1 --dry-run
       ?firewall drop 1 --dry-run; ?bridge rollback --dry-run; ?home recover
       """)
     try mesh.settle()
@@ -108,12 +108,12 @@ struct CommandFigures {
     if removes { try run("backup withdraw-key operator-key; setup --undo --yes") }
   }
 
-  /// Commands are separated by semicolons or lines, and `Player_1` is a character. A command after `?` needs an incident
+  /// Commands are separated by semicolons or lines, and `Player_2` is a character. A command after `?` needs an incident
   /// or a volunteer, so its refusal is timed. The others run even if one fails.
   private func run(_ script: String, at host: Host? = nil) throws {
     var failures: [String] = []
     for line in script.split(whereSeparator: { $0 == ";" || $0 == "\n" }) {
-      let words: [String] = line.split { $0 == " " || $0 == "?" }.map { $0 == "Player_1" ? "Player 1" : String($0) }
+      let words: [String] = line.split { $0 == " " || $0 == "?" }.map { $0 == "Player_2" ? "Player 2" : String($0) }
       let result: Command.Output = try (host ?? mesh.home).run(words)
       // Status 3 is an answer with a warning.
       if ![0, 3].contains(result.status), !line.contains("?") {
