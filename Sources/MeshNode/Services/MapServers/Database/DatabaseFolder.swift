@@ -38,18 +38,22 @@ struct DatabaseFolder {
   private var log: String { path + "/server.log" }
   private var administrator: String { Account.current.name }
 
-  /// Creates the system tables if they are missing, and starts the server. Without a zone, it has the node's.
-  func startServer(in zone: GameTimeZone?) throws(Fault) -> Subprocess {
+  /// Creates the system tables if they are missing.
+  func create() throws(Fault) {
     try PrivateFile.makeFolder(path + "/tmp")
+    guard !PrivateFile.exists(path + "/data") else { return }
+    try run(["rm", "-rf", "new", "schema", "dump"])
+    try run(
+      [PrivateTables.installProgram] + DatabaseFolder.options + [
+        "--datadir=./new", "--tmpdir=.", "--skip-test-db", "--auth-root-socket-user=\(administrator)",
+      ])
+    try run(["mv", "new", "data"])
+  }
+
+  /// Without a zone, the server has the node's.
+  func startServer(in zone: GameTimeZone?) throws(Fault) -> Subprocess {
     rename(log, log + ".1")
-    if !PrivateFile.exists(path + "/data") {
-      try run(["rm", "-rf", "new", "schema", "dump"])
-      try run(
-        [PrivateTables.installProgram] + DatabaseFolder.options + [
-          "--datadir=./new", "--tmpdir=.", "--skip-test-db", "--auth-root-socket-user=\(administrator)",
-        ])
-      try run(["mv", "new", "data"])
-    }
+    try create()
     // The signal stops the server in order even if the node is killed.
     let clock = try zone.map { zone throws(Fault) in ["env", try HomeFiles.variable(for: zone, in: path)] } ?? []
     let launcher: [String] = clock + ["setpriv", "--pdeathsig", "TERM", PrivateTables.serverProgram]

@@ -84,12 +84,15 @@ final class PrivateDatabase: Sendable {
 
   private func supervise() {
     // The schema comes with the first release, just before the program.
-    while supervisor.receives == .everything, !isStopping,
-      !PrivateFile.exists(supervisor.rathenaDirectory + "/map-server")
-    {
-      state.withLock { $0.hasTried = true }
-      usleep(200_000)
+    func awaitsSchema() -> Bool {
+      supervisor.receives == .everything && !PrivateFile.exists(supervisor.rathenaDirectory + "/map-server")
     }
+    if awaitsSchema() {
+      state.withLock { $0.hasTried = true }
+      // This takes seconds, as the download does. The server's start repeats it after a failure, and reports that.
+      try? folder.create()
+    }
+    while awaitsSchema(), !isStopping { usleep(200_000) }
     var pause: Duration = .seconds(1)
     while !isStopping {
       let start = ContinuousClock.now
