@@ -7,7 +7,7 @@ import WorldData
 @Suite struct GrowthTests {
   enum Shape: CaseIterable {
     case callers, floatingCallers, startUpCallers, ownArguments, chain, stairs, duplicates, labels, anyFunction, anyNPC
-    case switchCases, elseIfChain, assignments, sharedText, copies, queries, callersOnManyMaps
+    case switchCases, elseIfChain, assignments, sharedText, copies, queries, callersOnManyMaps, travellers
 
     func script(_ count: Int) -> String {
       func each(_ text: (Int) -> String) -> String { (0..<count).map(text).joined() }
@@ -39,6 +39,9 @@ import WorldData
       case .copies: return callers(#"duplicate "A0","bb",1,1,"Copy%"; enablenpc "Copy%"; enablenpc .@a$ + "_end%";"#)
       case .queries: return npc("aa", "A", each { #".@q$ = "SELECT \#($0) FROM t"; query_sql .@q$;"# })
       case .callersOnManyMaps: return function("F", each(work)) + each { npc("m\($0)", "A\($0)", "F;") }
+      case .travellers:
+        let trip: String = each { #"warp "m\#($0)",1,1; sleep2 1;"# + "\n" }
+        return function("F", trip) + function("G", #"setbattleflag "a",1;"#) + callers("F; G;")
       case .anyFunction: return chain + callers(#"callfunc "F" + .@i;"#)
       case .anyNPC: return callers(#"donpcevent "AA" + .@i + "::OnA";"#) + each { npc("-", "AA\($0)", "OnA: $a++;") }
       }
@@ -53,6 +56,9 @@ import WorldData
     allocation_counter_start()
     _ = try LayoutReview(tree.ties(), shards: shards)
     _ = try PermitTable(tree.scripts(), DatabaseScripts(), shards: shards, instanceMaps: [])
+    let instances = try InstanceDatabase(isRenewal: true, read: tree.read)
+    _ = try ScriptTrust(
+      tree.scripts(), DatabaseScripts(), instances: instances, maps: Set(tree.maps), castles: [], aliases: [:])
     return (allocation_counter_stop(), allocation_counter_bytes())
   }
 

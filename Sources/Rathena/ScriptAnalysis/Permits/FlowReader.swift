@@ -1,6 +1,6 @@
 /// Collects the `ScriptFlow` of one body.
 struct FlowReader {
-  private static let exitWords: Set<String> = ["end", "close", "close3", "return", "goto"]
+  static let exitWords: Set<String> = ["end", "close", "close3", "return", "goto"]
   private static let depthLimit: Int = 8
   private static let questions: Set<String> = ["next", "menu", "select", "prompt", "input"]
   /// In milliseconds. Scenes and animations have shorter sleeps.
@@ -15,8 +15,8 @@ struct FlowReader {
   /// The other `exitWords` that have no condition in their block, each with the index of the next one in an outer block.
   private var exits: [(position: Int, outer: Int)] = []
   /// For a token, the first loop among the heads of its statement; `Int.max` if there is none.
-  private var loops: [Int: Int] = [:]
-  private var labels: Set<Int> = []
+  private var loops: [Int?]
+  private var isLabelledForClassZero: Bool = false
   private var outputs: Set<Int> = []
   /// One wait after each label is enough to know that its code waits.
   private var hasWaited: Bool = false
@@ -26,12 +26,12 @@ struct FlowReader {
 
   init(_ tokens: [Token], functions: Set<String>) {
     self.tokens = tokens
-    parser = ExpressionParser(tokens: tokens)
-    var (words, open): ([Int], [Int]) = ([], [])
+    (parser, loops) = (ExpressionParser(tokens: tokens), [Int?](repeating: nil, count: tokens.count))
+    var (words, open, labels): ([Int], [Int], Set<Int>) = ([], [], [])
     for index in 1..<tokens.count {
       guard case .word = tokens[index].kind, tokens[index].text != "mes" else { continue }
       if tokens[index].text == "break" || tokens[index].text == "continue" { breaks.append(index) }
-      if Self.exitWords.contains(tokens[index].text), followsStatement(index) {
+      if tokens[index].isKnown, tokens[index - 1].separatesStatements, Self.exitWords.contains(tokens[index].text) {
         while let last = open.last, tokens[exits[last].position].parent > tokens[index].parent {
           exits[open.removeLast()].outer = exits.count
         }
@@ -48,19 +48,17 @@ struct FlowReader {
       while labels.contains(start) { start += 2 }
       flow.spans[tokens[index].text] = span(from: min(start, tokens.count - 1))
     }
+    isLabelledForClassZero = flow.spans[TrustRule.classZeroLabel] != nil
     for index in words { word(at: index, functions) }
     let short: Set<Int> = Set(shortSleeps)
     if !short.isEmpty { flow.steps.removeAll { $0.rule == .sleepsLong && short.contains($0.position) } }
   }
 
   private func isLabel(_ index: Int) -> Bool {
-    if case .colon = tokens[index + 1].kind { return tokens[index].text != "default" && followsStatement(index) }
+    if case .colon = tokens[index + 1].kind {
+      return tokens[index].text != "default" && tokens[index - 1].separatesStatements
+    }
     return tokens[index + 1].isSymbol("{") && tokens[index - 1].isSymbol("function")
-  }
-
-  /// False for the branch of an `if` without braces.
-  private func followsStatement(_ index: Int) -> Bool {
-    [";", "{", "}", ":"].contains(where: tokens[index - 1].isSymbol)
   }
 
   /// From the outermost loop around `start` to the first exit that cannot be avoided.
@@ -85,13 +83,13 @@ struct FlowReader {
   /// The branches of a long `else if` chain share the way back to its start.
   private mutating func loop(around index: Int) -> Int {
     var (head, way) = (index, [Int]())
-    while loops[head] == nil, head > 1, !followsStatement(head) || tokens[head].isSymbol("else") {
+    while loops[head] == nil, head > 1, !tokens[head - 1].separatesStatements || tokens[head].isSymbol("else") {
       way.append(head)
       head = tokens[head - 1].kind == .close ? tokens[head - 1].partner : head - 1
     }
     var first: Int = loops[head] ?? .max
     for token in way.reversed() {
-      if ["for", "while", "do"].contains(where: tokens[head].isSymbol) { first = min(first, head) }
+      if tokens[head].kind == .word, ["for", "while", "do"].contains(tokens[head].text) { first = min(first, head) }
       loops[token] = first
       head = token
     }
@@ -100,28 +98,30 @@ struct FlowReader {
 
   private mutating func word(at index: Int, _ functions: Set<String>) {
     let name = tokens[index].text
-    if labels.contains(index) {
+    if isLabel(index) {
       (parser.label, hasWaited) = (name, false)
       return
     }
-    if flow.spans[TrustRule.classZeroLabel] != nil, followsStatement(index) {
+    if isLabelledForClassZero, tokens[index - 1].separatesStatements {
       add(.trust(.labelled, "", .unknown), at: index)
     }
     if tokens[index - 1].isSymbol("function") { return }
-    if !hasWaited, TrustRule.waitingCommands.contains(name) {
+    if tokens[index].hasVariablePrefix { return isAssigned(index) ? assign(at: index) : () }
+    let isKnown: Bool = tokens[index].isKnown
+    if isKnown, !hasWaited, TrustRule.waitingCommands.contains(name) {
       add(.trust(.waits, "", .unknown), at: index)
       hasWaited = true
     }
-    if Self.questions.contains(name) { lastQuestion = index }
+    if isKnown, Self.questions.contains(name) { lastQuestion = index }
     if name == "next" { return }
     if name == "return" { flow.results += parser.list(from: index + 1).map { parser.expression($0) } }
     if isAssigned(index) { assign(at: index) }
-    if let positions = ScriptCommands.outputs[name] {
+    if isKnown, let positions = ScriptCommands.outputs[name] {
       for (position, range) in parser.arguments(at: index).enumerated() where positions.contains(position) {
         outputs.insert(range.lowerBound)
       }
     }
-    if PermitCommands.namingCommands.contains(name),
+    if isKnown, PermitCommands.namingCommands.contains(name),
       PermitCommands.computesName(name, parser.arguments(at: index).map { tokens[$0] })
     {
       addTrust(of: name + PermitCommands.computed, [], at: index)
@@ -138,7 +138,7 @@ struct FlowReader {
       let function = name == "callfunc" ? arguments.popFirst() ?? .unknown : .text(name)
       let references = ranges.compactMap { target(at: $0.lowerBound) }
       add(.call(function, Array(arguments), references: references), at: index, returns: true)
-    } else if PermitCommands.all.contains(name) || TrustRule.warps[name] != nil {
+    } else if isKnown, PermitCommands.all.contains(name) || TrustRule.warps[name] != nil {
       let ranges = parser.arguments(at: index)
       addTrust(of: name, ranges, at: index)
       guard PermitCommands.all.contains(name), PermitCommands.matters(name, argumentCount: ranges.count) else { return }
@@ -183,7 +183,7 @@ struct FlowReader {
     if returns {
       // A call inside an expression returns into its statement.
       var start = index
-      while start > 1, !followsStatement(start), !tokens[start - 1].isSymbol(")") { start -= 1 }
+      while start > 1, !tokens[start - 1].separatesStatements, !tokens[start - 1].isSymbol(")") { start -= 1 }
       let rest = span(from: index)
       step.isInLoop = rest.lowerBound < index
       step.rest =

@@ -203,12 +203,12 @@ private struct PermitCollector {
   }
 
   private mutating func isHarmless(_ start: ScriptTracer.Start, of npc: Int) -> Bool {
-    run(start, of: npc).map { !tracer.needsClassZero($0) } ?? true
+    run(start, of: npc).map { !tracer.has($0, .needsClassZero) } ?? true
   }
 
   /// Class 0 counts the gains of a queued event against the volunteer, but checks none of its commands.
   private mutating func mayBeQueued(_ label: String, of npc: Int) -> Bool {
-    run(.label(label), of: npc).map { !tracer.endsOnClassZero($0) && !tracer.usesSQL($0) } ?? true
+    run(.label(label), of: npc).map { !tracer.has($0, .endsOnClassZero) && !tracer.has($0, .usesSQL) } ?? true
   }
 
   private mutating func candidates(named name: String, label: String) -> [Int] {
@@ -223,8 +223,13 @@ private struct PermitCollector {
   private mutating func add(npc: Int, body: Int) {
     guard !scripts.bodies[body].flow.steps.isEmpty else { return }
     let (home, isFloating) = (atlas.home(of: npc), scripts.npcs[npc].map == nil)
-    add(tracer.run(.play(isFloating: isFloating), in: body, by: npc), of: npc, on: home)
-    add(tracer.run(.startUp, in: body, by: npc), of: npc, on: home, isStartUp: true)
+    // Many NPCs only talk and warp.
+    if scripts.bodies[body].flow.steps.contains(where: { $0.rule == nil }) {
+      add(tracer.run(.play(isFloating: isFloating), in: body, by: npc), of: npc, on: home)
+    }
+    if scripts.bodies[body].startsItself {
+      add(tracer.run(.startUp, in: body, by: npc), of: npc, on: home, isStartUp: true)
+    }
     for (label, _) in scripts.bodies[body].playerEvents {
       visit(npc, .label(label), on: .all)
       // rAthena turns an event that has waited for another script into a timer of the player.
@@ -236,7 +241,7 @@ private struct PermitCollector {
       let followsPlayer = pause == .sleepWithPlayer || pause == .attachment
       add(run, of: npc, on: followsPlayer ? .all : home)
       if followsPlayer { copy(npc, to: .all) }
-      goesOn[pause] = !tracer.endsOnClassZero(run)
+      goesOn[pause] = !tracer.has(run, .endsOnClassZero)
     }
     // A record of either kind may stand at `progressbar_npc`.
     for (kind, pause) in [(Permit.Kind.resume, Pause.sleep), (.resumeWithPlayer, .sleepWithPlayer)]
@@ -287,7 +292,7 @@ private struct PermitCollector {
   private mutating func add(_ run: Int, of npc: Int?, on scope: PermitScope, isStartUp: Bool = false) {
     // Random values differ between map-servers, so one of them has to share its own.
     let place = Placed(
-      subject: run, scope: scope, isStartUp: isStartUp, isRepeatable: isStartUp && !tracer.isRandom(run))
+      subject: run, scope: scope, isStartUp: isStartUp, isRepeatable: isStartUp && !tracer.has(run, .isRandom))
     if let npc { progress.runs[Placed(subject: npc, scope: scope), default: []].insert(run) }
     var pending: [Int] = [run]
     while let node = pending.popLast() {

@@ -65,6 +65,11 @@ final class ScriptActs: ScriptView {
 
   func can(_ pause: Pause, in body: Int) -> Bool { pausing[pause]?.contains(body) ?? false }
 
+  /// The bodies that have such a step, also through a function.
+  func bodies(with isWanted: (ScriptFlow.Step) -> Bool) -> Set<Int> {
+    calls.reaching(bodies.indices.filter { bodies[$0].flow.steps.contains(where: isWanted) })
+  }
+
   func statements(of body: Int, _ mode: Mode) -> [Statement<Command, Mode>] {
     var (all, paused): ([Statement<Command, Mode>], [Statement<Command, Mode>]) = ([], [])
     for step in bodies[body].flow.steps {

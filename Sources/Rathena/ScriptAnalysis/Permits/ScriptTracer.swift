@@ -9,21 +9,23 @@ struct ScriptTracer {
     case after(Pause), before(Pause)
   }
 
+  /// What the analysis of permits asks about a run.
+  enum Trait: Hashable {
+    case needsClassZero, endsOnClassZero, usesSQL, isRandom
+  }
+
   private static let startUpLabels: [String] = ["oninit", "oninterifinit", "oninterifinitonce"]
 
   let graph: RunGraph<ScriptActs>
   private let view: ScriptActs
   private var entries: [Int: [Start: RunGraph<ScriptActs>.Entry]] = [:]
-  private var privileged: Set<Int> = []
-  private var ending: Set<Int> = []
-  private var querying: Set<Int> = []
-  private var random: Set<Int> = []
+  /// The nodes that have each trait, among the first `count`.
+  private var traits: [Trait: (nodes: Set<Int>, count: Int)] = [:]
 
   init(_ view: ScriptActs, npcs: [NPC]) { (self.view, graph) = (view, RunGraph(view, npcs: npcs)) }
 
   /// Returns a new node for the run.
   mutating func run(_ start: Start, in body: Int, by npc: Int?) -> Int {
-    let first: Int = graph.edges.count
     let mode: ScriptActs.Mode =
       switch start {
       case .after(let pause): .after(pause)
@@ -32,19 +34,7 @@ struct ScriptTracer {
       }
     let entry = entries[body]?[start] ?? graph.entry(at: labels(of: start, in: body), in: body, mode)
     entries[body, default: [:]][start] = entry
-    let (node, graph) = (graph.run(entry, by: npc), graph)
-    graph.edges.extend(&privileged, from: first) { graph.acts[$0].contains { Self.needsClassZero($0.act) } }
-    func extend(_ nodes: inout Set<Int>, where matches: (String, Int) -> Bool) {
-      graph.edges.extend(&nodes, from: first) {
-        graph.acts[$0].contains {
-          if case .command(let name, let values, _) = $0.act { matches(name, values.count) } else { false }
-        }
-      }
-    }
-    extend(&ending, where: PermitCommands.endsOnClassZero)
-    extend(&querying) { name, _ in name.hasPrefix("query_") }
-    extend(&random) { name, _ in name == "rand" }
-    return node
+    return graph.run(entry, by: npc)
   }
 
   /// What the runs can do.
@@ -52,13 +42,14 @@ struct ScriptTracer {
     graph.edges.reached(from: runs).flatMap { graph.acts[$0].map(\.act) }
   }
 
-  func needsClassZero(_ run: Int) -> Bool { privileged.contains(run) }
-
-  func endsOnClassZero(_ run: Int) -> Bool { ending.contains(run) }
-
-  func usesSQL(_ run: Int) -> Bool { querying.contains(run) }
-
-  func isRandom(_ run: Int) -> Bool { random.contains(run) }
+  mutating func has(_ run: Int, _ trait: Trait) -> Bool {
+    var nodes: Set<Int> = []
+    let first: Int = traits[trait]?.count ?? 0
+    if let known = traits.removeValue(forKey: trait) { nodes = known.nodes }
+    graph.edges.extend(&nodes, from: first) { graph.acts[$0].contains { Self.has($0.act, trait) } }
+    traits[trait] = (nodes, graph.edges.count)
+    return nodes.contains(run)
+  }
 
   private func labels(of start: Start, in body: Int) -> [String] {
     let all = view.bodies[body].flow.spans.keys
@@ -74,11 +65,14 @@ struct ScriptTracer {
     }
   }
 
-  private static func needsClassZero(_ act: ScriptActs.Act) -> Bool {
-    switch act {
-    case .command(let name, let arguments, _): PermitCommands.needsClassZero(name, argumentCount: arguments.count)
-    case .write(let names, _, _): names.contains(NamePattern.anything)
-    case .timer, .trust: false
+  private static func has(_ act: ScriptActs.Act, _ trait: Trait) -> Bool {
+    if case .write(let names, _, _) = act { return trait == .needsClassZero && names.contains(NamePattern.anything) }
+    guard case .command(let name, let arguments, _) = act else { return false }
+    return switch trait {
+    case .needsClassZero: PermitCommands.needsClassZero(name, argumentCount: arguments.count)
+    case .endsOnClassZero: PermitCommands.endsOnClassZero(name, argumentCount: arguments.count)
+    case .usesSQL: name.hasPrefix("query_")
+    case .isRandom: name == "rand"
     }
   }
 }

@@ -57,7 +57,7 @@ struct Assignments {
 
   private func isUnconditional(_ write: Write) -> Bool {
     tokens[tokens[write.start].parent].isSymbol("{")
-      && [";", "{", "}", ":"].contains(where: tokens[write.start - 1].isSymbol)
+      && tokens[write.start - 1].separatesStatements
   }
 
   private mutating func noteOperator(at index: Int, _ parser: ExpressionParser) {

@@ -119,14 +119,15 @@ struct BodyParser {
     if case .colon = tokens[index + 1].kind, name != "default", parser.startsStatement(index) {
       return label(name, at: index)
     }
-    if let positions = ScriptCommands.outputs[name] { assignment(name, positions, at: index) }
-    if ShardNeed.commands.contains(name) { need(of: name, at: index) }
-    if name == "sleep", [";", "{", "}", ":"].contains(where: tokens[index - 1].isSymbol) {
+    let isKnown: Bool = tokens[index].isKnown
+    if isKnown, let positions = ScriptCommands.outputs[name] { assignment(name, positions, at: index) }
+    if isKnown, ShardNeed.commands.contains(name) { need(of: name, at: index) }
+    if isKnown, name == "sleep", tokens[index - 1].separatesStatements {
       let end: Int = max(index, parser.after(max(0, tokens[index].parent)))
       body.afterSleeps.append(index..<end)
       sleepEnd = max(sleepEnd, end)
     }
-    if let operands = ScriptCommands.operands[name] {
+    if isKnown, let operands = ScriptCommands.operands[name] {
       command(name, operands, at: index)
     } else if tokens[index - 1].isSymbol("function") {
       localFunctions.insert(name)

@@ -41,6 +41,11 @@ package enum ScriptCommands {
     return result
   }()
 
+  /// The words of all tables in which the readers of a body look up commands.
+  static let known: Set<String> = PermitCommands.all.union(PermitCommands.namingCommands).union(ShardNeed.commands)
+    .union(operands.keys).union(outputs.keys).union(TrustRule.waitingCommands).union(TrustRule.warps.keys)
+    .union(FlowReader.exitWords)
+
   /// Whether the extension makes the command work from any host when this operand is on another shard.
   static func crossesShards(_ command: String, _ role: Role) -> Bool {
     crossing[command]?.contains(role) == true

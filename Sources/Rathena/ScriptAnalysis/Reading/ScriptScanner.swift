@@ -12,6 +12,16 @@ struct Token {
   var parent: Int = -1
   /// Of a string: where its content is in the file.
   var source: Range<Int> = 0..<0
+  /// It is one of `ScriptCommands.known`. Other words need not be looked up in each table.
+  var isKnown: Bool = false
+
+  /// A statement that follows it is not the branch of an `if` without braces.
+  var separatesStatements: Bool {
+    kind == .semicolon || kind == .colon || kind == .open && text == "{" || kind == .close && text == "}"
+  }
+
+  /// The prefixes of variables are no letters.
+  var hasVariablePrefix: Bool { kind == .word && text.utf8.first ?? 0 < UInt8(ascii: "A") }
 
   func isSymbol(_ symbol: String) -> Bool {
     if case .string = kind { false } else { text == symbol }
@@ -115,7 +125,9 @@ struct ScriptScanner {
       let end = find(0x22, or: 0x5c, from: position + 2)
       if bytes[end] == 0x22, bytes[end + 1] == 0x3b { position = end + 1 }
     }
-    return Token(kind: .word, text: text.lowercased(), line: line)
+    let name: String = text.lowercased()
+    return Token(
+      kind: .word, text: name, line: line, isKnown: Self.isWordByte(first) && ScriptCommands.known.contains(name))
   }
 
   private mutating func string() -> Token? {
@@ -124,7 +136,7 @@ struct ScriptScanner {
     let start = position
     while true {
       let end = find(0x22, or: 0x5c, from: position)
-      content += bytes[position..<end]
+      if position == start { content = bytes[position..<end] } else { content += bytes[position..<end] }
       guard bytes[end] == 0x22 || bytes[end] == 0x5c && bytes[end + 1] != 0 else { return nil }
       position = end + 1
       if bytes[end] == 0x22 {

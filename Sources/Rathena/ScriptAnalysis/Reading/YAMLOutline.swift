@@ -18,15 +18,15 @@ struct YAMLOutline {
 
   private(set) var entries: [Entry] = []
   private var keys: [(level: Int, key: String)] = []
-  private var brackets: [Character] = []
+  private var brackets: [UInt8] = []
   private var line: Int = 0
   /// The indentation of the key whose block of text is being skipped.
   private var textIndent: Int?
 
   init(_ bytes: [UInt8]) {
-    for text in Array(bytes.withoutByteOrderMark).textLines {
+    for text in Array(bytes.withoutByteOrderMark).split(separator: 0x0a, omittingEmptySubsequences: false) {
       line += 1
-      read(Array(text) + [" "])
+      read(Array(text) + [0x20])
     }
   }
 
@@ -38,24 +38,25 @@ struct YAMLOutline {
     entries.append(Entry(path: keys.map(\.key), value: value, line: line))
   }
 
-  private mutating func read(_ text: [Character]) {
-    if let textIndent, text.firstIndex(where: { !$0.isWhitespace }) ?? .max > textIndent { return }
+  private mutating func read(_ text: [UInt8]) {
+    if let textIndent, text.firstIndex(where: { !$0.isSpace }) ?? .max > textIndent { return }
     textIndent = nil
     var index = 0
-    while index < text.count, text[index] != "#" {
+    while index < text.count, text[index] != UInt8(ascii: "#") {
       let start = index
-      switch text[index] {
+      switch Unicode.Scalar(text[index]) {
       case "{", "[":
-        if brackets.last == "[" { add("-", "", blockLevel: 0) }
+        if brackets.last == UInt8(ascii: "[") { add("-", "", blockLevel: 0) }
         brackets.append(text[index])
       case "}", "]": _ = brackets.popLast()
       // A sequence may have the same indentation as its key.
-      case "-" where text[index + 1].isWhitespace: add("-", "", blockLevel: 2 * index + 1)
-      case let character where character.isWhitespace || character == ",": break
+      case "-" where text[index + 1].isSpace: add("-", "", blockLevel: 2 * index + 1)
+      case ",": break
+      case _ where text[index].isSpace: break
       default:
         let key = scalar(text, &index)
-        guard index < text.count, text[index] == ":" else {
-          if brackets.last == "[" {
+        guard index < text.count, text[index] == UInt8(ascii: ":") else {
+          if brackets.last == UInt8(ascii: "[") {
             add("-", key, blockLevel: 0)
           } else if keys.last?.key == "-", entries.last?.line == line, let item = entries.popLast() {
             entries.append(Entry(path: item.path, value: key, line: item.line))
@@ -63,35 +64,41 @@ struct YAMLOutline {
           break
         }
         index += 1
-        while index < text.count, text[index].isWhitespace { index += 1 }
-        let hasValue = index < text.count && !"{[#".contains(text[index])
-        if hasValue, brackets.isEmpty, "|>".contains(text[index]) { textIndent = start }
+        while index < text.count, text[index].isSpace { index += 1 }
+        let hasValue = index < text.count && !"{[#".utf8.contains(text[index])
+        if hasValue, brackets.isEmpty, "|>".utf8.contains(text[index]) { textIndent = start }
         add(key, hasValue ? scalar(text, &index) : "", blockLevel: 2 * start)
       }
       index = max(index, start + 1)
     }
   }
 
-  private func scalar(_ text: [Character], _ index: inout Int) -> String {
+  private func scalar(_ text: [UInt8], _ index: inout Int) -> String {
     let start = index
-    if "\"'".contains(text[start]) {
-      var value = ""
+    if "\"'".utf8.contains(text[start]) {
+      var value: ArraySlice<UInt8> = []
       index += 1
       while index < text.count - 1 {
-        let isEscape = text[start] == "'" ? text[index] == "'" && text[index + 1] == "'" : text[index] == "\\"
+        let isEscape =
+          text[start] == UInt8(ascii: "'")
+          ? text[index] == UInt8(ascii: "'") && text[index + 1] == UInt8(ascii: "'") : text[index] == UInt8(ascii: "\\")
         if isEscape { index += 1 } else if text[index] == text[start] { break }
         value.append(text[index])
         index += 1
       }
       index += 1
-      return value
+      return String(scriptBytes: value)
     }
     while index < text.count - 1 {
       let (this, next) = (text[index], text[index + 1])
-      if this == ":" && next.isWhitespace || next == "#" && this.isWhitespace { break }
-      if !brackets.isEmpty, ",]}".contains(this) { break }
+      if this == UInt8(ascii: ":") && next.isSpace || next == UInt8(ascii: "#") && this.isSpace { break }
+      if !brackets.isEmpty, ",]}".utf8.contains(this) { break }
       index += 1
     }
-    return String(text[start..<index]).trimmed
+    return String(scriptBytes: text[start..<index]).trimmed
   }
+}
+
+extension UInt8 {
+  fileprivate var isSpace: Bool { self == 0x20 || (0x09...0x0d).contains(self) }
 }

@@ -10,9 +10,11 @@ enum NamePattern {
   static func shown(_ name: String) -> String { String(decoding: name.utf8.map { $0 <= 3 ? 0x2a : $0 }, as: UTF8.self) }
 
   static func matches(_ pattern: [UInt8], _ name: [UInt8]) -> Bool {
+    let known: ArraySlice<UInt8> = pattern.prefix { $0 > 3 }
+    guard name.starts(with: known) else { return false }
     // The lengths of the prefixes of `name` that the pattern matches so far, ascending.
-    var ends = [0]
-    for byte in pattern where !ends.isEmpty {
+    var ends = [known.count]
+    for byte in pattern[known.count...] where !ends.isEmpty {
       var next: [Int] = []
       for var end in ends {
         if byte > 3 {

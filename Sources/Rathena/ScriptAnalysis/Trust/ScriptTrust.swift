@@ -68,7 +68,10 @@ package struct ScriptTrust {
     }
     let waiting: Set<Int> = tracer.graph.edges.reaching(waits)
     for (condition, own) in statements { add(own, if: condition, &tracer, waiting: waiting) }
-    queryMaps = queries.mapValues { tracer.maps(starting: Array(tracer.graph.edges.reaching($0))) }
+    for (nodes, own) in Dictionary(grouping: queries, by: \.value) {
+      let maps: Set<MapName>? = tracer.maps(starting: Array(tracer.graph.edges.reaching(nodes)))
+      for (place, _) in own { queryMaps[place] = .some(maps) }
+    }
     needs.sort { ($0.place.file, $0.place.line, $0.cause) < ($1.place.file, $1.place.line, $1.cause) }
   }
 

@@ -48,7 +48,10 @@ struct TrustTracer {
     npcsByMap = Dictionary(grouping: scripts.npcs.indices) { scripts.npcs[$0].map }
     instanceIndex = NameIndex(self.instances.keys)
     (tracer, warpTracer) = (ScriptTracer(view, npcs: scripts.npcs), ScriptTracer(view, npcs: scripts.npcs))
-    for npc in scripts.npcs.indices { addStarts(of: npc) }
+    let active: Set<Int> = view.bodies(with: Self.canLeadToNeed)
+    for npc in scripts.npcs.indices {
+      if let body = scripts.npcs[npc].body, active.contains(body) { addStarts(of: npc, in: body) }
+    }
     for (map, event, _) in scripts.spawnEvents { origins[node(ofEvent: event), default: []].insert(.map(map)) }
     for body in scripts.bodies.count..<view.bodies.count {
       origins[tracer.run(.label(""), in: body, by: nil)] = [.everywhere]
@@ -126,15 +129,25 @@ struct TrustTracer {
       "donpcevent", "cmdothernpc", "initnpctimer", "startnpctimer", "attachnpctimer", "instance_create",
     ] + Pause.commands)
 
-  private mutating func addStarts(of npc: Int) {
-    guard let body = scripts.npcs[npc].body, !view.bodies[body].flow.steps.isEmpty else { return }
+  /// Most NPCs only wait and warp.
+  private static func canLeadToNeed(_ step: ScriptFlow.Step) -> Bool {
+    switch step.action {
+    case .trust(let rule, _, _): ![.waits, .moves, .sleepsLong].contains(rule)
+    case .command(let name, _): [nil, .queuedEvent].contains(Pause(command: name))
+    case .call, .jump, .write: false
+    }
+  }
+
+  private mutating func addStarts(of npc: Int, in body: Int) {
     let map: MapName? = scripts.npcs[npc].map
+    let starts: [ScriptTracer.Start] =
+      [.play(isFloating: map == nil)] + (scripts.bodies[body].startsItself ? [.startUp] : [])
     // `follow` gives the NPCs of an instance to the shard that creates it.
     if let map, !map.isTemplate {
-      for start: ScriptTracer.Start in [.play(isFloating: false), .startUp] { add(start, of: npc, at: .map(map)) }
+      for start in starts { add(start, of: npc, at: .map(map)) }
     } else if map == nil {
       // The leader has class 0, so only what these runs hand on to other shards counts.
-      for start: ScriptTracer.Start in [.play(isFloating: true), .startUp] { _ = node(of: start, in: npc) }
+      for start in starts { _ = node(of: start, in: npc) }
     }
     for (label, _) in scripts.bodies[body].playerEvents { add(.label(label), of: npc, at: .everywhere) }
     if view.can(.queuedEvent, in: body) { addQueuedEvents(Journey(npc: npc, body: body, pause: .queuedEvent)) }
