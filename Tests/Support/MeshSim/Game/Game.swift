@@ -194,6 +194,8 @@ enum GameEvent {
 /// What the simulated shell of a node hears of the rAthena beside it.
 enum GameInput {
   case accepted(PlainConnectionID, RathenaGuest)
+  /// A player's round trip in nanoseconds.
+  case timed(UInt64, Endpoint)
   case opened(PlainConnectionID)
   case received(PlainConnectionID, [UInt8])
   case closed(PlainConnectionID)

@@ -189,8 +189,8 @@ extension Simulation {
     let address = Endpoint(ipv4: 0x7f00_0001, port: 1)
     for machine in machines.indices {
       guard let process = machines[machine].process else { continue }
-      let time = Nanoseconds.milliseconds(20) + (machine == near ? 0 : scenario.roundTrip ?? 0)
-      handle(.command(.steward(.playerRoundTrip(time, from: address))), on: machine, process)
+      let news = GameInput.timed(Nanoseconds.milliseconds(20) + (machine == near ? 0 : scenario.roundTrip ?? 0), address)
+      queue.insert(.whole(.game(.input(news, machine: Int32(machine), life: process.life))), at: time)
     }
     return address
   }
@@ -204,6 +204,7 @@ extension Simulation {
       }
       let peer: Endpoint? = guest == .player || guest == .charClient ? timePlayer(game) : nil
       handle(.rathena(.accepted(id, guest, from: peer)), on: machine, process)
+    case .timed(let time, let peer): handle(.command(.steward(.playerRoundTrip(time, from: peer))), on: machine, process)
     case .opened(let id): handle(.rathena(.opened(id)), on: machine, process)
     case .received(let id, let bytes):
       if let server = process.whole.mapServers?.links[id] { keep(.news(.heard, of: server), machine, process, game) }
