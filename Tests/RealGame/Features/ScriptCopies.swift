@@ -16,16 +16,20 @@ enum ScriptCopies {
     """#
 
   /// An awk program. It renames NPCs and functions, and the NPCs' names in events and commands. It leaves out lines
-  /// without code, and takes further NPCs off a map that has 200 copies, because rAthena allows 512 NPCs on a map.
+  /// without code, and moves a map's copies beyond 200 to the fields, because rAthena allows 512 NPCs on a map.
   private static let renaming: String = #"""
     { isNPC = $2 ~ /^script(\(|$)/ && $1 ~ /^(-|[^\/ ,]+,.*)$/; name = $3; sub(/.*::/, "", name) }
+    pass == 1 && $2 == "monster" && $1 ~ /^[a-z_]+(fild|dun)[0-9]+,/ && $1 !~ /^gef/ {
+      split($1, place, ","); if (!isSpare[place[1]]++) spare[spares++] = place[1]
+    }
     pass == 1 { if (isNPC) renamed[name] = "c" copy "_" ++count; next }
     FNR == 1 { close(output); output = FILENAME; sub(/^npc/, "npc/copy" copy, output); printf "" >output }
     $2 ~ /^(duplicate\(|warp|mapflag$|(boss_)?monster$|[a-z]*shop$)/ && $1 != "" && NF > 2 { next }
     $1 == "function" && $2 == "script" { $3 = $3 "_c" copy }
     isNPC {
       sub(/::.*/, "", $3); $3 = $3 "::" renamed[name]
-      split($1, place, ","); if (++placed[place[1]] * copies > 200) $1 = "-"
+      split($1, place, ",")
+      if ($1 != "-" && ++placed[place[1]] * copies > 200) $1 = spare[moved++ % spares] ",1,1,4"
     }
     !isNPC && (parts = split($0, part, "\"")) > 2 {
       line = part[1]
