@@ -72,9 +72,8 @@ struct ProcessLoads {
 
   private static func counters(on machine: Machine) -> [pid_t: Counters] {
     machine.processes().reduce(into: [:]) { all, process in
-      all[process] = seconds(of: process).map {
-        Counters(seconds: $0, childSeconds: childSeconds(of: process), wakeUps: wakeUps(of: process))
-      }
+      guard let seconds = seconds(of: process), let wakeUps = wakeUps(of: process) else { return }
+      all[process] = Counters(seconds: seconds, childSeconds: childSeconds(of: process), wakeUps: wakeUps)
     }
   }
 
@@ -84,9 +83,9 @@ struct ProcessLoads {
     return fields.dropFirst(13).prefix(2).compactMap { Double($0) }.reduce(0, +) / Double(sysconf(Int32(_SC_CLK_TCK)))
   }
 
-  private static func wakeUps(of process: pid_t) -> Double {
+  private static func wakeUps(of process: pid_t) -> Double? {
     let count = Files.text("/proc/\(process)/status").firstMatch(of: #/\nvoluntary_ctxt_switches:\s+(\d+)/#)
-    return count.flatMap { Double($0.1) } ?? .nan
+    return count.flatMap { Double($0.1) }
   }
 
   /// In all threads, in the program and in the kernel. `nil` once the process has ended.
