@@ -42,6 +42,8 @@ class ReloadCommands : public Module {
           clif_displaymessage(call.fd, is_refused ? refusal : advice);
         }
         if (is_refused) report(std::string("Refused @") + name + ": it would load scripts that are not deployed");
+        // Jobs and scripts decide who may enter a map.
+        context.has_new_map_flags = true;
         const ProgressNotes notes;
         return is_refused ? -1 : call.run();
       });
