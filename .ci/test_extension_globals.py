@@ -14,6 +14,7 @@ KNOWN: dict[str, str] = {
     "crash_notes.hpp": "own_stack mark_ describe_ symbols_ earlier_ frames_ escape_ is_in_step_ has_written_ "
     "can_allocate_",
     "layout_guard.hpp": "message_",
+    "packed_pages.hpp": "arrays_ offsets_ packed_ earlier_",
     "progress_notes.hpp": "last_note_",
     "runtime.hpp": "has_played_ should_stop_",
     "suspects.hpp": "main_loop_ frame_ player_ script_",
