@@ -93,6 +93,8 @@ extension Node {
   }
 
   var bridgeHost: HostID? { rathena.bridge }
+  var servesBridge: Bool { rathena.isActive }
+  func alias(of peer: Endpoint) -> AddressAlias { rathena.alias(of: peer) }
   func hearsBridge(now: Now) -> Bool { rathena.isActive || health.recentReport(now: now) != nil }
 
   /// Doors exist in meshes without a game too. A host without a duty keeps links only to the voters.

@@ -1,4 +1,3 @@
-import Gossip
 import MapShard
 import RathenaProtocol
 import Wire
@@ -11,57 +10,10 @@ struct Nearness {
   var reportedAt: UInt64 = 0
   var locator: PlayerLocator = PlayerLocator()
   var audiences: Audiences = Audiences()
-}
 
-extension Node {
-  /// Whether the shell should tell `StewardCommand.playerRoundTrip`.
-  package var wantsPlayerRoundTrips: Bool { stewardship.nearness.isFarSite }
-
-  mutating func note(roundTrip: UInt64, ofPlayerAt peer: Endpoint) {
-    guard stewardship.nearness.measured.count < SiteReport.playerLimit else { return }
-    let (alias, time) = (rathena.alias(of: peer), UInt16(clamping: roundTrip / Nanoseconds.milliseconds(1)))
-    stewardship.nearness.measured[alias] = min(time, stewardship.nearness.measured[alias] ?? time)
-  }
-
-  /// Acts once in `Whereabouts.period`.
-  mutating func announceNearness(now: Now, into effects: inout NodeEffects) {
-    guard now.monotonic &- stewardship.nearness.reportedAt >= Whereabouts.period else { return }
-    stewardship.nearness.reportedAt = now.monotonic
-    let sites = sites
-    var report = SiteReport(hosts: [:], players: stewardship.nearness.measured)
-    stewardship.nearness.measured = [:]
-    for site in sites where site != membership.host && sites.contains(membership.host) {
-      report.hosts[site] = membership.shortRoundTrip(to: site).map {
-        UInt16(clamping: $0 / Nanoseconds.milliseconds(1))
-      }
-    }
-    stewardship.nearness.isFarSite = report.hosts.values.contains { $0 >= NearnessRules.leastGain }
-    guard stewardship.nearness.isFarSite, let bridge = rathena.bridge else { return }
-    guard bridge == membership.host else { return sendIfUnderstood(.site(report), to: bridge, now, &effects) }
-    note(report, from: bridge)
-    let count = stewardship.nearness.locator.whereabouts(of: playerOrigins(now: now))
-    note(count, from: bridge, now: now)
-    for voter in stewardship.voters { sendIfUnderstood(.whereabouts(count), to: voter, now, &effects) }
-  }
-
-  mutating func note(_ report: SiteReport, from host: HostID) {
-    if rathena.isActive { stewardship.nearness.locator.note(report, from: host, trusted: sites) }
-  }
-
-  mutating func note(_ count: Whereabouts, from host: HostID, now: Now) {
-    guard let sender = hosts?.certified(host), sender.roles.contains(.bridge), sender.trustClass == 0 else { return }
-    stewardship.nearness.audiences.note(count, now: now)
-  }
-
-  func understandsNearness(_ host: HostID) -> Bool { hosts?.release(of: host)?.level ?? .oldest >= .nearness }
-
-  private var sites: [HostID] {
-    Array((hosts?.admitted ?? []).filter { hosts?.certified($0)?.trustClass == 0 }.prefix(Sites.limit))
-  }
-
-  private mutating func sendIfUnderstood(
-    _ message: StewardMessage, to host: HostID, _ now: Now, _ effects: inout NodeEffects
-  ) {
-    if linkQueues.isLinked(to: host), understandsNearness(host) { send(message, to: host, now: now, into: &effects) }
+  mutating func note(roundTrip: UInt64, of alias: AddressAlias) {
+    guard measured.count < SiteReport.playerLimit else { return }
+    let time: UInt16 = UInt16(clamping: roundTrip / Nanoseconds.milliseconds(1))
+    measured[alias] = min(time, measured[alias] ?? time)
   }
 }

@@ -208,7 +208,7 @@ extension Node {
     case .games(let report): announce(report, now: now, into: &effects)
     case .troubles(let codes): announce(troubles: codes, now: now, into: &effects)
     case .queryRates(let rates): announce(queryRates: rates, now: now, into: &effects)
-    case .playerRoundTrip(let time, let peer): note(roundTrip: time, ofPlayerAt: peer)
+    case .playerRoundTrip(let time, let peer): stewardship.nearness.note(roundTrip: time, of: alias(of: peer))
     case .order(let orders):
       stewardship.orders = orders
       orderDoorsClosed(now: now, into: &effects)
