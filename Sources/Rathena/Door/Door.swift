@@ -240,11 +240,13 @@ package struct Door {
     var output = spareOutput.take() ?? MapDoorEffects(buffer: effects.buffer)
     output.reuse(with: effects.buffer)
     defer { spareOutput = output }
+    var hasNews: Bool = false
     // In place: each read of a session from the table copies all of it.
     func handle(_ session: inout DoorSession) -> (PlainConnectionID, Bool, Bool, DoorPlayer?, DoorSession.Stream?, Bool)
     {
       let (wasKnown, wasMovable) = (session.door.player != nil, session.door.isMovable)
       session.door.handle(input, now: mesh.now, into: &output)
+      hasNews = session.door.inspector?.hasNews == true
       return (session.client, wasKnown, wasMovable, session.door.player, session.stream, session.tunnel != nil)
     }
     let (client, wasKnown, wasMovable, player, stream, isTunnelled) = handle(&sessions.values[index])
@@ -255,7 +257,7 @@ package struct Door {
       }
       effects.actions.append(.greeted(client))
     }
-    if output.closesClient != nil || sessions.values[index].door.inspector?.hasNews == true {
+    if output.closesClient != nil || hasNews {
       clients.collect(from: &sessions.values[index].door.inspector, of: client, at: mesh.now.monotonic, &effects)
     }
     for report in output.reports { effects.sendToBridge(.door(number: number, report)) }

@@ -114,7 +114,7 @@ struct DoorFeed {
   }
 
   private mutating func makeDue(_ stream: UInt64) {
-    queues[stream]?.isDue = true
+    queues[stream, default: Queue()].isDue = true
     due.append(stream)
   }
 }

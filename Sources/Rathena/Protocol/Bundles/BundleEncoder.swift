@@ -35,7 +35,7 @@ package struct BundleEncoder {
     }
   }
 
-  private static let step: Int = OutputBundle.sectionLimit / 2
+  private static let step: Int = OutputBundle.sectionLimit
 
   private var pool: PacketPool = PacketPool()
   private var slots: Slots = Slots()
