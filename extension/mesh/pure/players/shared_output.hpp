@@ -73,7 +73,7 @@ class SharedOutput {
 
   std::vector<Slot> slots_;
   /// The smallest packet has four bytes, and its item has seven.
-  char items_[2 * most_bytes + 2];
+  char items_[2 * most_bytes + 2] = {};
 };
 
 }  // namespace mesh
