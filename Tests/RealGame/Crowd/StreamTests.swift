@@ -12,6 +12,10 @@ final class StreamTests {
   private static let crowd: Int = 70
   /// What a door drops, adds or delays to hide a re-entry.
   private static let editedByDoors: Set<Int> = [0x0283, 0x0b18, 0x02eb, 0x0091, 0x007f, 0x0ae2]
+  /// What a door leaves out of a repeated login if the client already knows it (`ClientMemory`).
+  private static let news: Set<Int> = [0x00b0, 0x0acb, 0x07d8, 0x09e7, 0x016c, 0x09f8, 0x0a23, 0x0a24, 0x0196, 0x0983]
+  /// Follows the steps of a login.
+  private static let initialStatus: Int = 0x00bd
 
   private let game: Game
   /// Has the street at first. The other two hosts are the doors.
@@ -109,32 +113,43 @@ final class StreamTests {
   /// All that was written before the call must arrive.
   private func compare() throws {
     guard !tap.stays.isEmpty else { throw LabError("nothing was captured") }
-    var written: [Int: [UInt8]] = [:]
-    for stay in tap.stays { written[GamePacket(bytes: stay.bytes).u32(at: 2), default: []] += try unedited(stay.bytes) }
+    var written: [Int: [(packet: GamePacket, isOptional: Bool)]] = [:]
+    for stay in tap.stays {
+      let account: Int = GamePacket(bytes: stay.bytes).u32(at: 2)
+      var isRepeatedLogin: Bool = written[account]?.isEmpty == false
+      for packet in try unedited(stay.bytes) {
+        if packet.id == StreamTests.initialStatus { isRepeatedLogin = false }
+        written[account, default: []].append((packet, isRepeatedLogin && StreamTests.news.contains(packet.id)))
+      }
+    }
+    var size: Int = 0
     for (player, recording) in recordings {
       guard let expected = written[player.account] else { throw LabError("no output for \(player.name) was captured") }
       try player.ask("zeny")
-      let received = try unedited(recording.bytes)
-      guard Array(received.prefix(expected.count)) != expected else { continue }
-      let offset = zip(received, expected).prefix { $0 == $1 }.count
-      throw LabError(
-        "at byte \(offset) of \(expected.count), \(player.name) has \(Array(received.dropFirst(offset).prefix(16))) "
-          + "instead of \(Array(expected.dropFirst(offset).prefix(16)))")
+      var received: ArraySlice<GamePacket> = try unedited(recording.bytes)[...]
+      for (number, (packet, isOptional)) in expected.enumerated() {
+        if received.first?.bytes == packet.bytes {
+          size += received.removeFirst().bytes.count
+        } else if !isOptional {
+          throw LabError(
+            "as packet \(number) of \(expected.count), \(player.name) has \(received.first?.bytes.prefix(16) ?? []) "
+              + "instead of \(packet.bytes.prefix(16))")
+        }
+      }
     }
-    let size = written.values.map(\.count).reduce(0, +)
     Report.note(
       "\(size) bytes of \(tap.stays.count) stays are equal; \(tap.stays.count(where: \.isOnPlayLink)) used a play link")
   }
 
   /// A door hides a refused entry, and all that follows an order to cross.
-  private func unedited(_ stream: [UInt8]) throws -> [UInt8] {
-    var (cutter, kept, hasCrossed) = (FrameCutter(table: game.meshed.server.packets), [UInt8](), false)
+  private func unedited(_ stream: [UInt8]) throws -> [GamePacket] {
+    var (cutter, kept, hasCrossed) = (FrameCutter(table: game.meshed.server.packets), [GamePacket](), false)
     var hasEntered = false
     try stream.withUnsafeBytes { bytes in
       try cutter.cut(bytes) { packet in
         let id = Int(packet[0]) | Int(packet[1]) << 8
         (hasEntered, hasCrossed) = (hasEntered || id == 0x02eb, hasCrossed || id == 0x0ac7)
-        if !hasCrossed, !StreamTests.editedByDoors.contains(id) { kept.append(contentsOf: packet) }
+        if !hasCrossed, !StreamTests.editedByDoors.contains(id) { kept.append(GamePacket(bytes: Array(packet))) }
       }
     }
     return hasEntered ? kept : []
