@@ -35,8 +35,6 @@ package struct BundleEncoder {
     }
   }
 
-  private static let step: Int = OutputBundle.sectionLimit
-
   private var pool: PacketPool = PacketPool()
   private var slots: Slots = Slots()
 
@@ -69,7 +67,7 @@ package struct BundleEncoder {
   /// Writes one section with the start of the queue.
   package mutating func writeSection(from queue: inout WaitingOutput, of stream: UInt64, into writer: inout Writer) {
     writer.u64(stream)
-    queue.take(upTo: BundleEncoder.step, from: &pool) { bytes, number in
+    queue.take(upTo: OutputBundle.sectionLimit, from: &pool) { bytes, number in
       if let number, let slot = slots.slot(of: number) { return writer.u16(UInt16(OutputBundle.knownPacket + slot)) }
       if let number {
         writer.u16(UInt16(OutputBundle.newPacket + slots.assign(number)))
