@@ -1,6 +1,8 @@
 import Control
 import EventLoop
+import GameFiles
 import Glibc
+import Hashing
 import MeshLab
 import MeshNode
 import RathenaBridge
@@ -256,6 +258,47 @@ extension ShellTests {
         #expect(bench.supervisor.reports.first?.refusal?.sentence.contains("npc/a.txt") == true)
         bench.run { bench.trees.count == 2 }
         #expect(bench.started.count == 1)
+      }
+    }
+
+    @Test("new files end the map-servers that load, spare those that have loaded, and precede every start")
+    func filesChangeWhileLoading() async throws {
+      try await Self.withBench { bench in
+        bench.supervisor.wish([Bench.wish(1), Bench.wish(2)], of: nil)
+        bench.run { bench.started.count == 2 }
+        let (loaded, loading) = (bench.started[0], bench.started[1])
+        bench.supervisor.note(.linked, of: loaded)
+        // The third start is being prepared when the change is asked for.
+        bench.supervisor.wish([Bench.wish(1), Bench.wish(2), Bench.wish(3)], of: nil)
+        var startsBeforeChange: Int?
+        let hasBegun = bench.supervisor.replaceFiles(with: Digest(ofFile: [1])) {
+          true
+        } then: { _ in
+          startsBeforeChange = bench.started.count
+        }
+        #expect(hasBegun)
+        #expect(bench.supervisor.reports.first { $0.server == loading }?.state == .ending)
+        bench.run { bench.started.count == 4 }
+        #expect(startsBeforeChange == 2)
+        #expect(bench.exited.map(\.server) == [loading])
+        #expect(bench.supervisor.reports.allSatisfy { $0.failures == 0 && $0.refusal == nil })
+      }
+    }
+
+    @Test("a change that leaves the rules as they are interrupts no start")
+    func sameFilesWhileLoading() async throws {
+      try await Self.withBench { bench in
+        bench.supervisor.wish([Bench.wish()], of: nil)
+        bench.run { bench.started.count == 1 && !bench.trees.isEmpty }
+        var isDone = false
+        let hasBegun = bench.supervisor.replaceFiles(with: bench.trees[0].rules?.digest) {
+          true
+        } then: { _ in
+          isDone = true
+        }
+        bench.run { isDone }
+        #expect(hasBegun && bench.exited.isEmpty)
+        #expect(bench.supervisor.reports.map(\.state) == [.loading])
       }
     }
 

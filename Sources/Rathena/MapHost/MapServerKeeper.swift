@@ -206,6 +206,8 @@ package struct MapServerKeeper {
     case .portTaken:
       ports.isTaken(server.port, for: slot(of: server))
       kept[slot(of: server)]?.phase = .none(from: now.monotonic)
+    case .filesChange:
+      kept[slot(of: server)]?.phase = .none(from: now.monotonic)
     case .refused:
       kept[slot(of: server)]?.phase = .none(from: now.monotonic &+ MapServerKeeper.refusalPause)
     }
@@ -249,6 +251,7 @@ package struct MapServerKeeper {
     case .serving: entry.hasServed = true
     case .unlinked: entry.isLinked = false
     case .outdated: entry.mustStop = .outdated
+    case .filesChange: if !entry.isLoaded { entry.mustStop = .otherFiles }
     case .moving: entry.mustStop = entry.replacement?.hasBegun ?? false ? .otherFiles : .moving
     case .heard, .printed, .waited: break
     }

@@ -69,6 +69,8 @@ package enum MapServerNews: Hashable, Sendable {
   case moving
   /// A bridge has had a younger process of this host for the shard, and will never let this one in.
   case outdated
+  /// The game's files are about to be replaced, so one that still loads must start again.
+  case filesChange
 }
 
 package enum MapServerExit: Hashable, Sendable {
@@ -90,6 +92,8 @@ package enum MapServerObstacle: Hashable, Sendable {
   case portTaken
   /// Something that a person has to mend.
   case refused
+  /// The game's files are being replaced, and the next try waits for that.
+  case filesChange
 }
 
 /// Everything that can happen to the map-servers of a host.

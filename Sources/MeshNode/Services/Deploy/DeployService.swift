@@ -51,7 +51,7 @@ final class DeployService: Service {
       }
       return
     }
-    receiver = ReleaseReceiver(loop, settings.supervisor, store: store, node: self)
+    receiver = ReleaseReceiver(loop, settings.supervisor, store: store, supervisor: supervisor, node: self)
     machine = DeployMachine(receivesFiles: true, isComplete: receiver?.installed ?? 0 > 0 && hasAllFiles)
   }
 

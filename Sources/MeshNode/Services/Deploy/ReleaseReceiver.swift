@@ -31,6 +31,7 @@ final class ReleaseReceiver {
   private static let pauses: ClosedRange<UInt64> = Nanoseconds.seconds(2)...Nanoseconds.seconds(60)
 
   private unowned let node: any ReleaseReceiverNode
+  private let supervisor: Supervisor
   private let loop: Loop
   private let lane: Lane
   private let installer: ReleaseInstaller
@@ -47,7 +48,11 @@ final class ReleaseReceiver {
   private(set) var progress: (fetched: Int, wanted: Int) = (0, 0)
   private(set) var problem: Fault?
 
-  init(_ loop: Loop, _ settings: Settings.Supervisor, store: ReleaseStore, node: any ReleaseReceiverNode) {
+  init(
+    _ loop: Loop, _ settings: Settings.Supervisor, store: ReleaseStore, supervisor: Supervisor,
+    node: any ReleaseReceiverNode
+  ) {
+    self.supervisor = supervisor
     (self.loop, self.node, keepsBackups) = (loop, node, settings.receives != .everything)
     lane = loop.lane(atOnce: 1, waiting: 1)
     installer = ReleaseInstaller(
@@ -95,11 +100,14 @@ final class ReleaseReceiver {
   }
 
   private func advance(_ fetch: ReleaseFetch, by step: @escaping @Sendable (inout ReleaseFetch) throws(Fault) -> Void) {
-    work({ () throws(Fault) -> ReleaseFetch in
+    let work: @Sendable () throws(Fault) -> ReleaseFetch = { () throws(Fault) -> ReleaseFetch in
       var fetch = fetch
       try step(&fetch)
       return fetch
-    }) { [unowned self] fetch in
+    }
+    state = .working
+    lane.run({ Result(catching: work) }) { [weak self] result in
+      guard let self, let fetch = value(of: result) else { return }
       progress = fetch.progress
       if let release = fetch.complete { install(release, isRepair: repaired == fetch.world) } else { ask(fetch) }
     }
@@ -119,30 +127,32 @@ final class ReleaseReceiver {
       return
     }
     node.releaseIsStored(release)
-    work({ [installer, keepsBackups] () throws(Fault) in
+    let work: @Sendable () throws(Fault) -> Void = { [installer, keepsBackups] () throws(Fault) in
       let backup = try installer.install(release, obstacle: ForeignProgram.obstacle)
       if let backup, !keepsBackups { try FolderRemoval.remove(backup) }
       try installer.store.prune()
-    }) { [unowned self] in
+    }
+    state = .working
+    let hasBegun: Bool = supervisor.replaceFiles(with: release.rules) {
+      Result(catching: work)
+    } then: { [weak self] result in
+      guard let self, value(of: result) != nil else { return }
       (installed, problem) = (release.version, nil)
       node.releaseIsInstalled(release) { [weak self] in self?.state = .settled }
     }
+    if !hasBegun { rest(after: Fault(.releaseRefused, ["reason": "the node is busy"])) }
   }
 
-  private func work<Value: Sendable>(
-    _ body: @escaping @Sendable () throws(Fault) -> Value, then done: @escaping (Value) -> Void
-  ) {
-    state = .working
-    lane.run({ Result(catching: body) }) { [weak self] result in
-      guard let self, let result else { return }
-      switch result {
-      case .success(let value): done(value)
-      case .failure(let fault):
-        if fault != problem { node.releaseFailed(fault) }
-        (problem, progress, state) = (fault, (0, 0), .resting(until: loop.now.monotonic &+ pause))
-        pause = min(2 * pause, ReleaseReceiver.pauses.upperBound)
-      }
-    }
+  /// Of work on the pool. `nil` if it has failed, or the loop closes.
+  private func value<Value>(of result: Result<Value, Fault>?) -> Value? {
+    if case .failure(let fault) = result { rest(after: fault) }
+    return try? result?.get()
+  }
+
+  private func rest(after fault: Fault) {
+    if fault != problem { node.releaseFailed(fault) }
+    (problem, progress, state) = (fault, (0, 0), .resting(until: loop.now.monotonic &+ pause))
+    pause = min(2 * pause, ReleaseReceiver.pauses.upperBound)
   }
 }
 

@@ -137,7 +137,7 @@ final class MapServerService: Service {
 
   func follow(_ event: NodeEvent) {
     switch event {
-    case .directoryChanged, .world(.activated), .shard(.acting), .shard(.held), .shard(.lost),
+    case .directoryChanged, .world(.whole), .world(.activated), .shard(.acting), .shard(.held), .shard(.lost),
       .rathena(.mapHost(.mayInherit)):
       wishMapServers()
     case .rathena(.mapHost(.mapServer(let shard, .serving))):
@@ -204,10 +204,6 @@ final class MapServerService: Service {
     }
     if let remaining {
       seats = seats.filter { shard, seat in seat.isOwner && remaining.contains { $0.shard == shard } }
-    }
-    if treeKeeper?.isInstalling == true {
-      // A standby that started now would read files of both releases, and be replaced.
-      seats = seats.filter { shard, seat in seat.isOwner || reports.contains { $0.shard == shard } }
     }
     if shell.rathena?.databaseAge == .rolledBack || isStopped() { seats = [:] }
     treeKeeper?.prepareTree(rereadsSettings: false)

@@ -3,7 +3,7 @@ package import Control
 package import EventLoop
 import GameFiles
 import Glibc
-import Hashing
+package import Hashing
 import NodeRuntime
 package import RathenaMapHost
 package import RathenaProtocol
@@ -49,6 +49,8 @@ package final class Supervisor {
     var exit: MapServerExit?
     /// It has not begun a char-link yet, so it may still read any file.
     var isLoading = true
+    /// It was killed so that the game's files could be replaced.
+    var isInterrupted: Bool = false
   }
 
   package weak var client: (any SupervisorClient)?
@@ -85,6 +87,8 @@ package final class Supervisor {
   /// Home's `console_msg_log`, for the map-servers that start from now on.
   package var consoleLog: UInt8 = 0
   private var looks: Int = 0
+  /// Replacements of the game's files that `preparing` runs or has yet to run.
+  private var fileChanges: Int = 0
   private(set) var toldTree: WorldTree? { didSet { findDrift() } }
   /// Why no map-server could be started from the tree as it was read last.
   private(set) var treeDrift: TreeMismatch?
@@ -287,7 +291,7 @@ package final class Supervisor {
     lane.run({ [tree] in try? tree.read().files }) { [weak self] files in
       guard let self, let difference = (files ?? nil)?.mismatch(withActive: wantedTree, next: nextTree) else { return }
       let fault = Fault(.worldTree, ["reason": difference.sentence], at: "\(tree.root)/\(difference.path)")
-      for server in servers where running[server] != nil { end(server, because: fault) }
+      for server in servers where running[server]?.isInterrupted == false { end(server, because: fault) }
       if loadingTemplate != nil { template?.discard() }
     }
   }
@@ -415,6 +419,8 @@ package final class Supervisor {
     tellTree()
     measureBuild()
     switch outcome {
+    // It was prepared for the files that are about to go.
+    case .some where fileChanges > 0: handle(.notStarted(server, .filesChange))
     case .ready(let plan, let status, let folder, let report):
       note(status)
       do throws(UVError) {
@@ -565,15 +571,50 @@ package final class Supervisor {
     if !hasBegun { done() }
   }
 
-  /// Changes home's deployed tree between two starts.
-  func changeTree(_ change: @escaping @Sendable () -> DeployedTree.Outcome, then done: @escaping (Fault?) -> Void) {
+  /// Runs `change` on the pool, while no process reads the tree. Returns false, and calls nothing, if the lane is full.
+  ///
+  /// Map-servers and a template that still load are killed first, because the new files would replace them anyway.
+  /// Starts share the lane, so they follow the change.
+  ///
+  /// - Parameter rules: what the tree will have. Nothing is killed if it has them already, or for `nil`.
+  package func replaceFiles<Value: Sendable>(
+    with rules: Digest?, by change: @escaping @Sendable () -> Value, then done: @escaping (Value?) -> Void
+  ) -> Bool {
+    // Behind another change, the last reading does not say what this one finds.
+    guard fileChanges > 0 || rules != nil && rules != tree.latest?.rules?.digest else {
+      return preparing.run(change, then: done)
+    }
+    fileChanges += 1
+    for server in running.values.filter(\.isLoading).map(\.server) {
+      running[server]?.isInterrupted = true
+      handle(.news(.filesChange, of: server))
+    }
+    // After its waiting forks, which would otherwise load by themselves.
+    templates.interrupt()
+    let hasBegun: Bool = preparing.run(change) { [weak self] value in
+      self?.endFileChange()
+      done(value)
+    }
+    if !hasBegun { endFileChange() }
+    return hasBegun
+  }
+
+  private func endFileChange() {
+    fileChanges -= 1
+    if fileChanges == 0 { templates.resume() }
+  }
+
+  /// Changes home's deployed tree.
+  func changeTree(
+    to rules: Digest?, _ change: @escaping @Sendable () -> DeployedTree.Outcome, then done: @escaping (Fault?) -> Void
+  ) {
     let work: @Sendable () -> (problem: Fault?, movedFiles: UInt64?) = { [tree] in
       let (before, outcome) = (tree.deployedRoot, change())
       tree.deployedRoot = outcome.root
       if before != nil || outcome.root != nil { _ = try? tree.read() }
       return (outcome.problem, before == outcome.root ? nil : try? TreeFiles.ownCheck(of: tree.root))
     }
-    let hasBegun = preparing.run(work) { [weak self] result in
+    let hasBegun = replaceFiles(with: rules, by: work) { [weak self] result in
       guard let self, let result else { return }
       if let files = result.movedFiles {
         ownFiles = files

@@ -26,6 +26,7 @@ final class TemplateScheduler {
   /// Their last fork has crashed while it loaded, so they start once without the template.
   private var unforkable: Set<ShardID> = []
   private var isStopping: Bool = false
+  private var isInterrupted: Bool = false
 
   init(_ template: MapServerTemplate?, preparing: Lane) { (self.template, self.preparing) = (template, preparing) }
 
@@ -34,6 +35,14 @@ final class TemplateScheduler {
 
   func noteCrashedFork(of shard: ShardID) { unforkable.insert(shard) }
   func stop() { isStopping = true }
+
+  /// No template loads until `resume`. One that has loaded stays.
+  func interrupt() {
+    isInterrupted = true
+    if isLoading { template?.discard() }
+  }
+
+  func resume() { isInterrupted = false }
 
   /// Prepares a map-server's start, and before it the template. Returns false if the lane is full.
   ///
@@ -50,7 +59,7 @@ final class TemplateScheduler {
       return (template, start.prepare(forks: template?.allowsForks == true))
     }
     return preparing.run(work) { [weak self] outcome in
-      if let look, let found = outcome?.template { self?.template?.endLook(of: look.start, found) }
+      if let look, let found = outcome?.template { self?.endLook(look, found) }
       done(outcome?.server)
     }
   }
@@ -61,7 +70,16 @@ final class TemplateScheduler {
     guard mayGetShards || hasMapServers() else { return template.discard() }
     guard template.needsLook(at: source.edition), let look = beginLook(source, mayStart: hasRoom) else { return }
     preparing.run({ look.prepare() }) { [weak self] outcome in
-      if let outcome, self?.isStopping == false { template.endLook(of: look.start, outcome) }
+      if let outcome, self?.isStopping == false { self?.endLook(look, outcome) }
+    }
+  }
+
+  private func endLook(_ look: TemplateStart, _ outcome: TemplateStart.Outcome) {
+    if isInterrupted, case .new = outcome {
+      look.record.noteEnd(of: look.start.server, obstacle: nil)
+      template?.endLook(of: look.start, .postponed)
+    } else {
+      template?.endLook(of: look.start, outcome)
     }
   }
 
