@@ -114,7 +114,7 @@ struct DoorFeed {
   }
 
   private mutating func makeDue(_ stream: UInt64) {
-    queues[stream, default: Queue()].isDue = true
+    queues[stream]?.isDue = true
     due.append(stream)
   }
 }
