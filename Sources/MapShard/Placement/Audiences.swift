@@ -12,7 +12,6 @@ package struct Whereabouts: Hashable, Sendable {
 
   /// Between two counts.
   package static let period: UInt64 = Nanoseconds.seconds(60)
-  package static let shardLimit: Int = 1_024
 
   package var sites: Sites
   package var shards: [ShardID: Players] = [:]
@@ -20,7 +19,7 @@ package struct Whereabouts: Hashable, Sendable {
   package init(sites: Sites) { self.sites = sites }
 
   package mutating func count(playerOf shard: ShardID, at site: HostID?) {
-    guard shards.count < Whereabouts.shardLimit || shards[shard] != nil else { return }
+    guard shards.count < PlacementView.shardsLimit || shards[shard] != nil else { return }
     if let site {
       shards[shard, default: Players()].bySite[site, default: 0] &+= 1
     } else {

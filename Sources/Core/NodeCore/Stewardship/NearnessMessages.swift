@@ -76,7 +76,7 @@ extension Whereabouts {
       guard sites.roundTrips.updateValue(try reader.table(), forKey: site) == nil else { throw .invalid }
     }
     let count = Int(try reader.u16())
-    guard count <= Whereabouts.shardLimit else { throw .tooLarge }
+    guard count <= PlacementView.shardsLimit else { throw .tooLarge }
     for _ in 0..<count {
       let shard = try reader.shardID()
       var players = Players()
