@@ -45,6 +45,8 @@ extension KnownLine {
   static let finalStateUnsent: Self = Self(
     #"\[Error\]: athena-mesh: the node did not get the final state\."#,
     because: "a host that has lost a shard while cut off stops that map-server, and must not take its state any more")
+  /// When home's servers restart, or another host becomes home.
+  static let changeOfHome: [Self] = lostLinks + [finalStateUnsent, doorStalled]
 }
 
 // MARK: The database

@@ -94,7 +94,7 @@ struct FeatureFigures {
   }
 
   private func group(_ name: String, _ measure: () throws -> Void) {
-    game.test(name, tolerating: KnownLine.lostLinks + [.finalStateUnsent, .doorStalled]) {
+    game.test(name, tolerating: KnownLine.changeOfHome) {
       try mesh.settle()
       for player in game.meshed.players { player.discardInbox() }
       try measure()

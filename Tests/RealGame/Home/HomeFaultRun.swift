@@ -17,9 +17,6 @@ final class HomeFaultRun {
     return plan
   }
 
-  /// What map-servers and the char-server correctly report while home is away.
-  private static let symptoms: [KnownLine] = KnownLine.lostLinks + [.finalStateUnsent, .doorStalled]
-
   /// Seconds between a couple's actions, where commands need most of the processor.
   private static let slowPace: Double = 4
 
@@ -353,7 +350,7 @@ final class HomeFaultRun {
     if let failure { throw LabError("\(name), seed \(game.options.seed): \(failure)") }
     let problems = try audit() + lostWrites()
     let difference = mesh.activeHome == nil ? nil : try homes.databaseDifference()
-    game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: HomeFaultRun.symptoms)
+    game.record(name, problems: problems + (difference.map { [$0] } ?? []), tolerating: KnownLine.changeOfHome)
   }
 
   private func audit() throws -> [String] {

@@ -57,7 +57,7 @@ struct StallRun {
     dismissHunters()
     let expected = try economy.count().total
     try homes.enable()
-    game.record("enable", problems: [], tolerating: KnownLine.lostLinks + [.finalStateUnsent, .doorStalled])
+    game.record("enable", problems: [], tolerating: KnownLine.changeOfHome)
     for hunter in hunters[1].players { try hunter.logIn() }
     var chance = Chance(seed: game.options.seed)
     let crowd = try Crowd(economy, server: game.meshed.server, pause: 1, isBusy: true, patience: 90, chance: &chance)
@@ -67,7 +67,7 @@ struct StallRun {
       Report.note("\(action.rawValue) has failed: \(failure)")
     }
     game.test("totals") { try checkTotals(expected) }
-    game.test("failures", tolerating: KnownLine.lostLinks + [.finalStateUnsent, .doorStalled], failOver)
+    game.test("failures", tolerating: KnownLine.changeOfHome, failOver)
   }
 
   private func dismissHunters() {

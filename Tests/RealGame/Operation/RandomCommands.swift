@@ -21,8 +21,6 @@ final class RandomCommands {
   private static let content: SceneContent = SceneContent(
     verbs: ["edition": #"return callfunc("Edition");"#],
     files: [editionPath: script(0), "conf/import/map_conf.txt": "\nnpc: \(editionPath)\n"])
-  /// What the servers correctly report when home's servers restart, or another host becomes home.
-  private static let changeOfHome: [KnownLine] = KnownLine.lostLinks + [.finalStateUnsent, .doorStalled]
 
   private let game: Game
   private let homes: ThreeHomes
@@ -52,7 +50,7 @@ final class RandomCommands {
     try mesh.home.control(["rewards", "enable", "--yes"] + mesh.passphrase)
     // This also waits until the NPC's shard is on the volunteer, to which it is pinned.
     try mesh.settle()
-    game.record("rewards", problems: try volunteer.collect(), tolerating: RandomCommands.changeOfHome)
+    game.record("rewards", problems: try volunteer.collect(), tolerating: KnownLine.changeOfHome)
   }
 
   private func giveTownToVolunteer() throws {
@@ -82,7 +80,7 @@ final class RandomCommands {
       + Set(live).subtracting(["\(editions[editions.count - 1])"]).map { "a shard has the edition \($0)" }
       + mesh.ownHosts.flatMap(differences)
     game.record(
-      "\(steps).\(action)", problems: try problems + volunteer.audit(), tolerating: RandomCommands.changeOfHome)
+      "\(steps).\(action)", problems: try problems + volunteer.audit(), tolerating: KnownLine.changeOfHome)
   }
 
   private func carryOut(_ action: Action, at host: Host) throws {

@@ -14,8 +14,6 @@ struct SmokeGame {
 
   private static let playerCount: Int = 20
   private static let backupCount: Int = 3
-  /// What the servers correctly report when home's servers restart, or another host becomes home.
-  private static let changeOfHome: [KnownLine] = KnownLine.lostLinks + [.finalStateUnsent, .doorStalled]
 
   let rounds: SmokeRounds
   let shards: [String]
@@ -59,7 +57,7 @@ struct SmokeGame {
   }
 
   private func playRestart(_ name: String) throws {
-    try rounds.play(name, tolerating: SmokeGame.changeOfHome) { _ in
+    try rounds.play(name, tolerating: KnownLine.changeOfHome) { _ in
       try Host.stopNodes(of: Array(mesh.hosts.dropFirst()))
       try Host.stopNodes(of: [mesh.home])
       for host in mesh.hosts { try host.startNode() }
@@ -140,7 +138,7 @@ struct SmokeGame {
   }
 
   private func playOnThreeHomes(_ name: String, disturb: (Crowd) throws -> Void) throws {
-    try rounds.play(name, tolerating: SmokeGame.changeOfHome, disturb: disturb) {
+    try rounds.play(name, tolerating: KnownLine.changeOfHome, disturb: disturb) {
       try homes.databaseDifference().map { [$0] } ?? []
     }
   }
