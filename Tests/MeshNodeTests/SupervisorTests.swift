@@ -290,8 +290,9 @@ extension ShellTests {
       try await Self.withBench { bench in
         bench.supervisor.wish([Bench.wish()], of: nil)
         bench.run { bench.started.count == 1 && !bench.trees.isEmpty }
+        let rules = try #require(bench.trees[0].rules)
         var isDone = false
-        let hasBegun = bench.supervisor.replaceFiles(with: bench.trees[0].rules?.digest) {
+        let hasBegun = bench.supervisor.replaceFiles(with: rules.digest) {
           true
         } then: { _ in
           isDone = true

@@ -136,6 +136,27 @@ import WorldData
     try bench.close()
   }
 
+  @Test func newFilesEndALoadingTemplateAndItsShardIsForkedFromTheNext() throws {
+    let bench = try bench(with: "template-waits")
+    try wish([1], on: bench)
+    func loading() -> pid_t? {
+      bench.text("map-servers/.template/output").firstMatch(of: #/loading (\d+)\n/#).flatMap { pid_t($0.1) }
+    }
+    bench.run { loading() != nil }
+    let first = try #require(loading())
+    let obstacle = folder.path + "/ra/conf/template-waits"
+    let hasBegun = bench.supervisor.replaceFiles(with: Digest(ofFile: [1])) {
+      unlink(obstacle)
+    } then: { _ in
+    }
+    #expect(hasBegun)
+    #expect(line(of: 1, on: bench)[0] == "forked")
+    bench.run { kill(first, 0) != 0 }
+    #expect(bench.started.count == 2)
+    #expect(!bench.events.contains { $0.sentence.contains("by itself") })
+    try bench.close()
+  }
+
   /// As the kernel does when memory runs out.
   @Test(arguments: [(1, "forked"), (3, "alone")])
   func aShardWaitsForTheNextTemplateUnlessThreeAreKilledWhileLoading(kills: Int, start: String) throws {

@@ -590,7 +590,7 @@ package final class Supervisor {
       handle(.news(.filesChange, of: server))
     }
     // After its waiting forks, which would otherwise load by themselves.
-    templates.interrupt()
+    templates.interrupt(isForking: !awaitingForks.isEmpty)
     let hasBegun: Bool = preparing.run(change) { [weak self] value in
       self?.endFileChange()
       done(value)

@@ -36,10 +36,12 @@ final class TemplateScheduler {
   func noteCrashedFork(of shard: ShardID) { unforkable.insert(shard) }
   func stop() { isStopping = true }
 
-  /// No template loads until `resume`. One that has loaded stays.
-  func interrupt() {
+  /// No template reads the tree until `resume`. One that has loaded and is idle stays.
+  ///
+  /// - Parameter isForking: before a fork, the template reloads the databases of earlier deploys.
+  func interrupt(isForking: Bool) {
     isInterrupted = true
-    if isLoading { template?.discard() }
+    if isLoading || isForking { template?.discard() }
   }
 
   func resume() { isInterrupted = false }
