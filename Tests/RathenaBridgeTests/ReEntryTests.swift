@@ -98,9 +98,25 @@ struct ReEntryTests {
     rig.handle(.chosen(player, Made.map("map1")))
     rig.handle(.door(Made.doorID(9), .enter(Made.doorPlayer(1))))
     if isSaved { rig.up(StreamID(1), Rig.reign(1), Made.save(player, final: true)) }
-    #expect(rig.doors.isEmpty)
-    if isSaved { rig.down(Made.saveAnswer(player)) } else { rig.pass(Nanoseconds.seconds(5)) }
+    rig.pass(Nanoseconds.seconds(14))
+    #expect(rig.doors.isEmpty && !rig.commandsDown(StreamID(1)).contains(Command.kick))
+    if isSaved { rig.down(Made.saveAnswer(player)) } else { rig.pass(Nanoseconds.seconds(1)) }
     #expect(rig.doors.map(\.verdict) == [Self.route(Rig.reign(1))])
+  }
+
+  @Test(arguments: [true, false]) func aSecondLoginEndsTheFirstOnlyByTheCharServersWord(isAdmitted: Bool) {
+    var rig = stage()
+    rig.handle(.chosen(player, Made.map("map1")))
+    rig.handle(.door(Made.doorID(8), .enter(Made.doorPlayer(1))))
+    rig.pass(Nanoseconds.seconds(15))
+    rig.forget()
+    if isAdmitted { rig.handle(.chosen(player, Made.map("map2"))) }
+    rig.handle(.door(Made.doorID(9), .enter(DoorPlayer(key: player, loginID1: 1_234))))
+    #expect(rig.doors.isEmpty && rig.takeDownstream(StreamID(1)) == (isAdmitted ? [Made.kick(player)] : []))
+    guard isAdmitted else { return }
+    rig.up(StreamID(1), Rig.reign(1), Made.save(player, final: true))
+    rig.down(Made.saveAnswer(player))
+    #expect(rig.doors.map(\.verdict) == [Self.route(Rig.reign(2), "map2")] && rig.multiplexer.counters.notHere == 0)
   }
 
   @Test("where a shard is about to go nobody is let in")

@@ -48,13 +48,13 @@ package struct MultiplexerSettings: Sendable {
   /// A map-server that stops sends all clients away, and says so to the bridge a moment later, by another way: who is meant
   /// alone hears it when so long nobody else was saved for the last time.
   package var dismissalWait = Nanoseconds.seconds(1)
-  /// A login waits at most this long for the end of the same account's previous session, in this game or another.
+  /// A login waits at most this long for the end of the same account's session in another game.
   package var exitWait = Nanoseconds.seconds(5)
   /// A shard that was to move gets its next owner within this time, or players go back to where they were.
   package var moveWait = Nanoseconds.seconds(5)
   /// For so long nobody is let in at a reign that ends; if it does not, all goes on. Who has fought is kept by his map-server
   /// for 10 s after he has gone. As long one who was sent away waits for his final save: a stock map-server can hang in its
-  /// stop, and is killed after 10 s.
+  /// stop, and is killed after 10 s. A new login waits as long for the final save of the account's last session.
   package var endingWait = Nanoseconds.seconds(15)
   /// After a change of bridge doors say whom they hold. Until then nobody is set offline. Hosts notice a bridge that has lost
   /// its power after up to 20 s, and a player whose door is late would lose his socket.

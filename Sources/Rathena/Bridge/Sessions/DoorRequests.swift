@@ -156,12 +156,9 @@ struct DoorRequests {
       guard !sessions.awaitsSaves(of: player.key.account, backend) else { return }
       guard !sessions.awaitsLogout(before: player, since: request.since, &backend, &step) else { return }
       // After a return to the character list, a client can be quicker than its final save, which waits for replicas.
-      if let row = sessions.presence.row(account: player.key.account), row.state == .playing || row.state == .leaving,
-        backend.shards.isCurrent(row.reign), step.time &- request.since < settings.exitWait
-      {
-        return
-      }
+      if sessions.awaitsFinalSave(before: player, since: request.since, shards: backend.shards, &step) { return }
       if let reign = backend.shards.readyReign(of: map, at: step.time) {
+        sessions.logins.noteRouted(player.key.account)
         sessions.answer(door, .route(reign, map: map), &step)
       }
     case .reenter(let player, let from, let place, let isDead, let cause):

@@ -10,6 +10,8 @@ struct Logins {
   private var kept: Set<UInt32> = []
   /// The map that the char-server has sent each player to. The player's map door does not know it.
   private(set) var chosen: NewestEntries<PlayerKey, LinkMapName> = NewestEntries(atLeast: Presence.limit / 2 + 1)
+  /// By account: whether the char-server has admitted a login that no door has routed yet.
+  private(set) var isUnrouted: NewestEntries<UInt32, Bool> = NewestEntries(atLeast: Presence.limit / 2 + 1)
   /// By account, from a crossing until the arrival. The door does not know it if the map-server fails in between.
   private(set) var destinations: [UInt32: DoorPlace] = [:]
   /// Where accounts will enter by the bridge's own word.
@@ -74,8 +76,11 @@ struct Logins {
 
   mutating func choose(_ map: LinkMapName, for player: PlayerKey) {
     chosen.set(map, for: player)
+    isUnrouted.set(true, for: player.account)
     if destinations[player.account]?.map != map { destinations[player.account] = nil }
   }
+
+  mutating func noteRouted(_ account: UInt32) { isUnrouted.set(false, for: account) }
 
   /// Nil at the arrival.
   mutating func note(destination: DoorPlace?, of account: UInt32) {

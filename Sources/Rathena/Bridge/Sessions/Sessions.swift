@@ -208,6 +208,21 @@ struct Sessions {
     return backend.shards.readyReign(of: shard, at: step.time) != nil || step.time &- since < settings.doorWait / 2
   }
 
+  /// Whether a map-server still has the account's last session, whose final save a new entry would make invalid.
+  func awaitsFinalSave(before player: DoorPlayer, since: UInt64, shards: ShardTable, _ step: inout Step) -> Bool {
+    let account: UInt32 = player.key.account
+    guard let row = presence.row(account: account), !row.isBetweenServers, shards.isCurrent(row.reign),
+      step.time &- since < settings.endingWait
+    else { return false }
+    // A char-server that has lost its link admits a second login without kicking the first. A door's word is not enough.
+    if row.state == .playing, logins.isUnrouted[account] == true, logins[account]?.player.loginID1 != player.loginID1,
+      late.shard(of: account) == nil, let stream = shards.servingStream(of: row.reign)
+    {
+      step.kick(account, from: stream)
+    }
+    return true
+  }
+
   mutating func advanceLateLogouts(_ backend: inout Backend, _ step: inout Step) {
     let limit: Int = step.effects.relays.count + LateLogouts.requestsPerPeriod
     for account in late.look(&step) where step.effects.relays.count < limit {
