@@ -160,7 +160,7 @@ struct Relay {
 
   /// Comes before the player's entry frame.
   mutating func playerEnters(_ entry: AuthAcceptedFrame, at stream: Downstream, _ step: inout Step) {
-    guard var carried = kept.deliverCarried(by: entry.player.account), entry.isChangingServers,
+    guard var carried = kept.deliverCarried(by: entry.player.account, to: stream.reign.shard), entry.isChangingServers,
       carried.actor == entry.player.character, members.contains(stream.id)
     else { return kept.forgetCarried(by: entry.player.account, &step) }
     if carried.trustClass > 0, classes[stream.reign.shard] == 0 {
@@ -170,7 +170,8 @@ struct Relay {
   }
 
   /// A map-server's records of a player are in the same batch as its first save, and replace what the player carried.
-  mutating func playerSaved(account: UInt32, _ step: inout Step) {
+  mutating func playerSaved(account: UInt32, on shard: ShardID, mayBeCopy: Bool, _ step: inout Step) {
+    guard !mayBeCopy else { return kept.restrictCarried(by: account, to: shard) }
     kept.forgetCarried(by: account, ifDelivered: true, &step)
   }
 
