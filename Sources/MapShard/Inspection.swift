@@ -11,6 +11,12 @@ extension ShardHost {
   /// Whether the newest record known here names this host, whether it may act or not.
   package func owns(_ shard: ShardID) -> Bool { index(of: shard).map(isOwner) ?? false }
 
+  /// Whether this host is a member whose lease to the shard's owner has run out.
+  package func hasLeaseLapsed(of shard: ShardID, at moment: Now) -> Bool {
+    guard let record = newestRecord(of: shard), record.owner != me, record.members.contains(me) else { return false }
+    return moment.monotonic >= promiseEnd(to: record.owner)
+  }
+
   /// This host's copy of a shard. On a follower it can be behind the owner's.
   package func committedState(of shard: ShardID) -> ShardState? { index(of: shard).map { replicas[$0].state } }
 

@@ -127,10 +127,15 @@ import Wire
   /// 176: a crossing is answered after a pause of the bridge, while its repetition waits in the backlog.
   /// 1062004: a move gets another target, and the first one has the shard's only standby.
   /// 1062041: a bridge with delayed saves is frozen until another one has written newer ones.
+  /// 1120025: the char-server admits a second login while the bridge restarts.
+  /// 1120185: a crossing player's host dies with the bridge, just after it has dropped the session.
+  /// 1120004: an owner that cannot serve refutes each suspicion, and the standby is cut off too.
+  /// 1120186: the bridge asks a voter that is cut off about a new owner.
   @Test(
     arguments: [
       (.economy, 85), (.moves, 6_026), (.moves, 60_078), (.breaks, 60_392), (.breaks, 61_043), (.breaks, 61_818),
-      (.moves, 991_005), (.mail, 176), (.breaks, 1_062_004), (.game, 1_062_041),
+      (.moves, 991_005), (.mail, 176), (.breaks, 1_062_004), (.game, 1_062_041), (.game, 1_120_025),
+      (.mail, 1_120_185), (.cuts, 1_120_004), (.cuts, 1_120_186),
     ] as [(GameSoak.Kind, UInt64)])
   func rareRacesPassAllChecks(kind: GameSoak.Kind, seed: UInt64) {
     let result = GameSoak.run(seed: seed, kind: kind)

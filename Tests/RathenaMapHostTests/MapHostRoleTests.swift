@@ -50,7 +50,9 @@ import Wire
     }
     #expect(!isAwaited(after: 4) && isAwaited(after: 1) && isAwaited(after: 100))
     #expect(!isAwaited(after: 0, isFirstHeirLoaded: true))
-    mesh.dead = []
+    (mesh.dead, mesh.lapsed) = ([], [shard])
+    #expect(isAwaited(after: 0))
+    mesh.lapsed = []
     #expect(!isAwaited(after: 0))
   }
 

@@ -558,6 +558,10 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   }
 
   func mayAct(for shard: ShardID) -> Bool { borrow(&node.pointee.shards) { $0.acts(for: shard, at: now) } }
+  func hasLeaseLapsed(of shard: ShardID) -> Bool {
+    borrow(&node.pointee.shards) { $0.hasLeaseLapsed(of: shard, at: now) }
+  }
+
   func holdsCopy(of shard: ShardID) -> Bool { node.pointee.shards.holds(shard) }
 
   func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {

@@ -121,6 +121,8 @@ package struct Bridge {
       publishSpares(to: hosts, mesh, &effects)
       for host in hosts { vacate(host, mesh, &effects) }
       if isActive { clients.distribute(mesh, &effects) }
+      // A read of the register can go to a voter that is cut off.
+      replayDeferredMessages(mesh, &effects)
       updateStart(mesh, &effects)
       if isActive, pause == nil { operations.takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
       if isClosedForGood { closeForGood(mesh, &effects) }

@@ -55,9 +55,11 @@ struct Standbys {
   /// The inherited shards that this host must load. An owner with an open link keeps its shard until one heir has.
   private mutating func awaitedShards(hasStandby: (ShardID, HostID) -> Bool?, _ mesh: any MeshView) -> [ShardID] {
     let now = mesh.now.monotonic
+    // Over paths that work one way, an owner refutes every suspicion and still cannot serve.
+    func isSilent(_ owner: HostID, _ shard: ShardID) -> Bool { !mesh.isAlive(owner) || mesh.hasLeaseLapsed(of: shard) }
     inherited = inherited.filter { shard, failure in
       now < failure.since &+ Standbys.headStart
-        || !mesh.isAlive(failure.owner) && mesh.placement(of: shard)?.owner?.host == failure.owner
+        || isSilent(failure.owner, shard) && mesh.placement(of: shard)?.owner?.host == failure.owner
     }
     return inherited.compactMap { shard, failure in
       guard let entry = mesh.placement(of: shard), let owner = entry.owner?.host,
@@ -68,7 +70,7 @@ struct Standbys {
       guard !earlier.isEmpty else { return shard }
       let isDue = now >= failure.since &+ UInt64(earlier.count) * Standbys.nextHeirDelay
       let isProvided = earlier.contains { entry.members.contains($0) && hasStandby(shard, $0) == true }
-      return isDue && !mesh.isAlive(failure.owner) && !isProvided ? shard : nil
+      return isDue && isSilent(failure.owner, shard) && !isProvided ? shard : nil
     }
   }
 

@@ -70,6 +70,7 @@ private struct EmptyMesh: MeshView {
   func placement(of shard: ShardID) -> ShardPlacement? { nil }
   func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? { nil }
   func mayAct(for shard: ShardID) -> Bool { false }
+  func hasLeaseLapsed(of shard: ShardID) -> Bool { false }
   func holdsCopy(of shard: ShardID) -> Bool { false }
   func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] { [] }
   func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { nil }

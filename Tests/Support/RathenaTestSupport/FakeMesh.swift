@@ -12,6 +12,7 @@ struct FakeMesh: MeshView {
   var hosts: [HostID: MeshHost] = [:]
   var protocolLevel: ProtocolLevel = .oldest
   var dead: Set<HostID> = []
+  var lapsed: Set<ShardID> = []
   var unlinked: Set<HostID> = []
   var hasLeases = true
   /// In place of the usual ones.
@@ -52,6 +53,7 @@ struct FakeMesh: MeshView {
     members.first.map { (Reign(shard: shard, host: $0, epoch: Epoch(1)), members) }
   }
   func mayAct(for shard: ShardID) -> Bool { hasLeases }
+  func hasLeaseLapsed(of shard: ShardID) -> Bool { lapsed.contains(shard) }
   func holdsCopy(of shard: ShardID) -> Bool { true }
   func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {
     stored.filter { $0.key.starts(with: prefix) }

@@ -35,6 +35,8 @@ package protocol MeshView {
   func record(of shard: ShardID) -> (reign: Reign, members: [HostID])?
   /// Whether this host owns the shard and its lease is valid.
   func mayAct(for shard: ShardID) -> Bool
+  /// Whether the owner has stopped renewing its lease from this host. Gossip may still find it alive.
+  func hasLeaseLapsed(of shard: ShardID) -> Bool
   func holdsCopy(of shard: ShardID) -> Bool
   /// Entries of a shard that this host owns, in key order.
   func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])]

@@ -112,8 +112,12 @@ extension Simulation {
     guard isServed, !owners.isEmpty else { return standing }
     standing.servedDoors = Set(machines.indices.filter { door in owners.allSatisfy(cut.reach(of: door).isSuperset) })
     standing.hasMapServers = owners.allSatisfy { hosts in
-      let loaded: [ShardID] = hosts.flatMap { machines[$0].process?.node.rathena.links.map(\.reign.shard) ?? [] }
-      return Set(loaded).isSuperset(of: whole.shards)
+      // Only a member can take a shard over.
+      whole.shards.allSatisfy { shard in
+        members(of: shard).intersection(hosts).contains { host in
+          machines[host].process?.node.rathena.links.contains { $0.reign.shard == shard } == true
+        }
+      }
     }
     return standing
   }

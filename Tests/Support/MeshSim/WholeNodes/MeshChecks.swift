@@ -43,6 +43,8 @@ extension Simulation {
   private func heard(_ event: ShardEvent, from machine: Int, _ process: Process<Channel>, _ whole: WholeMesh) {
     switch event {
     case .recordLearned(let proven): learned(proven.record, by: machine, whole)
+    case .asked(let shard, _, let reason, _):
+      whole.game?.ledger.note("node \(machine): proposes a change of \(shard): \(reason)", at: time)
     case .committed(let shard, let position): committed(shard, position, by: machine, process, whole)
     case .held(let shard, _, .released) where !process.isLeaving && whole.shards.contains(shard):
       // An owner without its leases and without any voter gives up. Its map-server is frozen and cannot save.
@@ -148,6 +150,8 @@ extension Simulation {
       return fail(.init(.neverFalls, "reign \(record.epoch) after \(newest.epoch)"), machine, shard: index)
     }
     if record.epoch != newest?.epoch { whole.ledger.reigns += 1 }
+    let hosts: [Int] = ([record.owner] + record.members).compactMap { directory.index(of: $0.host) }
+    whole.game?.ledger.note("shard \(record.shard) in epoch \(record.epoch): owner and members \(hosts)", at: time)
     whole.ledger.shards[index].newest = record
     if record.reason == .recover { recovered(record, index, whole) }
   }
