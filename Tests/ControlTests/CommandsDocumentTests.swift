@@ -54,7 +54,7 @@ struct CommandsDocumentTests {
   @Test(arguments: ["invite", "admit"])
   func admissionNamesTheVolunteersGuide(command: String) async throws {
     let help: String = try await Program.run([command, "--help"]).output
-    #expect(help.contains("docs/manual/volunteers.md"))
+    #expect(help.contains("docs/volunteers.md"))
   }
 
   @Test func twelveDailyCommandsComeFirstAndEveryCommandHasAGroup() async throws {

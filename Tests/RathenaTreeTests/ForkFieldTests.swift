@@ -117,8 +117,8 @@ struct ForkFieldTests {
     ("map_session_data", "player-fields", "## Fields"), ("mob_data", "fights", "`mob_data`"),
     ("unit_data", "fights", "`unit_data`"),
   ])
-  func theKnownFieldsAreThoseOfTheReference(type: String, page: String, heading: String) throws {
-    let path = URL(filePath: #filePath).appending(path: "../../../docs/reference/\(page).md").standardized
+  func theKnownFieldsAreThoseOfTheInventory(type: String, page: String, heading: String) throws {
+    let path = URL(filePath: #filePath).appending(path: "../../Inventories/\(page).md").standardized
     let section = try String(contentsOf: path, encoding: .utf8).split(separator: "\n")
       .drop { !$0.hasPrefix("#") || !$0.hasSuffix(heading) }.dropFirst().prefix { !$0.hasPrefix("#") }
     let cells = section.filter { $0.hasPrefix("| ") }.dropFirst().map { $0.split(separator: "|")[1] }

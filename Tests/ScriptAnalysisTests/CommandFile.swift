@@ -61,14 +61,47 @@ struct CommandFile {
       """
   }
 
-  var scriptTable: String {
-    "\n| Class | Target | Commands | Note |\n|---|---|---|---|\n"
+  var scriptPage: String {
+    """
+    # Script commands
+
+    Generated from `extension/mesh/commands.inc`.
+    The table has the commands that name a map, an NPC or a player. See also [Scripts](../scripts.md).
+
+    - A *forwarded* command acts on the target's shard.
+    - An *answered* command returns what that shard knows.
+    - A command that *needs one shard* makes `setup` and `deploy` keep its maps together.
+    - A *local* command needs no other shard.
+
+    *Limited for volunteers* marks warps. A volunteer may warp another shard's players only within that shard, to
+    class 0 or to their save point, unless its own player takes a party, guild or partner along.
+
+    | Class | Target | Commands | Note |
+    |---|---|---|---|
+
+    """
       + lines(isScript: true) { target, names, note in "\(target) | \(names) | \(note)" }
   }
 
   /// In the form that the real-game stage compares with a tree.
-  var atTable: String {
-    "\n| Class | Commands | Target or reason |\n|---|---|---|\n"
+  var atPage: String {
+    """
+    # `@` commands
+
+    Generated from `extension/mesh/commands.inc`.
+    The classes are those of [script commands](script-commands.md).
+
+    - A shortened name must be unique in the whole game.
+    - A `#` command runs on the named player's shard. If `#recall Ann Bob` needs yet another shard, Ann must be on
+      class 0.
+    - A command that names a player waits up to two minutes while that player has no map-server.
+    - `atcommand` in a script does not wait for another shard.
+    - After a move or a failover, that shard's members of a duel form their own duel.
+
+    | Class | Commands | Target or reason |
+    |---|---|---|
+
+    """
       + lines(isScript: false) { target, names, note in
         let sentences = [target.isEmpty ? "" : "Target: \(target).", note].filter { !$0.isEmpty }
         return "\(names) | \(sentences.joined(separator: " "))"
@@ -82,7 +115,7 @@ struct CommandFile {
       "npc": "NPC", "event": "NPC", "name": "player", "character": "player", "account": "player", "world": "all shards",
       "prefix": "player", "prefix_or_id": "player", "none": "",
     ]
-    let limits = ["trusted": "From class 0 hosts only.", "guarded": "[Limited for volunteers](#volunteers)."]
+    let limits = ["trusted": "From class 0 hosts only.", "guarded": "Limited for volunteers."]
     var text = ""
     for reach in ["forwarded", "answered", "one_shard", "local"] {
       let groups = Dictionary(grouping: rows.filter { $0.isScript == isScript && $0.reach == reach }) { row in

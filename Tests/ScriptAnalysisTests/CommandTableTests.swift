@@ -19,11 +19,9 @@ private let realTree: String? = ProcessInfo.processInfo.environment["MESH_RATHEN
   }
 
   @Test(arguments: [true, false]) func referencePageIsCurrent(isScript: Bool) throws {
-    let path = "docs/reference/\(isScript ? "across-shards" : "at-commands").md"
-    let marker = "<!-- Generated from extension/mesh/commands.inc. -->\n"
-    let page = try String(contentsOf: CommandFile.root.appending(path: path), encoding: .utf8)
-    let introduction = try #require(page.firstRange(of: marker).map { page[..<$0.upperBound] })
-    try compare(introduction + (isScript ? CommandFile().scriptTable : CommandFile().atTable), with: path)
+    let file = try CommandFile()
+    let path = "docs/reference/\(isScript ? "script-commands" : "at-commands").md"
+    try compare(isScript ? file.scriptPage : file.atPage, with: path)
   }
 
   @Test func everyRowHasKnownWords() throws {

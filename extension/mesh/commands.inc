@@ -1,5 +1,5 @@
 // Every `@` command, every script command that names a map, an NPC or a player, and what they do across shards.
-// The extension includes this file; shard analysis and the reference page read it. Keep each row on one line.
+// The extension includes this file; shard analysis and the reference pages read it. Keep each row on one line.
 //
 //   MESH_SCRIPT(name, class, operand, argument, method, "note")
 //   MESH_AT(name, class, operand, argument, method, "note")

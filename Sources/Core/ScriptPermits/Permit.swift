@@ -1,6 +1,6 @@
 package import Wire
 
-/// One thing that a signed script can do beyond its own map-server (`docs/reference/permits.md`).
+/// One thing that a signed script can do beyond its own map-server.
 package struct Permit: Hashable, Sendable {
   /// Signed worlds contain these numbers. Each case says what its subject is.
   package enum Kind: UInt8, Sendable {

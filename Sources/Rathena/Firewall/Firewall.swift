@@ -3,7 +3,7 @@ package import Wire
 
 /// Compares what the char-server hands to each host with what the host saves, and bounds what a host can create.
 ///
-/// A pure state machine inside the bridge; `docs/reference/firewall.md` describes its rules.
+/// A pure state machine inside the bridge; `docs/volunteers.md#the-firewall` describes what it does.
 package struct Firewall {
   package struct Counters: Hashable, Sendable {
     package var checked: UInt64 = 0

@@ -7,7 +7,7 @@ import WorldData
 struct BuildCache {
   /// What a build changes or needs.
   static let sources: [String] = ["src", "3rdparty"]
-  private static let checkout: String = String(#filePath.dropLast("/Tests/RealGame/Harness/BuildCache.swift".count))
+  static let checkout: String = String(#filePath.dropLast("/Tests/RealGame/Harness/BuildCache.swift".count))
 
   let folder: String
   private let options: RunOptions

@@ -1,6 +1,6 @@
 import MeshLab
 
-/// The Markdown tables of a reference page that class names of rAthena. A row has a class, names in backticks, and a note.
+/// The Markdown tables of an inventory that classes names of rAthena. A row has a class, names in backticks, and a note.
 struct ClassTable {
   /// By the name in backticks that ends the heading above the row, or by "" under any other heading.
   private(set) var names: [String: Set<String>] = [:]
@@ -8,10 +8,12 @@ struct ClassTable {
   /// In the rAthena tree: more rows, for a fork's own names.
   private let forkPage: String
 
-  /// - Parameter name: of a page in `docs/reference`, without `.md`.
-  init(_ name: String, classes: Set<String>, options: RunOptions) throws {
-    (page, forkPage) = ("docs/reference/\(name).md", "doc/mesh-\(name).md")
-    for path in ["\(options.release)/\(page)", "\(options.tree)/\(forkPage)"] {
+  /// - Parameters:
+  ///   - name: of the file, without `.md`.
+  ///   - folder: in the checkout, because a release has no test data.
+  init(_ name: String, in folder: String = "Tests/Inventories", classes: Set<String>, options: RunOptions) throws {
+    (page, forkPage) = ("\(folder)/\(name).md", "doc/mesh-\(name).md")
+    for path in ["\(BuildCache.checkout)/\(page)", "\(options.tree)/\(forkPage)"] {
       try read(Files.text(path), classes: classes)
     }
   }
@@ -29,7 +31,7 @@ struct ClassTable {
     guard missing.isEmpty else {
       throw LabError(
         "\(page) does not class these \(kind): \(missing.joined(separator: ", ")). "
-          + "If they are your fork's own, read what that page says about forks, and list them in your tree's \(forkPage)."
+          + "If they are your fork's own, list them in your tree's \(forkPage); see docs/scripts.md#source-mods."
       )
     }
   }

@@ -1,10 +1,10 @@
 import MeshLab
 import RathenaTree
 
-/// Checks that the reference pages class every field of the tree's game objects.
+/// Checks that the inventories class every field of the tree's game objects.
 struct FieldTests {
   private static let classes: Set<String> = ["Carried", "Rebuilt", "Ended"]
-  /// By page and header.
+  /// By inventory and header.
   private static let types: KeyValuePairs<String, [String: [String]]> = [
     "fights": [
       "mob": ["mob_data"], "unit": ["unit_data"], "status": ["status_change", "status_change_entry"],

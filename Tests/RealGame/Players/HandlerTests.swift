@@ -1,6 +1,6 @@
 import MeshLab
 
-/// Checks that the reference classes every handler of the tree for a client's packet or a char-server's frame.
+/// Checks that the inventory classes every handler of the tree for a client's packet or a char-server's frame.
 struct HandlerTests {
   private static let classes: Set<String> = ["Local", "Across shards", "Needs one shard"]
 

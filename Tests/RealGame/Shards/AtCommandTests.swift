@@ -8,7 +8,7 @@ struct AtCommandTests {
 
   func check() {
     game.test("at-commands") {
-      let table = try ClassTable("at-commands", classes: Self.classes, options: game.options)
+      let table = try ClassTable("at-commands", in: "docs/reference", classes: Self.classes, options: game.options)
       let sources = ["map/atcommand.cpp", "custom/atcommand_def.inc"].map {
         Files.text("\(game.options.tree)/src/\($0)")
       }

@@ -127,16 +127,16 @@ extension ErrorCode {
     severity: .notice,
     """
     A variable, a player's session or a shard's map state uses 80% of one of the limits in \
-    docs/reference/across-shards.md and docs/reference/map-state.md. Nothing is lost yet. Make the named part \
-    smaller, or split the shard. The warning ends within 15 minutes after that.
+    docs/scripts.md#limits. Nothing is lost yet. Make the named part smaller, or split the shard. The warning ends \
+    within 15 minutes after that.
     """)
 
   package static let beyondLimit: ErrorCode = ErrorCode(
     "M419", "beyond a limit", "the game is beyond a limit on {host}: {subject}", help: "mesh-ctl explain M419",
     """
-    The mesh could not share or keep the named part of the game. Make it smaller; docs/reference/across-shards.md and \
-    docs/reference/map-state.md list the limits. `status` shows the warning for an hour. `setup` and `deploy` refuse \
-    a game that is beyond a limit at its start, unless you add --no-trial.
+    The mesh could not share or keep the named part of the game. Make it smaller; docs/scripts.md#limits lists the \
+    main limits. `status` shows the warning for an hour. `setup` and `deploy` refuse a game that is beyond a limit at \
+    its start, unless you add --no-trial.
     """)
 
   package static let scriptsWait: ErrorCode = ErrorCode(

@@ -55,7 +55,7 @@ struct AdmitCommand: ParsableCommand {
         mesh-ctl admit LINE --class 2 --contributor 2000113 --days 30
 
       Needs the operator key. Only the requesting host can read its welcome line. The line names up to three peers, \
-      taken from the local node, or else from --peer and the bootstrap list. Read docs/manual/volunteers.md before \
+      taken from the local node, or else from --peer and the bootstrap list. Read docs/volunteers.md before \
       admitting another person's machine.
       """)
 

@@ -120,7 +120,7 @@ struct InviteCommand: ParsableCommand {
 
       Needs the operator key. A background process keeps the key unlocked until the token is used or expires. The new \
       host connects to the third port of the range (7002, TCP). Whoever has the token can join, so send it privately. \
-      Read docs/manual/volunteers.md before inviting another person's machine.
+      Read docs/volunteers.md before inviting another person's machine.
       """)
 
   @OptionGroup var global: GlobalOptions

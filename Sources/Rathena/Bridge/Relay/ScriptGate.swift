@@ -2,7 +2,7 @@ import RathenaProtocol
 import ScriptPermits
 import Wire
 
-/// Holds volunteers' calls and carried scripts to the permits of their shards (`docs/reference/permits.md`).
+/// Holds volunteers' calls and carried scripts to the permits of their shards.
 struct ScriptGate {
   struct Objection {
     let reason: RelayRefusal

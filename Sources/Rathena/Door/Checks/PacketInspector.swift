@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Checks the packets of one session. `docs/reference/client-checks.md` lists the checks.
+/// Checks the packets of one session.
 struct PacketInspector {
   /// rAthena disconnects a client for a longer packet.
   private static let lengthLimit: Int = 32_768

@@ -2,7 +2,7 @@ package import RathenaProtocol
 package import ScriptPermits
 package import Wire
 
-/// Checks map state that a volunteer may have written, before a class 0 map-server gets it (`docs/reference/permits.md`).
+/// Checks map state that a volunteer may have written, before a class 0 map-server gets it.
 package struct StateScreen {
   /// The extension drops and reports a record with this value, and keeps what its own start-up has produced.
   package static let refused: [UInt8] = [0]

@@ -1,4 +1,4 @@
-/// The fields of players and monsters that the mesh knows. A test compares them with the tables of the reference.
+/// The fields of players and monsters that the mesh knows. A test compares them with `Tests/Inventories`.
 package enum KnownFields {
   /// By class. `name.*` stands for all members of a struct.
   package static let names: [String: Set<Substring>] = [

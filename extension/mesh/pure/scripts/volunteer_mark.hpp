@@ -1,4 +1,4 @@
-// Says that a script on class 0 stems from a volunteer (docs/reference/permits.md).
+// Says that a script on class 0 stems from a volunteer.
 #pragma once
 
 #include <optional>

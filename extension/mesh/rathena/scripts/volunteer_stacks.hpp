@@ -1,4 +1,4 @@
-// Checks where a script stands that a volunteer may have forged (docs/reference/permits.md).
+// Checks where a script stands that a volunteer may have forged.
 #pragma once
 
 #include "../../pure/commands/volunteer_rules.hpp"
