@@ -38,11 +38,17 @@ package enum FirewallEffect: Sendable {
 /// A check that a host has failed.
 package struct FirewallFinding: Hashable, Sendable {
   package enum Rule: String, CaseIterable, Sendable {
+    /// A windfall of zeny or cash in ten minutes, or six times the limit in an hour.
     case hardLimit = "hard_limit"
+    /// An hourly limit is exceeded.
     case rateLimit = "rate_limit"
+    /// Negative zeny or items.
     case impossibleValue = "impossible_value"
+    /// Two characters have one unique id. On two hosts it only alerts, because a failover may explain it.
     case duplicateItem = "duplicate_item"
+    /// Much zeny from players whose last save was lost, which a crash can also cause.
     case lostSave = "lost_save"
+    /// A script mails value to a character that is not on its host, which honest events do too.
     case scriptMail = "script_mail"
     /// The reason for holding the saves of a host that is already quarantined.
     case quarantine
