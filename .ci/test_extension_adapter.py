@@ -30,11 +30,10 @@ class Adapter(unittest.TestCase):
         modules = "".join(file.read_text() for file in folder.glob("units/*.hpp"))
         sources = "".join(file.read_text() for file in folder.rglob("*.hpp"))
         included = re.findall(r'#include "(?:.*/)?(.*)"', sources)
-        features = re.findall(r'// (.*)\n#ifndef MESH_WITHOUT_(\w+)\n#include "(.*)"\n#endif', table)
+        features = re.findall(r'// .+\n#ifndef MESH_WITHOUT_(\w+)\n#include "(.*)"\n#endif', table)
         self.assertEqual(len(features), table.count("#if"))
         self.assertEqual(len(features), modules.count("add_optional<"))
-        for change, name, header in features:
+        for name, header in features:
             self.assertEqual(included.count(Path(header).name), 1, header)
             (kind,) = re.findall(r"class (\w+) : public Module", (folder / header).read_text())
             self.assertIn(f'add_optional<class {kind}>("{name}"', modules)
-            self.assertIn(f"| `{name}` | {change} |", (ROOT / "docs/reference/rathena.md").read_text())

@@ -11,7 +11,7 @@ struct ManualExamples {
     var lines: [Substring] = []
   }
 
-  private static let pages: [String] = ["quickstart", "deploy", "operate"]
+  private static let pages: [String] = ["README", "docs/quickstart", "docs/deploy", "docs/operate"]
   /// These need files or secrets, so the run of the suite's own tests counts.
   private static let recorded: Set<String> = ["setup", "invite", "join", "deploy"]
   /// Shards have other names in another tree, and a busy machine changes verdicts and units.
@@ -25,10 +25,17 @@ struct ManualExamples {
       defer { game.meshed.dismissAll() }
       try mesh.settle()
       _ = try game.meshed.newPlayer(.init(place: .prontera))
-      let problems = try ManualExamples.pages.flatMap(examples).flatMap { example in
-        let real = try output(of: example.arguments).split(whereSeparator: \.isNewline).map(words)
-        return example.lines.filter { line in !real.contains { ManualExamples.has($0, inOrder: words(in: line)) } }
-          .map { "\(example.page).md: `mesh-ctl \(example.arguments[0])` does not print `\($0)`" }
+      var outputs: [[String]: String] = [:]
+      var problems: [String] = []
+      for example in try ManualExamples.pages.flatMap(examples) {
+        let text: String = try outputs[example.arguments] ?? output(of: example.arguments)
+        outputs[example.arguments] = text
+        let real: [[Substring]] = text.split(whereSeparator: \.isNewline).map(words)
+        for line in example.lines {
+          let wanted: [Substring] = words(in: line)
+          if real.contains(where: { ManualExamples.has($0, inOrder: wanted) }) { continue }
+          problems.append("\(example.page).md: `mesh-ctl \(example.arguments[0])` does not print `\(line)`")
+        }
       }
       guard problems.isEmpty else { throw LabError(problems.joined(separator: "; ")) }
     }
@@ -36,11 +43,11 @@ struct ManualExamples {
 
   private func examples(on page: String) throws -> [Example] {
     var (examples, isInBlock) = ([Example](), false)
-    for line in Files.text("\(game.options.release)/docs/manual/\(page).md").split(separator: "\n") {
+    for line in Files.text("\(game.options.release)/\(page).md").split(separator: "\n") {
       if line.hasPrefix("```") {
         isInBlock = line == "```console"
       } else if isInBlock, line.hasPrefix("$ ") {
-        let arguments = line.split(separator: " ").drop { $0 != "mesh-ctl" }.dropFirst()
+        let arguments = line.split(separator: " ").drop { $0 != "mesh-ctl" }.dropFirst().prefix { $0 != "#" }
         examples.append(Example(page: page, arguments: arguments.map(String.init)))
       } else if isInBlock, !examples.isEmpty {
         examples[examples.count - 1].lines.append(line)

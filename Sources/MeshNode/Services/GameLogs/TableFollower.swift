@@ -6,7 +6,7 @@ import NodeRuntime
 import Wire
 import WorldData
 
-/// Keeps the tables of this host's map-servers like the operator's (docs/reference/tables.md).
+/// Keeps the tables of this host's map-servers like the operator's.
 final class TableFollower: Service {
   /// In ticks. A failing change may copy a large table each time.
   private static let (period, retryPause, troublePause): (UInt64, UInt64, UInt64) = (2, 5, 30)

@@ -7,7 +7,7 @@ import RathenaBridge
 import SecureChannel
 import Wire
 
-/// At the serving bridge, tells hosts the definitions of the operator's tables (docs/reference/tables.md).
+/// At the serving bridge, tells hosts the definitions of the operator's tables.
 final class TablePublisher: Service {
   static let topic: UInt8 = 19
   /// In ticks.

@@ -127,6 +127,6 @@ package struct Rehearsal {
     guard hasWarned else { return }
     warnings.append(
       "if such a script needs a map or an NPC of another shard at its start, give its NPC a map, "
-        + "and keep both maps in one shard: see docs/reference/shards.md")
+        + "and keep both maps in one shard: see docs/your-server.md#shards")
   }
 }

@@ -11,7 +11,7 @@ struct RathenaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rathena", abstract: "Check or configure an rAthena tree, or start its servers.",
     discussion: """
-      Only `write --extension` changes the sources: it edits src/custom and adds to src/map. See docs/manual/rathena.md.
+      Only `write --extension` changes the sources: it edits src/custom and adds to src/map. See docs/your-server.md.
 
         mesh-ctl rathena check /srv/rathena
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4

@@ -22,7 +22,7 @@ struct WorldBuildCommand: ParsableCommand {
 
       With --rathena, the tree's compiler measures the build: client date, renewal mode, packet lengths and struct \
       layouts. Lines such as `to-client 0x0bf7 12` in the tree's conf/mesh_lengths.txt override measured lengths. See \
-      docs/reference/build-profile.md.
+      docs/your-server.md.
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -1,6 +1,6 @@
 package import WorldData
 
-/// Which maps need a host of class 0, whatever the layout (`docs/reference/shards.md`).
+/// Which maps need a host of class 0, whatever the layout.
 package struct ScriptTrust {
   struct Need {
     let cause: String
