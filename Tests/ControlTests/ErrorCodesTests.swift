@@ -48,7 +48,7 @@ struct ErrorCodesTests {
 
   @Test func placeholdersAreFilled() {
     let fault = Fault(.foreignNetwork, ["theirs": "a", "ours": "{theirs}"])
-    #expect(fault.sentence == "this line is for the network `a`, but this host is in `{theirs}`")
+    #expect(fault.sentence == "this line is for the mesh `a`, but this host is in `{theirs}`")
     #expect(fault.exitCode == .badInput)
     // A missing value is seen, not hidden.
     #expect(Fault(.hostUnknown).sentence == "no host is called `{name}`")

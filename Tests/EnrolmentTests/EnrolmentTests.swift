@@ -168,7 +168,7 @@ struct EnrolmentTests {
       ("<code>", "</code>"), ("\u{1b}[1m", "\u{1b}[0m"), ("\u{2066}", "\u{2069}"), ("token:", ": use it soon"),
       ("[12:03] Ann: ใช้อันนี้ ", " thanks\n-- \nAnn"), ("sudo mesh-ctl join ", " --name host2"),
       (#"{"address":"192.0.2.1:7002","token":""#, #"","schema":"mesh.invite/1"}"#),
-      ("This token admits one host of class 0.\nOn the new host:  mesh-ctl join TOKEN\n", "\nann@host1:~$ "),
+      ("This invitation admits one host of class 0.\nOn the new host:  mesh-ctl join INVITATION\n", "\nann@host1:~$ "),
       ("The line that begins with `mesh-invite-1:` is ", ""), ("", "\n> " + text), ("", text),
     ]
     let breaks: [String] = [
@@ -190,7 +190,8 @@ struct EnrolmentTests {
     token.expiry += 1
     let causes: [(String, String)] = [
       ("\(first)\n\(token.text)", "more than one"), ("\(first.dropLast(9)) \(token.text)", "more than one"),
-      ("Use “\(first.dropLast(9))” today", "characters are missing"), ("mesh-ctl join TOKEN", "no word that starts"),
+      ("Use “\(first.dropLast(9))” today", "characters are missing"),
+      ("mesh-ctl join INVITATION", "no word that starts"),
       ("`\(first.replacing("-1:", with: "-2:"))`", "another version"),
       (first + String(repeating: " ", count: PastedText.limit), "too long"),
     ]

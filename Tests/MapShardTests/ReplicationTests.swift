@@ -338,7 +338,7 @@ import Wire
     for number in 0..<10 { world.write(2, "k\(number)", "1") }
     world.run(200)
     for copy in [3, 4] { spoil(copy, of: 2, in: world) }
-    let differ = "two copies differ from the owner's"
+    let differ = "two replicas differ from the owner's"
     #expect(world.run(atMost: 25_000) { world.view(2)?.stopped == differ })
     #expect(world.nodes[world.host(2)]!.core.stoppedShards.map(\.shard) == [world.shard])
     let held = ShardEvent.held(world.shard, Epoch(1), .stopped(differ))

@@ -114,7 +114,7 @@ extension NodeTests {
       #expect(try scene.succeed(0, "deploy", "--client-files", client).output.contains("nothing to deploy"))
       try scene.write("patched", to: client + "/data.grf")
       let patch = try scene.succeed(0, "deploy", "--yes", "--client-files", client)
-      #expect(patch.errors.contains("client_file data.grf") && !patch.errors.contains("standby"), patch.comment)
+      #expect(patch.errors.contains("client_file data.grf") && !patch.errors.contains("in a trial"), patch.comment)
       #expect(try catalogue(scene).files.map(\.size) == [7])
       try scene.succeed(0, "deploy", "--rollback", "--yes")
       #expect(try catalogue(scene) == first && scene.mapServerProcesses(1) == servers)

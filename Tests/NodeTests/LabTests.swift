@@ -18,7 +18,9 @@ extension NodeTests.MeshTests {
       mkdir(scratch + "/temporary", 0o700)
       process = try LabProcess(
         name: "lab", executable: "/usr/bin/env",
-        arguments: SeededDraws.environment(seed: seed, in: scratch) + ["TMPDIR=\(scratch)/temporary", binaries() + "/mesh-ctl", "lab", "run"] + arguments,
+        arguments: SeededDraws.environment(seed: seed, in: scratch) + [
+          "TMPDIR=\(scratch)/temporary", binaries() + "/mesh-ctl", "lab", "run",
+        ] + arguments,
         logPath: log)
     }
 
@@ -51,7 +53,7 @@ extension NodeTests.MeshTests {
 
   @Test(
     "SIGTERM ends a lab at any moment and leaves no process and no folder",
-    arguments: ["making a network", "n1/node.log"])
+    arguments: ["making a mesh", "n1/node.log"])
   func interrupted(at moment: String) async throws {
     try await onOwnThread {
       let run = try Run(["--nodes", "3", "--players", "0"])
@@ -148,7 +150,7 @@ extension NodeTests.MeshTests {
 
       let third = try Run(["--keep", scratch + "/kept", "--once"])
       #expect(LabClock.wait(upTo: 180) { third.says("writing to all shards") }, "\(third.process.logTail())")
-      #expect(third.says("kept here") && third.says("n3 ") && !third.says("making a network"))
+      #expect(third.says("kept here") && third.says("n3 ") && !third.says("making a mesh"))
       #expect(third.process.terminate(within: 20) == .exited(ExitCode.terminated.rawValue))
     }
   }

@@ -42,7 +42,7 @@ extension NodeTests.SetupTests {
       let placed: PlacementReply? = scene.ask(2, .shards(.explain(map: "prontera")))
       #expect(placed?.shard.pinned?.id == (scene.ask(2, .status) as StatusReply?)?.own.id && placed != nil)
       #expect((scene.ask(2, .world(.show)) as WorldReply?)?.active ?? 0 > 10)
-      #expect(try restore(into: tree).errors.contains("belongs to a network"))
+      #expect(try restore(into: tree).errors.contains("belongs to a mesh"))
 
       let again = try scene.succeed(2, "invite", "--class", "0").token
       try scene.expect(.setupBlocked, 1, "join", again, "--no-maps")

@@ -40,7 +40,7 @@ extension Node {
     }
   }
 
-  /// Hosts of the previous release report an open link, which a bridge without power leaves too.
+  /// Hosts of 0.4.0 report an open link, which a bridge without power leaves too.
   private func hostsWithBridge(now: Now) -> [HostID] {
     guard protocolLevel >= .bridgeReach else { return [] }
     return linkQueues.hosts.filter { host in

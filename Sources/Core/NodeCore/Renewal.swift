@@ -17,7 +17,7 @@ extension Node {
   /// From the operator: for ourselves, or a transfer to its host.
   mutating func bring(_ certificate: [UInt8], now: Now, into effects: inout NodeEffects) {
     guard let renewal, let subject = renewal.subject(of: certificate, at: now.wall) else {
-      effects.events.append(.certificateRefused(from: nil, "it is not valid for this network now"))
+      effects.events.append(.certificateRefused(from: nil, "it is not valid for this mesh now"))
       return
     }
     if subject == membership.host {

@@ -23,7 +23,7 @@ package enum AdmissionError: Error, Hashable, Sendable {
   case keyOfAnother(HostID)
   /// The welcome is for another machine's keys.
   case otherHost(HostID)
-  /// This machine belongs to another network already.
+  /// This machine belongs to another mesh already.
   case otherNetwork(String)
   case certificate(CertificateRefusal)
   /// The operator's signature over the welcome is wrong.
@@ -56,10 +56,10 @@ package enum AdmissionError: Error, Hashable, Sendable {
     case .unproven: "the line does not prove that its sender holds the keys in it"
     case .keyOfAnother(let host): "a key or the host id in it belongs to another host, \(host)"
     case .otherHost(let host): "this welcome is for the machine \(host), not for this one"
-    case .otherNetwork(let name): "this welcome is for another network, \(name)"
+    case .otherNetwork(let name): "this welcome is for another mesh, \(name)"
     case .certificate(let refusal): "the certificate in it is not good: \(refusal.cause)"
     case .signature: "the operator's signature is wrong"
-    case .unreadableSecret: "the network secret in it is sealed to another key"
+    case .unreadableSecret: "the mesh's secret in it is sealed to another key"
     case .badName: "a name has 1 to 31 of a-z, 0-9 and hyphen"
     case .noPeers: "a welcome names 1 to 3 peers"
     case .badEndpoint(let endpoint): "nobody can be reached at \(endpoint)"
@@ -82,8 +82,8 @@ extension CertificateRefusal {
     case .capacity: "its weight cap is above 64"
     case .name: "its name is not 1 to 31 of a-z, 0-9 and hyphen"
     case .address: "an address in it is not valid"
-    case .otherNetwork: "it is for another network"
-    case .unknownOperator: "its signer is not an operator of this network"
+    case .otherNetwork: "it is for another mesh"
+    case .unknownOperator: "its signer is not an operator of this mesh"
     case .notYetValid: "it is not valid yet; the clock may be more than 120 s off"
     case .expired: "it has expired, or the clock is more than 120 s off"
     case .revoked: "the operator has revoked it"

@@ -39,7 +39,7 @@ package final class LabKeep {
     self.options = record?.options ?? options
     guard options.isEmpty || options == self.options else {
       let words = self.options.isEmpty ? "without options" : "with \(self.options.joined(separator: " "))"
-      throw LabError("the network in \(folder) was made \(words); leave the options out, or name another folder")
+      throw LabError("the mesh in \(folder) was made \(words); leave the options out, or name another folder")
     }
     guard !isRunning, record == nil else { return }
     // Somebody pulled the plug while it was being made.

@@ -156,7 +156,7 @@ package struct LabRun {
 
   /// Shows the mesh that another process runs in a folder where it is kept.
   package func showRunning() throws(LabError) {
-    guard options.keep?.ports != nil else { throw LabError("its network is still being made") }
+    guard options.keep?.ports != nil else { throw LabError("its mesh is still being made") }
     var options = options
     options.plays = false
     let lab = try Lab(options)
@@ -193,7 +193,7 @@ package struct LabRun {
     guard nodes >= 3 else { throw LabError("a mesh whose shards survive a crash has at least 3 nodes") }
     if let keep = options.keep, keep.isRunning { throw LabError("\(keep.folder) runs already; end that first") }
     let isKept = options.keep?.ports != nil
-    say(isKept ? "starting the network that is kept here ..." : "making a network of \(nodes) hosts ...")
+    say(isKept ? "starting the mesh that is kept here ..." : "making a mesh of \(nodes) hosts ...")
     let lab = try Lab(options)
     for note in lab.play?.rathena?.notes ?? [] { say("note: \(note.printable(limit: 400))") }
     if !isKept { try lab.admit(count: nodes - 1) }

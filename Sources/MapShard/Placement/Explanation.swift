@@ -114,7 +114,8 @@ extension Explanation.Row {
   /// The verdict, with the gain in ping where there is one.
   package func text(name: (HostID) -> String) -> String {
     guard pingGain != 0 else { return verdict.text(name: name) }
-    return "\(verdict.text(name: name)); its players' ping would be \(abs(pingGain)) ms \(pingGain > 0 ? "lower" : "higher")"
+    return
+      "\(verdict.text(name: name)); its players' ping would be \(abs(pingGain)) ms \(pingGain > 0 ? "lower" : "higher")"
   }
 }
 
@@ -124,8 +125,8 @@ extension Explanation.Verdict {
     switch self {
     case .owner(let reason): "owner: \(reason.text)"
     case .copy: "copy"
-    case .learner: "will hold a copy; catching up"
-    case .leaving: "holds a copy until others have caught up"
+    case .learner: "will hold a replica; catching up"
+    case .leaving: "holds a replica until others have caught up"
     case .sameContributor(let other): "passed over: same contributor as \(name(other))"
     case .sameZone(let other): "passed over: same network zone as \(name(other))"
     case .notNeeded: "not needed: enough hosts rank higher"
@@ -191,11 +192,11 @@ extension Degraded {
   /// What a replica list lacks, one phrase each.
   package var texts: [String] {
     let all: [(Degraded, String)] = [
-      (.count, "fewer copies than wanted"),
-      (.contributor, "two copies at one contributor"),
-      (.zone, "two copies in one network zone"),
+      (.count, "fewer replicas than wanted"),
+      (.contributor, "two replicas at one contributor"),
+      (.zone, "two replicas in one network zone"),
       (.load, "no host is strong enough for its load"),
-      (.copyOnly, "a copy at a host that may not own"),
+      (.copyOnly, "a replica at a host that may not own"),
       (.cap, "max_maps_per_host leaves no room"),
       (.nobody, "no host may own it"),
     ]

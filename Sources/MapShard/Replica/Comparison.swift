@@ -114,7 +114,7 @@ extension ShardHost {
     replicas[index].comparison.different.append(host)
     effects.events.append(.differs(replicas[index].shard, host))
     if replicas[index].comparison.different.count >= 2 {
-      return stop(index, "two copies differ from the owner's", &effects)
+      return stop(index, "two replicas differ from the owner's", &effects)
     }
     if let place = replicas[index].others.firstIndex(where: { $0.member.host == host }) {
       replicas[index].others[place].snapshotUntil = nil

@@ -196,7 +196,7 @@ final class ControlDesk: Service, ControlAnswering {
     command(.revoke(bytes))
     guard identity.roster.isRevoked(host) else {
       return refused(
-        "the revocation is not signed by an operator of the network \(identity.network.name)", target)
+        "the revocation is not signed by an operator of the mesh \(identity.network.name)", target)
     }
     tell(
       Announcement(
@@ -220,7 +220,8 @@ final class ControlDesk: Service, ControlAnswering {
       })
     // A node that has just started knows no other host, and so no older one.
     let isSettled: Bool = loop.now.monotonic &- (shell.life.liveAt ?? loop.now.monotonic) >= Nanoseconds.seconds(10)
-    reply.allowsEndless = isSettled && [.member, .alone].contains(shell.joining.state) && shell.protocolLevel >= .sharedBook
+    reply.allowsEndless =
+      isSettled && [.member, .alone].contains(shell.joining.state) && shell.protocolLevel >= .sharedBook
     return reply
   }
 

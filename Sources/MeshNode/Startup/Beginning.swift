@@ -70,7 +70,7 @@ extension Shell {
         [:]
       ),
       (
-        "host \(identity.name) (\(identity.host)) of the network \(identity.network.name), roles "
+        "host \(identity.name) (\(identity.host)) of the mesh \(identity.network.name), roles "
           + certificate.roles.words.joined(separator: ", "), ["host": "\(identity.host)"]
       ),
       (

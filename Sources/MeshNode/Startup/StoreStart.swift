@@ -105,7 +105,7 @@ package struct StoreStart {
     var words: [String] = []
     if !shards.isEmpty {
       words.append(
-        "this host's copy of \(Plural.named(shards) { $0 }) lacks something, which comes again from other hosts that have it"
+        "this host's replica of \(Plural.named(shards) { $0 }) lacks something, which comes again from other hosts that have it"
       )
     }
     if isStray {

@@ -42,7 +42,7 @@ struct Checks<Source: FileSource> {
         message(
           .error, .tooFewPorts, "network.port_range",
           "\(count == 1 ? "one port is" : "\(count) ports are") too few: the first is for the mesh, the second for the door"
-            + (runsMapServers ? ", the third and following for map-servers" : ""),
+            + (runsMapServers ? ", and map-servers use the others plus 10,000" : ""),
           help: "write a range of \(needed) or more, as in `7000-7999`")
       ]
     }
@@ -67,7 +67,7 @@ struct Checks<Source: FileSource> {
     return [
       message(
         .error, .failoverTooShort, "map_settings.failover_timeout",
-        "with profile `\(profile.rawValue)` a takeover may last \(figure), and the alarm would ring before",
+        "with profile `\(profile.rawValue)` a failover may last \(figure), and the alarm would ring before",
         help: "write `failover_timeout: \(seconds)` or more")
     ]
   }
@@ -88,7 +88,7 @@ struct Checks<Source: FileSource> {
         message(
           .warning, .copyMissing, "map_settings.min_replication",
           "\(copies) until \(hosts == 1 ? "a second host joins" : "more hosts join"): min_replication is \(maps.minimumReplication)",
-          help: "nothing to do for one host alone; `mesh-ctl admit` lets another in")
+          help: "nothing to do for one host alone; `mesh-ctl invite` lets another in")
       ]
     }
     return []

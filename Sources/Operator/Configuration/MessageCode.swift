@@ -289,12 +289,12 @@ extension MessageCode {
       )
     case .tooFewPorts:
       (
-        "The first port of port_range is the mesh port, the second the door for players, and map-servers listen on 127.0.0.1 at the third and following plus 10,000. So two ports are needed, three when this host runs map-servers.",
+        "The first port of port_range is the mesh port, and the second is the door for players. New hosts connect to the third while an invitation is valid. Map-servers listen on 127.0.0.1, starting at the third port plus 10,000. So two ports are needed, three when this host runs map-servers.",
         "mesh-ctl config explain p2p_settings.network.port_range"
       )
     case .failoverTooShort:
       (
-        "failover_timeout is shorter than a normal takeover can take with this network profile, so it would raise false alarms. Increase it or choose a faster profile.",
+        "failover_timeout is shorter than the failover of a crashed node can take with this network.profile, so it would raise false alarms. Increase it or choose a faster profile. After a power loss, a failover can take up to 8 s longer.",
         "mesh-ctl config explain p2p_settings.map_settings.failover_timeout"
       )
     case .moreMinimumThanCopies:
@@ -350,7 +350,7 @@ extension MessageCode {
         "mesh-ctl doctor"
       )
     case .tooManyPeers:
-      ("A bootstrap list has at most 64 lines with peers; three are enough for any network.", "mesh-ctl doctor")
+      ("A bootstrap list has at most 64 lines with peers; three are enough for any mesh.", "mesh-ctl doctor")
     }
   }
 }

@@ -4,7 +4,7 @@ extension Schema {
     (root, "General"),
     (root + ".security", "Certificates and key protection"),
     (root + ".host_requirements", "What a host needs to own shards"),
-    (root + ".map_settings", "Placement, replicas and takeover of shards"),
+    (root + ".map_settings", "Placement, replicas and failover of shards"),
     (root + ".network", "Ports, addresses and peers"),
     (root + ".node", "Files and logs of this node"),
     (root + ".bridge", "The node beside the char-server"),
@@ -32,7 +32,7 @@ extension Schema {
       "Whether this host takes part in the mesh. With `no`, mesh-node reports that the mesh is disabled and exits."),
     Setting(
       "security_level", \.securityLevel, words(SecurityLevel.self), .restart, meshWide: true,
-      "A preset for the lifetime of certificates and the firewall's responses. Certificates last 90 days at low, 30 at medium and 7 at high. A host that exceeds a hard limit causes an alert at low, has its saves held at medium and is quarantined at high."
+      "A preset for the lifetime of certificates and the firewall's responses. Volunteers' certificates last 90 days at low, 30 at medium and 7 at high. A host that exceeds a hard limit causes an alert at low, has its saves held at medium and is quarantined at high."
     ),
 
     // MARK: Security
@@ -83,7 +83,7 @@ extension Schema {
     ),
     Setting(
       "map_settings.failover_timeout", \.maps.failoverTimeout, seconds(1...3600), .live, meshWide: true,
-      "How long a shard may lack an owner before the `shard.unserved` event is raised. It does not delay failover. Must be at least the worst-case takeover time of `network.profile`."
+      "How long a shard may lack an owner before the `shard.unserved` event is raised. It does not delay failover. It must be at least 3.05 s, or 9.15 s with the profile wan. If an owner goes silent without closing its connections, a normal failover can take up to 8 s longer than that."
     ),
     Setting(
       "map_settings.replication_factor", \.maps.replicationFactor, .number(.count, 1...7), .world, meshWide: true,
@@ -97,7 +97,7 @@ extension Schema {
       "Maximum number of maps (not shards) per host. 0 means no limit."),
     Setting(
       "map_settings.hold_limit", \.maps.holdLimit, seconds(1...3600), .restart, meshWide: true,
-      "How long a door keeps players connected while their map has no map-server. Allow for a cold start of rAthena, which can take 15 seconds."
+      "How long a door keeps players connected while their map has no map-server. Allow for a cold start of rAthena."
     ),
     Setting(
       "map_settings.owners_trust_class", \.maps.ownersTrustClass, .number(.count, 0...2), .world, meshWide: true,
@@ -109,13 +109,13 @@ extension Schema {
     ),
     Setting(
       "map_settings.shards", \.maps.shards, .shards, .world, meshWide: true,
-      "How maps are grouped into shards, the units of ownership and failover. `auto N`: automatic grouping into N shards. `per-map`: one shard per map. Otherwise the path of a file with lines `shard NAME: map map …`."
+      "How `mesh-ctl world build` groups maps into shards. `setup` and `deploy` ignore this setting; give the same values to `mesh-ctl setup --shards`. `auto N`: automatic grouping into N shards. `per-map`: one shard per map. Otherwise the path of a file with lines `shard NAME: map map …`."
     ),
 
     // MARK: Network
     Setting(
       "network.port_range", \.network.ports, .ports, .restart,
-      "This host's ports. The first is the mesh port (open it for UDP and TCP). The second is the door, the proxy for players (open it for TCP on hosts with role door). Map-servers listen on 127.0.0.1, starting at the third port plus 10,000."
+      "This host's ports. The first is the mesh port (open it for UDP and TCP). The second is the door, the proxy for players (open it for TCP on hosts with role door). The third is open for TCP while an invitation from this host is valid. Map-servers listen on 127.0.0.1, starting at the third port plus 10,000."
     ),
     Setting(
       "network.max_connections", \.network.maximumConnections, .number(.count, 1...65535), .restart,
@@ -129,7 +129,7 @@ extension Schema {
     ),
     Setting(
       "network.profile", \.network.profile, words(NetworkProfile.self), .restart, meshWide: true,
-      "Timing of failure detection and takeover. lan: one site or well-connected data centres. lan-fast: faster detection, for machines that always have spare CPU. wan: home connections or several continents. Use the same profile on all hosts."
+      "Timing of failure detection and failover. lan: one site or well-connected data centres. lan-fast: faster detection, for machines that always have spare CPU. wan: home connections or several continents. Use the same profile on all hosts."
     ),
     Setting(
       "network.listen", \.network.listenAddress, .address, .restart,
@@ -155,7 +155,7 @@ extension Schema {
     ),
     Setting(
       "node.keys_dir", \.node.keysDirectory, path, .restart,
-      "Folder for the host's keys, certificate and network secret (mode 0700, files 0600). Back it up securely: anyone with a copy can impersonate this host."
+      "Folder for the host's keys, certificate and the mesh's secret (mode 0700, files 0600). Back it up securely: anyone with a copy can impersonate this host."
     ),
     Setting(
       "node.control_socket", \.node.controlSocket, .path(mayBeEmpty: true, limit: Shape.socketPathLimit), .restart,
@@ -183,7 +183,7 @@ extension Schema {
     ),
     Setting(
       "bridge.map_door", \.bridge.mapDoor, .doorOrNone, .restart,
-      "A second local address and port of this host's map door, open while the game is served. `mesh-ctl setup` takes the map-server's `bind_ip` and `map_port`, which websites test and firewalls admit. Empty: none."
+      "A second local address and port of this host's map door, open while the game is served. `mesh-ctl setup` takes the map-server's `bind_ip` and `map_port`, which websites test and the system firewall admits. Empty: none."
     ),
     Setting(
       "bridge.proxy", \.bridge.proxy, .endpointOrNone, .restart,
@@ -280,11 +280,11 @@ extension Schema {
     ),
     Setting(
       "home.first_port", \.home.firstPort, .number(.count, 1_024...65_000), .restart,
-      "The first of seven ports on 127.0.0.1. It is this host's copy of the database, and the next one leads websites to the primary. It cannot change while failover is enabled."
+      "The first of seven ports on 127.0.0.1. This host's database listens on it, and the next one leads websites to the primary. It cannot change while failover is enabled."
     ),
     Setting(
       "home.hook", \.home.hook, pathOrNone, .live,
-      "A program that home runs after a takeover, and when a home candidate fails or returns, for example to update DNS. A relative path counts from `home.rathena_dir`. Empty: none."
+      "A program that home runs after a failover of home, and when a home candidate fails or returns, for example to update DNS. A relative path counts from `home.rathena_dir`. Empty: none."
     ),
 
     // MARK: Firewall
@@ -323,7 +323,7 @@ extension Schema {
       "Items that one host may create in an hour, including purchases from NPCs. 0: no limit."),
     Setting(
       "firewall.settle_time", \.firewall.settleTime, seconds(60...86400), .live,
-      "Longest wait for the other side of a trade to be saved. Keep it at three times rAthena's `autosave_time`."),
+      "Longest wait for the other side of a trade to be saved. After that, the gain counts as created by its host."),
     Setting(
       "firewall.history_gb", \.firewall.historyBytes, .number(.gigabytes, 1_000_000...1_000_000_000_000), .live,
       "Disk space for the saves that `mesh-ctl char restore` uses. Beyond it, the characters that have been away longest lose their history."

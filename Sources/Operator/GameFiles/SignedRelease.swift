@@ -39,7 +39,7 @@ package struct SignedRelease: Sendable {
       return try? Release(body: body)
     }
     guard let release, release.network == network else {
-      throw Fault(.releaseRefused, ["reason": "their list is damaged, or not signed by this network's operator"])
+      throw Fault(.releaseRefused, ["reason": "their list is damaged, or not signed by this mesh's operator"])
     }
     (self.release, self.bytes, address) = (release, bytes, Digest(ofFile: bytes))
   }

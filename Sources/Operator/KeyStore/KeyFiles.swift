@@ -44,7 +44,9 @@ package struct KeyFiles {
 
   package func network() throws(Fault) -> Network {
     let network = try PrivateFile.read(folder.network, limit: Network.fileSizeLimit) { bytes throws(Fault) in
-      guard let network = Network(file: bytes, arena: arena) else { throw damaged(folder.network, "a network file") }
+      guard let network = Network(file: bytes, arena: arena) else {
+        throw damaged(folder.network, "the file of a mesh")
+      }
       return network
     }
     guard let network else { throw Fault(.noNetwork, ["directory": folder.keys]) }

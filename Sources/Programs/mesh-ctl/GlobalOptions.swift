@@ -23,7 +23,7 @@ struct GlobalOptions: ParsableArguments {
   @Flag(
     name: [.short, .long],
     help: ArgumentHelp(
-      "Refresh until Ctrl-C (status, members, ring, maps, map, bridge, players, who, player, doctor)."
+      "Refresh until Ctrl-C, in commands that show a state, such as status, members, maps and players."
     )
   )
   var watch = false

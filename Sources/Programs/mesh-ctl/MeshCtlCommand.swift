@@ -14,8 +14,8 @@ struct MeshCtlCommand: ParsableCommand {
       Without a command, shows the status of the local node. To start a mesh:
 
         mesh-ctl setup /srv/rathena        operator: put rAthena on the mesh
-        mesh-ctl invite                    operator: print a token for a new host
-        mesh-ctl join TOKEN                new host: join
+        mesh-ctl invite                    operator: print an invitation for a new host
+        mesh-ctl join INVITATION           new host: join
       """,
     version: "mesh-ctl \(ProductVersion.text)",
     groupedSubcommands: [
@@ -112,7 +112,7 @@ struct MeshCtlCommand: ParsableCommand {
           no node runs here (\(try console.socketPath()))
             start this machine's node:        \(console.advice.startCommand)
             put your rAthena on a new mesh:   mesh-ctl setup RATHENA_DIR
-            join one as a new host:           mesh-ctl join TOKEN
+            join one as a new host:           mesh-ctl join INVITATION
             all commands:                     mesh-ctl --help
 
           """
@@ -140,7 +140,7 @@ extension Console {
           .badOption,
           [
             "option": "--watch",
-            "reason": "works only with status, members, ring, maps, map, bridge, players, who, player and doctor",
+            "reason": "works only with commands that show a state, such as status, members, maps and players",
             "command": "status",
           ])
       }

@@ -55,7 +55,8 @@ extension TreeCheck {
       return Finding(
         .address, .warn, "players are sent to \(told):\(port), which must lead to the bridge's char door",
         evidence: [
-          "A firewall must allow only \(door.text) to reach port \(port) of this machine.", TreeCheck.hazard(conf),
+          "The system firewall must allow only \(door.text) to reach port \(port) of this machine.",
+          TreeCheck.hazard(conf),
         ], check: self)
     }
     guard isLoopback else {

@@ -31,7 +31,7 @@ extension TreeCheck {
       return Finding(
         .sockets, .warn,
         "doors do not apply these IP rules: they take \(AddressRules.limit) allow or deny lines at most",
-        evidence: ["Join addresses into networks, or move the list into the hosts' firewalls."], check: self)
+        evidence: ["Join addresses into networks, or move the list into the hosts' system firewalls."], check: self)
     }
     let shared = "all players share the address \(door.text) in scripts and logs"
     switch rules.verdict(for: playerSources.range) {

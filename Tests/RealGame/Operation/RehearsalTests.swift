@@ -82,7 +82,7 @@ struct RehearsalTests {
     try mesh.rathena.query("INSERT INTO watched VALUES ('Guard', NULL)")
     let harmful: String = try plan()
     try mesh.rathena.query("DELETE FROM watched")
-    guard harmless.contains("rehearsing"), !harmless.contains("  join "), harmful.contains("  join "),
+    guard harmless.contains("writes withheld ..."), !harmless.contains("  join "), harmful.contains("  join "),
       harmful.contains("would run: INSERT INTO watched VALUES ('', 0)")
     else { throw LabError("the plans are \(harmless) and \(harmful)") }
   }

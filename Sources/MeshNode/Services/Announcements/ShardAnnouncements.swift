@@ -114,7 +114,7 @@ struct ShardAnnouncer {
   private func consequence(of fault: StoreFault) -> String {
     guard let hurt = fault.shards else { return "nobody can tell whose it was; the state in memory is whole" }
     guard !hurt.isEmpty else { return "no shard is hurt" }
-    return "it held \(Plural.named(hurt, shards)), whose state in memory is whole"
+    return "it contained \(Plural.named(hurt, shards)), whose state in memory is whole"
   }
 
   func announcement(of event: WorldEvent) -> Announcement? {

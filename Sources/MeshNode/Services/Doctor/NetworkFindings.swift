@@ -50,7 +50,7 @@ extension NetworkEvidence {
         evidence: evidence, fix: "\(otherLine)      (on the operator's machine)")
     }
     var notes = [
-      "the same silence comes from a mesh of another network, and from one whose clock differs by more than 120 s"
+      "the same silence comes from a host of another mesh, and from one whose clock differs by more than 120 s"
     ]
     if address.reach == .privateRange, !ownAddresses.contains(where: { $0.prefix == address.prefix }) {
       notes.append(
@@ -112,7 +112,7 @@ extension NetworkEvidence {
     }
     return Finding(
       .udpIn, .skip, "no peer has opened a session by itself yet; answers come in",
-      evidence: ["a NAT or firewall that lets only answers in would look the same"])
+      evidence: ["a NAT or system firewall that lets only answers in would look the same"])
   }
 
   // MARK: tcp-in
@@ -173,7 +173,7 @@ extension NetworkEvidence {
   private var forwarding: String { "open UDP and TCP port \(port), or forward them to this machine" }
 
   private func closedPort() -> Finding {
-    let sentence = "behind a NAT or firewall that lets no connection in"
+    let sentence = "behind a NAT or system firewall that lets no connection in"
     guard !relays.isEmpty else {
       return Finding(
         .nat, .warn, sentence + ", and no linked host can relay: hosts like this one cannot reach it",
@@ -205,7 +205,8 @@ extension NetworkEvidence {
       return Finding(.nat, .ok, "no NAT: peers see this host at \(latest), an address of this machine")
     }
     if isReachable == true {
-      return Finding(.nat, .ok, "behind a NAT that forwards: peers see this host at \(latest), and have connected to it")
+      return Finding(
+        .nat, .ok, "behind a NAT that forwards: peers see this host at \(latest), and have connected to it")
     }
     return Finding(
       .nat, .warn, "behind a NAT: peers see this host at \(latest)",

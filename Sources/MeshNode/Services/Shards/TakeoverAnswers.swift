@@ -83,7 +83,7 @@ final class TakeoverService: Service {
       let (id, name, names) = try shardWithPart(map)
       guard let order = UncleanOrder(signed, shell.signer), order.shard == id else {
         throw Fault(
-          .takeoverRefused, ["shard": name, "reason": "the order is not signed by an operator of this network"])
+          .takeoverRefused, ["shard": name, "reason": "the order is not signed by an operator of this mesh"])
       }
       let version = shell.shards.newestRecord(of: id)?.version ?? 0
       guard order.version == version else {
@@ -108,7 +108,7 @@ final class TakeoverService: Service {
           return takeoverReply(id, names).line()
         }
         guard isLast else { return nil }
-        return Fault(.actionGoesOn, ["action": "the takeover of \(name) by \(taker)", "time": "15 s"]).line()
+        return Fault(.actionGoesOn, ["action": "the failover of \(name) to \(taker)", "time": "15 s"]).line()
       }
       return (answer, Change(.begun, target: name, detail: "to \(taker), for version \(version)"))
     } catch {

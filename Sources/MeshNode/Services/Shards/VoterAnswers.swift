@@ -85,7 +85,9 @@ final class VoterService: Service {
 
   /// A mesh of one or two hosts can do nothing about it.
   private var singleVoterWarnings: [Warning] {
-    guard let voters = shell.shards.voterSet?.voters, voters.count == 1, shell.membership.liveCount >= 3 else { return [] }
+    guard let voters = shell.shards.voterSet?.voters, voters.count == 1, shell.membership.liveCount >= 3 else {
+      return []
+    }
     let voter = voters[0].host
     let hosts = suggestedVoters?.map(\.host.shown) ?? [name(of: voter), "HOST", "HOST"]
     return [
@@ -117,7 +119,7 @@ final class VoterService: Service {
     guard let set, set.number > before else {
       let fault = Fault(
         .votersRefused,
-        ["reason": "it is damaged, not signed by an operator of this network, or does not follow set \(before)"])
+        ["reason": "it is damaged, not signed by an operator of this mesh, or does not follow set \(before)"])
       return (.line(fault.line()), Change(fault))
     }
     let names = set.voters.map { name(of: $0.host) }.joined(separator: " ")

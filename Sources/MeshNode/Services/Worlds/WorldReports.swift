@@ -42,8 +42,8 @@ extension WorldRefusal {
   package var cause: String {
     switch self {
     case .malformed: "it is damaged, or no world"
-    case .signature: "it is not signed by an operator of this network, or was altered"
-    case .otherNetwork(let network): "it is of another network (\(network))"
+    case .signature: "it is not signed by an operator of this mesh, or was altered"
+    case .otherNetwork(let network): "it is of another mesh (\(network))"
     case .older(let version, let newest): "version \(version) is older than \(newest), which was here already"
     case .conflict(let version): "there is another version \(version) here already"
     case .otherVoters(let version, let active):

@@ -30,14 +30,14 @@ extension ErrorCode {
     "M082", "check: udp-out", "peers answer by UDP", help: "mesh-ctl doctor udp-out", exit: .unhealthy,
     """
     Asks up to 32 living hosts for an answer, and names each that answers others but not this host. If none \
-    answers, outgoing UDP is blocked, the peers' ports are closed, or the network secret differs.
+    answers, outgoing UDP is blocked, the peers' ports are closed, or they belong to another mesh.
     """)
 
   package static let checkUDPIn = ErrorCode(
     "M083", "check: udp-in", "peers can reach this host by UDP", help: "mesh-ctl doctor udp-in", exit: .unhealthy,
     """
     Passes once a peer has opened a session to this host on its own initiative. Fails if the local packet filter \
-    drops replies. If only replies arrive, a firewall or NAT blocks new traffic: open or forward the mesh port \
+    drops replies. If only replies arrive, a system firewall or NAT blocks new traffic: open or forward the mesh port \
     for UDP.
     """)
 
@@ -67,8 +67,9 @@ extension ErrorCode {
     "M087", "check: hardware", "this machine meets host_requirements", help: "mesh-ctl doctor hardware",
     exit: .unhealthy,
     """
-    A host below host_requirements joins and may hold replicas, but it owns no maps. The message says which number \
-    failed and which line set it.
+    A host below host_requirements joins and may hold replicas, but it owns no maps. The minimums of cores and memory \
+    apply to volunteers; a class 0 host needs 0.75 GB at most. The message says which number failed and which line set \
+    it.
     """)
 
   package static let checkDisk = ErrorCode(
@@ -81,7 +82,7 @@ extension ErrorCode {
   package static let checkKeys = ErrorCode(
     "M089", "check: keys", "keys and certificate are whole and valid", help: "mesh-ctl doctor keys", exit: .unhealthy,
     """
-    Checks owner, mode and content of the key files, that the certificate was signed by this network's operator \
+    Checks owner, mode and content of the key files, that the certificate was signed by this mesh's operator \
     for these keys, and how long it lasts. `--fix` repairs modes.
     """)
 

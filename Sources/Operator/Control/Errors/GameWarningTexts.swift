@@ -21,8 +21,8 @@ extension ErrorCode {
     severity: .unhealthy,
     """
     Play continues, and the bridge writes the saves when the char-server is back. Start it with `mesh-ctl rathena \
-    start` or your own service. One that is linked but silent hangs, or waits for a table that a backup has locked. \
-    One that refuses the bridge has another password, or two other map-servers.
+    start`. One that is linked but silent hangs, or waits for a table that a backup has locked. One that refuses the \
+    bridge has another password, or two other map-servers.
     """)
 
   package static let loginServerDown: ErrorCode = ErrorCode(
@@ -39,7 +39,7 @@ extension ErrorCode {
     severity: .unhealthy,
     """
     This is normal while the map-servers load after a start. Otherwise `mesh-ctl bridge status` says what each shard \
-    waits for. If a deploy has caused it, roll that back.
+    waits for. If a deploy has caused it, run `mesh-ctl deploy --rollback`.
     """)
 
   package static let shardDown: ErrorCode = ErrorCode(
@@ -91,8 +91,8 @@ extension ErrorCode {
     "the last {count} players who were sent to {address} after character selection {step}",
     help: "mesh-ctl explain M414",
     """
-    If they did not connect, open that port in the firewall, router or tunnel, or set `network.advertise` on that host \
-    to an address that players can reach. If they did not reach a map, `mesh-ctl console --errors` and \
+    If they did not connect, open that port in the system firewall, router or tunnel, or set `network.advertise` on \
+    that host to an address that players can reach. If they did not reach a map, `mesh-ctl console --errors` and \
     `mesh-ctl clients` show why; the client's version may differ from the server's. The warning ends with the next \
     arrival there, or after 15 minutes without a failure.
     """)
@@ -145,7 +145,7 @@ extension ErrorCode {
     A script that needs the database, another shard, a lock or the bridge waits until it gets the true answer, and then \
     runs to its end. Nothing is lost, and the rest of the shard goes on. For the database, check that it runs, that \
     your tree's password is right, and that no backup locks the table. For a map, a player or the bridge, `status` \
-    names the host or shard that is down. A lock is held by another script that waits. The warning appears after 5 s, \
+    names the host or shard that is down. A lock belongs to another script that waits. The warning appears after 5 s, \
     and ends within 12 s after the wait.
     """)
 

@@ -8,15 +8,15 @@ extension ErrorCode {
     "M030", "no peer answers", "no peer answered within {time}: {peers}", help: "mesh-ctl doctor", exit: .noNode,
     """
     With --join-timeout, the node exits if it reaches no peer. Check that the mesh port is open for UDP and TCP, \
-    that the welcome line is for this network, and that clocks agree within 120 seconds.
+    that the peers belong to this mesh, and that clocks agree within 120 seconds.
     """)
 
   package static let foreignNetwork = ErrorCode(
-    "M031", "wrong network", "this line is for the network `{theirs}`, but this host is in `{ours}`",
+    "M031", "wrong mesh", "this line is for the mesh `{theirs}`, but this host is in `{ours}`",
     help: "mesh-ctl status",
     exit: .badInput,
     """
-    A node's folder belongs to one network. Use a separate --dir for each network.
+    A node's folder belongs to one mesh. Use a separate --dir for each mesh.
     """)
 
   package static let bootstrapLine = ErrorCode(

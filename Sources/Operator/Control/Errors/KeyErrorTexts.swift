@@ -32,10 +32,10 @@ extension ErrorCode {
     """)
 
   package static let otherNetworkHere = ErrorCode(
-    "M043", "already in another network", "this data directory belongs to the network `{ours}`, the line to `{theirs}`",
+    "M043", "already in another mesh", "this data directory belongs to the mesh `{ours}`, the line to `{theirs}`",
     help: "mesh-ctl accept --help", exit: .refused,
     """
-    A data directory belongs to one network. To be in two, give the second one its own directory with --dir (and \
+    A data directory belongs to one mesh. To be in two, give the second one its own directory with --dir (and \
     its own request line). Nothing was changed.
     """)
 
@@ -43,8 +43,8 @@ extension ErrorCode {
     "M044", "wrong passphrase", "the passphrase does not open {file}", help: "mesh-ctl explain M044",
     exit: .notPermitted,
     """
-    The operator key is encrypted with a passphrase (Argon2id), which cannot be recovered. Without it, the network \
-    runs until its certificates expire, but you cannot admit hosts or sign changes.
+    The operator key is encrypted with a passphrase (Argon2id), which cannot be recovered. Without it, the game goes \
+    on, but you cannot deploy, invite hosts or renew volunteers' certificates.
     """)
 
   package static let passphraseUnfit = ErrorCode(
@@ -71,11 +71,11 @@ extension ErrorCode {
     """)
 
   package static let noNetwork = ErrorCode(
-    "M048", "not in a network", "this host has not joined a network yet (no welcome in {directory})",
+    "M048", "not in a mesh", "this host has not joined a mesh yet (no welcome in {directory})",
     help: "mesh-ctl join --help  # on the first host: mesh-ctl setup --help",
     exit: .failed,
     """
-    Run `mesh-ctl setup` on the first host, and `mesh-ctl join TOKEN` on the others. In a manual set-up, \
+    Run `mesh-ctl setup` on the first host, and `mesh-ctl join INVITATION` on the others. In a manual set-up, \
     send the line from `mesh-ctl init` to the operator, who runs `mesh-ctl admit`. Pass the resulting welcome line \
     to `mesh-ctl accept` here.
     """)
@@ -106,7 +106,7 @@ extension ErrorCode {
     "M052", "file damaged", "{file} is damaged: {reason}", help: "ls -l {file}", exit: .badInput,
     """
     The mesh writes files atomically, so this one was changed externally or comes from another release. Restore it \
-    from a backup. Lost host keys can be replaced with `mesh-ctl init` and a new admission.
+    from a backup. A host that has lost its keys can join again, with an empty node folder and a new invitation.
     """)
 
   package static let cannotWrite = ErrorCode(
@@ -145,14 +145,14 @@ extension ErrorCode {
   package static let badName = ErrorCode(
     "M058", "invalid name", "`{name}` cannot be a name: {reason}", help: "mesh-ctl init --help", exit: .usage,
     """
-    Host and network names have 1 to 31 characters from a-z, 0-9 and `-`.
+    Names of hosts and meshes have 1 to 31 characters from a-z, 0-9 and `-`.
     """)
 
   package static let wrongOperator = ErrorCode(
-    "M059", "another operator", "the key in {file} is not the operator key of the network `{network}`",
+    "M059", "another operator", "the key in {file} is not the operator key of the mesh `{network}`",
     help: "mesh-ctl explain M059", exit: .badInput,
     """
-    The file opened, but it holds the key of another network's operator. What it signs would be refused by \
+    The file opened, but it holds the key of another mesh's operator. What it signs would be refused by \
     every host here.
     """)
 

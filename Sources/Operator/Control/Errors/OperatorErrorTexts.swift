@@ -14,16 +14,16 @@ extension ErrorCode {
   package static let votersIncomplete = ErrorCode(
     "M116", "voters are missing", "no vote from {names} ({count} of {all} of set {number})", help: "mesh-ctl voters",
     """
-    Takeovers, moves and new replicas need a majority of voters. Without one, a shard keeps running only while its \
+    Failovers, moves and new replicas need a majority of voters. Without one, a shard keeps running only while its \
     owner and all its replicas are up. Start the missing node, or replace it with `mesh-ctl voters set` if its data \
     is lost. With failover of home, `mesh-ctl home enable` replaces a home candidate and its vote.
     """)
 
   package static let takeoverRefused = ErrorCode(
-    "M117", "takeover refused", "shard `{shard}` was not given to another host: {reason}", help: "mesh-ctl maps",
+    "M117", "forced failover refused", "shard `{shard}` was not given to another host: {reason}", help: "mesh-ctl maps",
     exit: .refused,
     """
-    Takeover is automatic while an in-sync replica and a majority of voters are up. A forced takeover loses data and \
+    Failover is automatic while an in-sync replica and a majority of voters are up. A forced failover loses data and \
     is allowed only when all in-sync hosts are gone. It is also refused if the ownership record changed after the \
     plan was shown.
     """)

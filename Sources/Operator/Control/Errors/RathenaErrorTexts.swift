@@ -20,7 +20,7 @@ extension ErrorCode {
     """
     A map-server crashed, hung or exited. The node restarts it at once, and waits up to a minute if it fails again \
     within five minutes. The event shows its last output; the full output is in `map-servers/SHARD/output` in the \
-    node's data folder. Players of the shard continue on a warm standby if there is one.
+    node's data folder. Players of the shard continue on a standby if there is one.
     """)
 
   package static let checkTreeVersion = ErrorCode(
@@ -66,7 +66,7 @@ extension ErrorCode {
     Players are sent first to `char_ip` and then to the `network.advertise` address of a host with the door role. \
     Game clients support IPv4 only. A loopback address works on the same machine only, and a private address in the \
     same network only. Ignore the warning on a LAN server, and the finding about `network.advertise` on a host \
-    without the door role. The check does not test firewalls or port forwarding.
+    without the door role. The check does not test the system firewall or port forwarding.
     """)
 
   package static let checkTreeSubnet = ErrorCode(
@@ -121,9 +121,8 @@ extension ErrorCode {
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     Clients newer than March 2020 use the web-server for guild emblems, saved settings and party bookings. They \
-    connect to it directly, by default on TCP port 8888. Start it at home with login-server and char-server; the \
-    node runs it only with failover of home. \
-    With older clients, `use_web_auth_token: no` in conf/import/login_conf.txt skips this \
+    connect to it directly, by default on TCP port 8888. `mesh-ctl rathena start` starts it at home. With failover of \
+    home, the node runs it. With older clients, `use_web_auth_token: no` in conf/import/login_conf.txt skips this \
     check.
     """)
 
@@ -141,6 +140,6 @@ extension ErrorCode {
     help: "mesh-ctl rathena check --help", exit: .unhealthy,
     """
     Opens a connection to the char-server and closes it. If that fails, the char-server is not running, listens on \
-    another address, or is blocked by a firewall.
+    another address, or is blocked by a system firewall.
     """)
 }

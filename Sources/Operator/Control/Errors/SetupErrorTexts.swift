@@ -6,45 +6,49 @@ extension ErrorCode {
   ]
 
   package static let tokenDamaged: ErrorCode = ErrorCode(
-    "M220", "damaged token", "the token cannot be read: {reason}", help: "mesh-ctl join --help", exit: .badInput,
+    "M220", "damaged invitation", "the invitation cannot be read: {reason}", help: "mesh-ctl join --help",
+    exit: .badInput,
     """
-    A token starts with `mesh-invite-1:` and has a checksum. Quotes, line breaks and other text around it are \
-    ignored. Copy the whole token again. In a chat program, send it as code, because formatting can remove \
+    An invitation starts with `mesh-invite-1:` and has a checksum. Quotes, line breaks and other text around it are \
+    ignored. Copy the whole invitation again. In a chat program, send it as code, because formatting can remove \
     its underscores.
     """)
 
   package static let tokenExpired: ErrorCode = ErrorCode(
-    "M221", "expired token", "the token expired at {time}", help: "mesh-ctl invite --help", exit: .refused,
+    "M221", "expired invitation", "the invitation expired at {time}", help: "mesh-ctl invite --help", exit: .refused,
     """
-    Ask the operator for a new token. If the time in the message is still to come, correct this machine's clock.
+    Ask the operator for a new invitation. If the time in the message is still to come, correct this machine's clock.
     """)
 
   package static let tokenUsed: ErrorCode = ErrorCode(
-    "M222", "used token", "another host has already used this token", help: "mesh-ctl invite --help", exit: .refused,
+    "M222", "used invitation", "another host has already used this invitation", help: "mesh-ctl invite --help",
+    exit: .refused,
     """
-    A token admits one host. Ask the operator for a new token. If the token was meant for you alone, tell the \
-    operator, who can find the other host in invitations.log and revoke it.
+    An invitation admits one host, or as many as `invite --hosts` has allowed. Ask the operator for a new invitation. \
+    If it was meant for you alone, tell the operator, who can find the other host in invitations.log and revoke it.
     """)
 
   package static let tokenUnknown: ErrorCode = ErrorCode(
-    "M223", "unknown token", "{address} does not accept this token", help: "mesh-ctl invite --help", exit: .refused,
+    "M223", "unknown invitation", "{address} does not accept this invitation", help: "mesh-ctl invite --help",
+    exit: .refused,
     """
     The connection was closed without a valid answer. The operator has cancelled the invitation, or another machine \
     or program answers at this address.
     """)
 
   package static let tokenForeign: ErrorCode = ErrorCode(
-    "M224", "token of another network", "this token is for the network {theirs}, but this host is in {ours}",
+    "M224", "invitation to another mesh", "this invitation is for the mesh {theirs}, but this host is in {ours}",
     help: "mesh-ctl status", exit: .badInput,
     """
-    A node's folder belongs to one network. For a further game on this machine, add --game NAME. The token was not used.
+    A node's folder belongs to one mesh. For a further game on this machine, add --game NAME. The invitation was not \
+    used.
     """)
 
   package static let inviterUnreachable: ErrorCode = ErrorCode(
     "M225", "inviter unreachable", "cannot reach the inviter at {address}: {reason}", help: "mesh-ctl invite --help",
     exit: .noNode,
     """
-    The inviting machine listens on the third port of its range (7002, TCP) until its last token expires. Open or \
+    The inviting machine listens on the third port of its range (7002, TCP) until its last invitation expires. Open or \
     forward that port there and repeat the command. Cancelling the invitations or restarting that machine also closes \
     the port.
     """)
@@ -53,7 +57,7 @@ extension ErrorCode {
     "M226", "enrolment refused", "the inviter refuses this host: {reason}", help: "mesh-ctl join --help",
     exit: .refused,
     """
-    The token is valid and was not used up. Remove the cause and repeat the command with the same token.
+    The invitation is valid and was not used up. Remove the cause and repeat the command with the same invitation.
     """)
 
   package static let invitationFailed: ErrorCode = ErrorCode(

@@ -95,7 +95,7 @@ extension ErrorCode {
     """
     Commands that affect other hosts work on every class 0 host, so that a volunteer cannot drain someone else's \
     machine. Any host can drain itself. Pins and drains work only on the steward, the first live voter, while that \
-    host runs 0.4.0 or is a volunteer's.
+    host is a volunteer's or has not been upgraded yet.
     """)
 
   package static let storeHasFailed = ErrorCode(
@@ -116,7 +116,7 @@ extension ErrorCode {
   package static let mapsUnowned = ErrorCode(
     "M111", "maps without owner", "{count} of {all} have no owner", help: "mesh-ctl maps --state unowned",
     """
-    No host serves these maps. Takeover needs a live in-sync replica and a majority of voters. `mesh-ctl explain \
+    No host serves these maps. Failover needs a live in-sync replica and a majority of voters. `mesh-ctl explain \
     MAP` shows what a map is waiting for, and `mesh-ctl members` shows which hosts are down.
     """)
 

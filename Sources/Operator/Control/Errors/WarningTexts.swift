@@ -13,8 +13,8 @@ extension ErrorCode {
     severity: .unhealthy,
     """
     No known peer answers; the node keeps trying. Check that the mesh port is open for UDP and TCP on both sides, \
-    that the welcome line is for this network, and that clocks agree within 120 seconds. Nodes never answer \
-    strangers, so a wrong network looks like a closed port.
+    that the peers belong to this mesh, and that clocks agree within 120 seconds. Nodes never answer \
+    strangers, so a host of another mesh looks like a closed port.
     """)
 
   package static let hostSuspect = ErrorCode(
@@ -38,16 +38,16 @@ extension ErrorCode {
     "M545", "path broken", "the path between {own} and {host} is broken; {relay} forwards their traffic",
     help: "mesh-ctl doctor  # on {own} and on {host}",
     """
-    Both hosts run, and the game goes on with a longer round trip. Look for a firewall rule or a routing fault, in both \
-    directions. The hosts return to the direct path when it has worked for a minute.
+    Both hosts run, and the game goes on with a longer round trip. Look for a rule of a system firewall or a routing \
+    fault, in both directions. The hosts return to the direct path when it has worked for a minute.
     """)
 
   package static let pathCut: ErrorCode = ErrorCode(
     "M546", "host out of reach", "{host} runs, but {own} cannot reach it, not even through other hosts",
     help: "mesh-ctl doctor  # on {own} and on {host}",
     """
-    Restarting a node does not help. Look for a firewall rule or a routing fault, for UDP and TCP and in both \
-    directions. A host that cannot reach the bridge gives its shards to one that can.
+    Restarting a node does not help. Look for a rule of a system firewall or a routing fault, for UDP and TCP and in \
+    both directions. A host that cannot reach the bridge gives its shards to one that can.
     """)
 
   package static let viewsDiffer = ErrorCode(
@@ -68,21 +68,22 @@ extension ErrorCode {
 
   package static let identityConflict = ErrorCode(
     "M015", "identity used twice", "another process is using this host's identity ({host})",
-    help: "mesh-ctl init --name NAME  # in an empty folder on the clone", exit: .refused, severity: .unhealthy,
+    help: "mesh-ctl join --help  # on the clone, with an empty node folder", exit: .refused, severity: .unhealthy,
     """
-    Two processes use the same keys, and the newer one exits. If you cloned a disk or container, run `mesh-ctl init \
-    --name NAME` in an empty folder on the clone. Otherwise assume the keys were stolen and revoke the host.
+    Two processes use the same keys, and the newer one exits. If you cloned a disk or container, empty the node's \
+    folder on the clone, and run `mesh-ctl join` there with a new invitation. Otherwise assume the keys were stolen \
+    and revoke the host.
     """)
 
   package static let folderCopied = ErrorCode(
     "M028", "data folder is a copy", "{folder} was copied, restored or moved since the node ran last",
     help: "mesh-ctl explain M028", exit: .refused, severity: .unhealthy,
     """
-    Starting from a copied data folder or cloned machine could give a shard two owners. If you moved the folder \
-    after stopping the node, only replaced the network card, or have just one host, delete the file `place` in the \
-    folder. If it is a backup, move its `store` folder away: shards are fetched from peers, and a voter must be \
-    added again with `mesh-ctl voters set`. Do the same after restoring files in place or rolling back a VM, which \
-    the node cannot detect.
+    Starting from a copied data folder or cloned machine could give a shard two owners. If you moved the folder after \
+    stopping the node, only replaced the network card, or have just one host, delete the file `place` in the folder. \
+    If it is a backup, move its `store` folder away: shards are fetched from peers, and a voter must be added again \
+    with `mesh-ctl voters set`. Do the same after restoring files in place or restoring a VM's snapshot, which the \
+    node cannot detect.
     """)
 
   package static let certificateExpiring = ErrorCode(
@@ -90,7 +91,7 @@ extension ErrorCode {
     help: "mesh-ctl renew {host}  # where the operator key is",
     """
     Less than a third of the certificate's lifetime remains, and peers will reject the host when it expires. Either \
-    the operator's node, which delivers renewals, has been down, the host was admitted with --days, or the year of \
+    your class 0 hosts, which deliver renewals, have been down, the host was admitted with --days, or the year of \
     pre-signed certificates is over. Run `mesh-ctl renew all`.
     """)
 
@@ -107,8 +108,9 @@ extension ErrorCode {
     help: "mesh-ctl members --wide",
     """
     A node works only with its own release and the one before. It gives an older host no shard, replica or player. \
-    Upgrade that host to the named release first, with that release's upgrade guide. It is accepted again as soon as \
-    it has restarted. You can also stop all hosts and upgrade them together, because stored data of every release opens.
+    Upgrade that host to the named release first, as that release's documentation describes. It is accepted again as \
+    soon as it has restarted. You can also stop all hosts and upgrade them together, because stored data of every \
+    release opens.
     """)
 
   package static let secondBridge: ErrorCode = ErrorCode(
@@ -133,10 +135,10 @@ extension ErrorCode {
     "M017", "certificate expired", "the certificate of {host} expired {time} ago", help: "mesh-ctl init --name {host}",
     severity: .unhealthy,
     """
-    Peers reject an expired certificate. The node keeps calling them, and the operator's node sends it a pre-signed \
-    renewal unless the host is revoked. If none arrives within a minute, check this machine's clock and that the \
-    operator's node is up and can reach this one. Without a renewal, admit the host again: `mesh-ctl init` on the \
-    host, `mesh-ctl admit` at the operator's, and `mesh-ctl accept` on the host.
+    Peers reject an expired certificate. The node keeps calling them, and a class 0 host sends it a pre-signed renewal \
+    unless the host is revoked. If none arrives within a minute, check this machine's clock and that a class 0 host is \
+    up and can reach this one. Without a renewal, admit the host again: `mesh-ctl init` on the host, `mesh-ctl admit` \
+    at the operator's, and `mesh-ctl accept` on the host.
     """)
 
   package static let settingsDiffer = ErrorCode(
@@ -151,8 +153,8 @@ extension ErrorCode {
     "M019", "alone", "this host knows no other host yet",
     help: "mesh-ctl invite --class 0  # for a machine of your own", severity: .notice,
     """
-    A network of one host works; it waits to be found. To add a machine of your own, run `mesh-ctl invite --class 0` \
-    here and `mesh-ctl join TOKEN` there.
+    A mesh of one host works. To add a machine of your own, run `mesh-ctl invite --class 0` \
+    here and `mesh-ctl join INVITATION` there.
     """)
 
   package static let revokedHere = ErrorCode(
@@ -160,7 +162,7 @@ extension ErrorCode {
     severity: .unhealthy,
     """
     A revocation is final for these keys. Ask the operator. To come back, the host needs new keys: an empty node \
-    folder, and `mesh-ctl join` with a new token.
+    folder, and `mesh-ctl join` with a new invitation.
     """)
 
   package static let stateNotWritten = ErrorCode(

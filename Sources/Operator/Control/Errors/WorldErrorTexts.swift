@@ -36,11 +36,11 @@ extension ErrorCode {
     """)
 
   package static let worldUntrusted = ErrorCode(
-    "M074", "world not signed", "version {version} is not signed by an operator of the network `{network}`",
+    "M074", "world not signed", "version {version} is not signed by an operator of the mesh `{network}`",
     help: "mesh-ctl world sign --help", exit: .unhealthy,
     """
-    Hosts take a world only with the signature of their network's operator over every byte of it. Either the file has \
-    not been signed yet, or another network's operator signed it, or it was altered afterwards.
+    Hosts take a world only with the signature of their mesh's operator over every byte of it. Either the file has \
+    not been signed yet, or another mesh's operator signed it, or it was altered afterwards.
     """)
 
   package static let worldRefused = ErrorCode(

@@ -91,7 +91,7 @@ package struct TakeoverReply: Reply, Hashable {
 
   package func text(for terminal: Terminal) -> String {
     var table = Table(columns: [
-      .init(title: "HOST"), .init(title: "REGISTER"), .init(title: "COPY"), .init(title: "EPOCH", isNumber: true),
+      .init(title: "HOST"), .init(title: "REGISTER"), .init(title: "REPLICA"), .init(title: "EPOCH", isNumber: true),
       .init(title: "SEQUENCE", isNumber: true),
     ])
     table.legend = .takeover

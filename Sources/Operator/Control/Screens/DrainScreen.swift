@@ -65,7 +65,7 @@ package enum DrainScreen {
   private static func table(_ takers: [DrainPlanReply.Taker]) -> Table {
     var table = Table(columns: [
       .init(title: "TO"), .init(title: "MAPS", isNumber: true), .init(title: "SHARDS", isNumber: true),
-      .init(title: "COPIES", isNumber: true), .init(title: "LOAD THEN", isNumber: true),
+      .init(title: "REPLICAS", isNumber: true), .init(title: "LOAD THEN", isNumber: true),
     ])
     table.legend = .drain
     table.rows = takers.map { taker in

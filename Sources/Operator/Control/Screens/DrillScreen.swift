@@ -16,7 +16,7 @@ package struct DrillScreen {
     text += terminal.field("killed", ["the map-server on \(drill.host.shown)"])
     if let next = drill.next { text += terminal.field("plays now", [next.shown]) }
     let takeover = DrillScreen.times(drill.medianSeconds, drill.longestSeconds)
-    if !takeover.isEmpty { text += terminal.field("takeover", takeover) }
+    if !takeover.isEmpty { text += terminal.field("failover", takeover) }
     if let silence = drill.silence, drill.playing > 0 {
       let missing = drill.playing - silence.measured
       let note = missing > 0 ? ["not measured for \(Plural.of(missing, "player"))"] : []
@@ -70,8 +70,9 @@ package struct DrillScreen {
         .init(drill.host.shown), .init(drill.next?.shown, drill.next == nil ? .red : nil), .init("\(drill.players)"),
         .init("\(drill.returned)", drill.returned < drill.players ? .yellow : nil), .init("\(drill.lost)"),
         .init(drill.medianSeconds.map(Figures.short)), .init(drill.longestSeconds.map(Figures.short)),
-        .init(drill.players > 0 && !(terminal.isTerminal && drill.savesEveryChange == true)
-          ? Figures.short(drill.oldestSaveSeconds) : nil),
+        .init(
+          drill.players > 0 && !(terminal.isTerminal && drill.savesEveryChange == true)
+            ? Figures.short(drill.oldestSaveSeconds) : nil),
         .init(drill.silence?.longestSeconds.map(Figures.short)),
       ]
     }

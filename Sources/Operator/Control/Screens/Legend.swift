@@ -34,17 +34,17 @@ extension Legend {
     "suspect": "has missed probes", "impaired": "responds slowly",
   ])
   static let maps: Legend = Legend([
-    "COPIES": "replicas in sync / wanted", "HOLDERS": "hosts with a replica",
+    "REPLICAS": "in sync / wanted", "HOLDERS": "hosts with a replica",
     "PIN": "host that the operator has chosen", "acting": "running", "held": "paused",
   ])
   static let ring: Legend = Legend([
     "WEIGHT": "size of the machine", "SHARE": "its part of all weights", "LOAD": "1.00 is the fair load for that share",
-    "COPIES": "replicas", "HEAVIEST": "shard with the most load",
+    "REPLICAS": "kept on this host", "HEAVIEST": "shard with the most load",
   ])
   static let placement: Legend = Legend([
     "SCORE": "hash of shard and host, raised by the host's size", "LOAD": "1.00 is the host's fair load",
   ])
-  static let drain: Legend = Legend(["COPIES": "replicas", "LOAD THEN": "1.00 is the host's fair load"])
+  static let drain: Legend = Legend(["REPLICAS": "that this host gets", "LOAD THEN": "1.00 is the host's fair load"])
   static let players: Legend = Legend([
     "HOST": "runs the map", "DOOR": "holds the player's connection", "limbo": "waiting for a map-server",
     "crossing": "changing shard", "leaving": "last save is under way",
@@ -79,7 +79,7 @@ extension Legend {
     "unknown": "alive, but only a voter can tell more",
   ])
   static let takeover: Legend = Legend([
-    "member": "recorded as an in-sync replica", "COPY": "state of the replica",
+    "member": "recorded as an in-sync replica", "REPLICA": "its state",
     "whole": "undamaged, but may lack the latest writes", "silent": "does not answer",
   ])
   static let firewall: Legend = Legend([

@@ -81,7 +81,7 @@ package struct MapsScreen {
   private func table(_ reply: MapsReply, filter: ShardFilter) -> Table {
     var table = Table(columns: [
       .init(title: "SHARD"), .init(title: "STATE"), .init(title: "OWNER"),
-      .init(title: "EPOCH", isNumber: true, dropRank: 2), .init(title: "COPIES", isNumber: true),
+      .init(title: "EPOCH", isNumber: true, dropRank: 2), .init(title: "REPLICAS", isNumber: true),
       .init(title: "HOLDERS", dropRank: 4), .init(title: "PIN", dropRank: 1), .init(title: "MAPS", dropRank: 3),
       .init(title: "WHY", isRemark: true),
     ])

@@ -41,7 +41,7 @@ package struct RingScreen {
       .init(title: "HOST"), .init(title: "WEIGHT", isNumber: true, dropRank: 3),
       .init(title: "SHARE", isNumber: true, dropRank: 4), .init(title: "LOAD", isNumber: true),
       .init(title: "0       FAIR", dropRank: 2), .init(title: "SHARDS", isNumber: true, dropRank: 5),
-      .init(title: "MAPS", isNumber: true), .init(title: "COPIES", isNumber: true),
+      .init(title: "MAPS", isNumber: true), .init(title: "REPLICAS", isNumber: true),
       .init(title: "STATE", isRemark: true),
     ])
     table.legend = .ring

@@ -76,7 +76,7 @@ package struct WorldScreen {
   package func text(_ reply: WorldFileReply, shards: Bool) -> String {
     var lines = [
       ("version", "\(reply.version)\(reply.signed ? "" : " (not signed by an operator known here)")"),
-      ("network", reply.network.printable(limit: 31)),
+      ("mesh", reply.network.printable(limit: 31)),
       ("root", reply.root.printable(limit: 64)),
       ("active from", reply.notBefore.description),
       ("maps", "\(reply.maps), \(reply.cells) cells"), ("shards", "\(reply.shards)"),

@@ -113,8 +113,9 @@ extension ErrorCode {
     "M432", "cannot restore", "the game cannot be restored here: {reason}", help: "mesh-ctl restore --help",
     exit: .refused,
     """
-    `mesh-ctl restore` never overwrites anything. It needs a node folder without a network, an empty folder for rAthena, \
-    and a running database server on which the game's databases are missing or empty. Remove the cause and repeat the command.
+    `mesh-ctl restore` never overwrites anything. It needs a node folder that belongs to no mesh, an empty folder for \
+    rAthena, and a running database server on which the game's databases are missing or empty. Remove the cause and \
+    repeat the command.
     """)
 
   package static let dailyBackupFailed: ErrorCode = ErrorCode(

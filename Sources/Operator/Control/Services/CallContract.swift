@@ -16,12 +16,12 @@ package struct CallsRequest: ServiceRequest {
 
 extension ErrorCode {
   package static let permitsMissing: ErrorCode = ErrorCode(
-    "M420", "volunteers are not held to the scripts", "the world does not list what volunteers' scripts may do",
+    "M420", "volunteers are not limited to the scripts", "the world does not list what volunteers' scripts may do",
     help: "mesh-ctl deploy  # at home", severity: .notice,
     """
-    The active world is from an earlier release, or was built without scripts. A volunteer can therefore set any shared \
-    variable and start any NPC event on your own maps. `mesh-ctl deploy` signs a world that lists what the scripts of \
-    each shard can do, and the bridge then refuses everything else.
+    The active world has no permits, for example because it was built without scripts. A volunteer can therefore set \
+    any shared variable and start any NPC event on your own maps. `mesh-ctl deploy` signs a world that lists what the \
+    scripts of each shard can do, and the bridge then refuses everything else.
     """)
 
   package static let callRefused: ErrorCode = ErrorCode(

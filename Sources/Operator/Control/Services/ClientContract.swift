@@ -60,8 +60,8 @@ extension ErrorCode {
   package static let clientBlockRefused: ErrorCode = ErrorCode(
     "M270", "block not changed", "nothing was changed: {reason}", help: "mesh-ctl clients",
     """
-    The serving bridge keeps the blocks of all doors, so `mesh-ctl clients block` and `unblock` must run on its host. \
-    It holds up to 1,024 blocks for all doors. An IPv6 address stands for its /64 network.
+    The serving bridge keeps the blocks of all doors, so `mesh-ctl clients block` and `unblock` must run on a class 0 \
+    host that reaches it. It keeps up to 1,024 blocks for all doors. An IPv6 address stands for its /64 network.
     """)
 
   package static let clientSubjectInvalid: ErrorCode = ErrorCode(

@@ -32,7 +32,7 @@ extension ErrorCode {
     """)
 
   package static let databaseRolledBack: ErrorCode = ErrorCode(
-    "M535", "database rolled back", "the database has gone back in time, so the game waits for your decision",
+    "M535", "older database", "the database has gone back in time, so the game waits for your decision",
     help: "mesh-ctl bridge rollback  # at home", severity: .unhealthy,
     """
     An older dump or data folder was loaded while home's node was running, or after it had crashed. The mesh has newer \
@@ -42,7 +42,7 @@ extension ErrorCode {
     """)
 
   package static let noRollback: ErrorCode = ErrorCode(
-    "M536", "no rollback", "no older database waits for a decision on this host", help: "mesh-ctl status",
+    "M536", "no older database", "no older database waits for a decision on this host", help: "mesh-ctl status",
     """
     Run the command at home while `status` shows M535. If you stopped home's node before you loaded the dump, the game \
     starts from it without a command.

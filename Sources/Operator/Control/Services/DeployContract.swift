@@ -47,16 +47,16 @@ extension ErrorCode {
   package static let trialFailed: ErrorCode = ErrorCode(
     "M251", "trial failed", "nothing was deployed: {reason}", help: "mesh-ctl deploy --help", exit: .badInput,
     """
-    A standby map-server has loaded the new files and reported a new error. The game keeps the deployed \
+    A separate map-server at home has loaded the new files and reported a new error. The game keeps the deployed \
     files. Correct the file and repeat the command, or restore \
     the deployed files with `mesh-ctl deploy --discard`. `--no-trial` deploys despite the error.
     """)
 
   package static let rehearsalFailed: ErrorCode = ErrorCode(
-    "M470", "rehearsal failed", "the rehearsal of the shards has failed, and has changed no data: {reason}",
+    "M470", "trial of the shards failed", "the trial of the shards has failed, and has changed no data: {reason}",
     help: "mesh-ctl setup FOLDER --shards 'auto 1'", exit: .refused,
     """
-    The planned map-servers were started with their writes held back, and compared with one map-server that has all \
+    The planned map-servers were started with their writes withheld, and compared with one map-server that has all \
     maps. Code that deletes the rows of unknown maps is the usual cause, because a shard loads only its own maps. \
     One shard is always safe; with failover of home, that change needs `mesh-ctl home undo` first. \
     To keep several, let that code skip such rows. If the statement is harmless, repeat \

@@ -52,7 +52,7 @@ extension ErrorCode {
   package static let drillRefused: ErrorCode = ErrorCode(
     "M151", "drill refused", "the drill did not run: {reason}", help: "mesh-ctl bridge status",
     """
-    Drills run on the bridge, one at a time, and need a standby map-server for the shard on another host. \
+    Drills run one at a time, and need a standby map-server for the shard on another host. \
     `supervisor.warm_standby` controls standbys; `mesh-ctl bridge status` lists them.
     """)
 }

@@ -64,9 +64,9 @@ extension ErrorCode {
     "M451", "no host is home", "no host is home at present, so logins and saves wait", help: "mesh-ctl home status",
     severity: .unhealthy,
     """
-    A takeover takes some seconds. It needs two of the three home candidates, each with a running database, and a majority of \
-    the voters. If only one of them has a database, all three must run. Start the missing hosts. Players in the game \
-    play on meanwhile.
+    A failover of home takes some seconds. It needs two of the three home candidates, each with a running database, \
+    and a majority of the voters. If only one of them has a database, all three must run. Start the missing hosts. \
+    Players in the game play on meanwhile.
     """)
 
   package static let homeWithoutReplica: ErrorCode = ErrorCode(

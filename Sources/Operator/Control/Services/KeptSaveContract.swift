@@ -63,7 +63,7 @@ extension ErrorCode {
     help: "mesh-ctl bridge saves", severity: .degraded,
     """
     A host has saves of a stay that the bridge has no record of. This happens if all disks with the bridge's state were \
-    full or lost, or after a bridge of an earlier release. The mesh keeps the saves, and these players cannot log in \
+    full or lost. The mesh keeps the saves, and these players cannot log in \
     unless only a volunteer has reported the stay. `mesh-ctl bridge saves --write all` writes the saves of your own \
     hosts. For a volunteer's saves, name the account if you trust that host. `--discard` gives saves up. Saves of your \
     own hosts are also kept if they are malformed or of another build.
@@ -90,7 +90,7 @@ extension ErrorCode {
   package static let nothingKept: ErrorCode = ErrorCode(
     "M464", "no such saves", "this host keeps no saves {what}", help: "mesh-ctl bridge saves",
     """
-    Run the command on the serving bridge, with an account or guild that `mesh-ctl bridge saves` lists. `--write` is only \
+    Run the command on a class 0 host, with an account or guild that `mesh-ctl bridge saves` lists. `--write` is only \
     for saves that need a decision, and `all` leaves out those of volunteers. The bridge repeats rejected saves by itself.
     """)
 

@@ -31,7 +31,7 @@ package struct Rehearsal {
   ///   - width: how many shards run at once.
   package init(of world: World, against reference: Trial, width: Int) {
     let shards = world.shards.sorted { $0.maps.count > $1.maps.count }.prefix(Rehearsal.shardLimit)
-    if shards.count < world.shards.count { warnings.append("only the \(shards.count) largest shards are rehearsed") }
+    if shards.count < world.shards.count { warnings.append("only the \(shards.count) largest shards get a trial") }
     let sources: [MapName] = world.instanceTemplates
     let plans = shards.map {
       ($0.name.text, ShardMaps(loaded: world.loadedMaps(of: $0), among: world.maps, instanceMaps: sources))

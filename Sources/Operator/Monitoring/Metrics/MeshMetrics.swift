@@ -81,7 +81,7 @@ package struct MeshMetrics {
     out.gauge(
       "mesh_home_role", "Always 1; the labels name a home candidate and its role.",
       hosts.map { ([label($0), ("role", $0.role.rawValue)], 1) })
-    out.gauge("mesh_home_term", "Rises with each takeover of home.", home.map { Double($0.term) })
+    out.gauge("mesh_home_term", "Rises with each change of home.", home.map { Double($0.term) })
     out.gauge(
       "mesh_home_replica_lag_seconds", "The age of the oldest write that a replica lacks.",
       hosts.map { ([label($0)], $0.lagSeconds) })

@@ -9,7 +9,7 @@ struct AdmissionOptions: ParsableArguments {
   @Option(
     name: .customLong("class"),
     help: ArgumentHelp(
-      "Trust class: 0 operator's machine, 1 vetted, 2 volunteer (owns no shards by default).", valueName: "0-2"))
+      "0: your machine. 1: a volunteer whom you know. 2: any volunteer; owns no shards by default.", valueName: "0-2"))
   var trustClass: UInt8 = 1
 
   @Option(

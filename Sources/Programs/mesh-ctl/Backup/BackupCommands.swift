@@ -254,7 +254,7 @@ struct RestoreCommand: ParsableCommand {
 
       Shows a plan and asks once. Needs a running database server without the game's databases, and the packages with \
       which rAthena was built. Overwrites nothing. The earlier hosts cannot reach the new home, and join it with a new \
-      token. The command can be repeated after an interruption.
+      invitation. The command can be repeated after an interruption.
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -111,7 +111,7 @@ struct HomeRestore: SetupPlan {
     case .opening:
       try openDatabases()
       notes += logins.reconcile()
-      console.say("restoring the network and the deployed files ...")
+      console.say("restoring the mesh and the deployed files ...")
       notes += try foundNetwork(signer)
       try replaceAddress()
       for database in databases { try database.startEvents() }
@@ -213,7 +213,7 @@ struct HomeRestore: SetupPlan {
     let files = node.keyring.files
     guard !files.hasNetwork, !files.hasOperatorKey, !files.folder.hasStore else {
       throw Fault(
-        .restoreBlocked, ["reason": "\(node.directory) belongs to a network"],
+        .restoreBlocked, ["reason": "\(node.directory) belongs to a mesh"],
         notes: [
           "Stop its node and move the folder away, or give --dir with a new folder. A further game needs --game NAME."
         ])

@@ -132,11 +132,11 @@ struct AdmitCommand: ParsableCommand {
 
 struct AcceptCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "accept", abstract: "Join a network with the operator's welcome line.",
+    commandName: "accept", abstract: "Join a mesh with the operator's welcome line.",
     discussion: """
         mesh-ctl accept mesh-welcome1...
 
-      Then start mesh-node. A later welcome line from the same network replaces the certificate.
+      Then start mesh-node. A later welcome line from the same mesh replaces the certificate.
       """)
 
   @OptionGroup var global: GlobalOptions

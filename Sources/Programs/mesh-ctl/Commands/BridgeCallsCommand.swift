@@ -8,7 +8,8 @@ struct BridgeCallsCommand: ParsableCommand {
         mesh-ctl bridge calls
 
       Shows each missed call with its NPC and the line of a shard file that would fix it, then variables that two \
-      shards changed at once, and messages that the bridge refused. Ask the bridge; it counts since it began to serve.
+      shards changed at once, and messages that the bridge refused. Run it on a class 0 host. The bridge counts since \
+      it began to serve.
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -10,7 +10,8 @@ struct BridgeSavesCommand: ParsableCommand {
         mesh-ctl bridge saves --discard 2000001
 
       The mesh keeps these saves, and their players cannot log in. Rejected saves are written as soon as the database \
-      accepts them. For a guild storage, give the guild's id. Ask the bridge. Exits with 3 while saves are kept.
+      accepts them. For a guild storage, give the guild's id. Run it on a class 0 host. Exits with 3 while saves are \
+      kept.
       """)
 
   @Option(help: ArgumentHelp("Write the saves that need a decision, of this account or `all`.", valueName: "account"))

@@ -10,7 +10,7 @@ struct CharCommand: ParsableCommand {
         mesh-ctl char diff Alice 14
         mesh-ctl char restore Alice 14 --reason "minted zeny"
 
-      Run these commands on the bridge.
+      Run these commands on a class 0 host.
       """,
     subcommands: [CharHistoryCommand.self, CharDiffCommand.self, CharRestoreCommand.self, CharTouchedCommand.self])
 }

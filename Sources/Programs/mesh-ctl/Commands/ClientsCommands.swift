@@ -27,7 +27,7 @@ struct ClientsShowCommand: ParsableCommand {
     discussion: """
         mesh-ctl clients show 192.0.2.7
 
-      Ask the bridge; it counts since it began to serve. Doors report every 5 seconds.
+      Run it on a class 0 host. The bridge counts since it began to serve. Doors report every 5 seconds.
       """)
 
   @OptionGroup var global: GlobalOptions

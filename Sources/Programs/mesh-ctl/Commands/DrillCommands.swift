@@ -10,7 +10,7 @@ struct DrillCommand: ParsableCommand {
         mesh-ctl drill schedule 04:30         every day
         mesh-ctl drill history
 
-      Run these commands on the bridge.
+      Run these commands on a class 0 host.
       """,
     subcommands: [DrillRunCommand.self, DrillHistoryCommand.self, DrillScheduleCommand.self])
 }
@@ -22,7 +22,7 @@ struct DrillRunCommand: ParsableCommand {
         mesh-ctl drill run
         mesh-ctl drill run --shard prontera
 
-      Players see one loading screen and lose progress since their last save. The shard must have a standby. The \
+      Players see one loading screen. The shard must have a standby. The \
       result is the time for which players got no answer, including their loading screen. Exits \
       with 3 if a player was disconnected or still waits after a minute, and 4 if the shard has no map-server.
       """)

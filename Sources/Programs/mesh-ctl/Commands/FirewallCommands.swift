@@ -10,7 +10,7 @@ struct FirewallCommand: ParsableCommand {
         mesh-ctl firewall show 12
         mesh-ctl firewall drop 12 --reason "minted zeny"
 
-      Run these commands on the bridge.
+      Run these commands on a class 0 host.
       """,
     subcommands: [
       FirewallStatusCommand.self, FirewallListCommand.self, FirewallShowCommand.self, FirewallReleaseCommand.self,

@@ -14,7 +14,7 @@ struct LabRunCommand: ParsableCommand {
     commandName: "run", abstract: "Run a small mesh until Ctrl-C, or demonstrate a failover and exit.",
     discussion: """
         mesh-ctl lab run               5 nodes until Ctrl-C
-        mesh-ctl lab run --keep demo   reuse the same network each time
+        mesh-ctl lab run --keep demo   reuse the same mesh each time
         mesh-ctl lab run --once        kill an owner, check the data, exit
         mesh-ctl lab run --rathena /srv/rathena --shards per-map
 
@@ -60,7 +60,7 @@ struct LabRunCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Keep the network in this folder and reuse it on the next run.", valueName: "folder"))
+      "Keep the mesh in this folder and reuse it on the next run.", valueName: "folder"))
   var keep: String?
 
   func validate() throws {

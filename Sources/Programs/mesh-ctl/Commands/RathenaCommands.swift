@@ -52,7 +52,7 @@ struct TreeOptions: ParsableArguments {
 
 struct RathenaCheckCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "check", abstract: "Finds problems in an rAthena tree and shows how to fix them.",
+    commandName: "check", abstract: "Find problems in an rAthena tree and show how to fix them.",
     discussion: """
         mesh-ctl rathena check /srv/rathena              where login- and char-server run
         mesh-ctl rathena check /srv/rathena --map-host   where only the mesh's map-servers run
@@ -80,7 +80,7 @@ struct RathenaCheckCommand: ParsableCommand {
 
 struct RathenaWriteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "write", abstract: "Writes the settings that the mesh needs, or installs its map-server extension.",
+    commandName: "write", abstract: "Write the settings that the mesh needs, or install its map-server extension.",
     discussion: """
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4 --password-file mesh/keys/char-link
         mesh-ctl rathena write /srv/rathena --map-host --database 127.0.0.1/ragnarok --database-password-file secret
@@ -138,7 +138,8 @@ struct RathenaWriteCommand: ParsableCommand {
   var remove = false
 
   private var changesSettings: Bool {
-    let hasSettings = tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
+    let hasSettings =
+      tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
     return !concernsExtension || hasSettings && !remove
   }
 
@@ -176,7 +177,9 @@ struct RathenaWriteCommand: ParsableCommand {
       let plan = changesSettings ? try ImportPlan(wishes, root: tree.folder) : nil
       var sources = try extensionPlan()
       if !remove, !noCompileCheck, sources?.files.isEmpty == false { sources = try checkedPlan(console) }
-      let settings = (plan?.files ?? []).map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) }
+      let settings = (plan?.files ?? []).map {
+        RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference)
+      }
       var rebuild = sources?.steps ?? []
       if sources == nil, try BuiltProgram(tree.folder + "/map-server").flaw != nil {
         rebuild = ["Add the extension, which the mesh needs:  " + RequiredExtension(root: tree.folder).remedy]

@@ -5,7 +5,7 @@ import RathenaTree
 
 struct RathenaCopyRulesCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "copy-rules", abstract: "Copies scripts, game data and settings, without passwords or addresses.",
+    commandName: "copy-rules", abstract: "Copy scripts, game data and settings, without passwords or addresses.",
     discussion: """
         mesh-ctl rathena copy-rules /srv/rathena rules   at home: export
         rsync -a --delete rules/ HOST:rules/

@@ -8,11 +8,12 @@ import SystemPackage
 
 struct RathenaStartCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "start", abstract: "Starts home's login-server, char-server and web-server.",
+    commandName: "start", abstract: "Start home's login-server, char-server and web-server.",
     discussion: """
         mesh-ctl rathena start
 
-      They run as the owner of the tree, and write to its folder `log`. If a service or a container runs them, use that instead.
+      They run as the owner of the tree, and write to its folder `log`. If your own service or container runs them, it \
+      must load `mesh-sql-errors.so` with LD_PRELOAD, or a save that the database rejects is lost (M461).
       """)
 
   @OptionGroup var global: GlobalOptions

@@ -11,7 +11,7 @@ struct RevokeCommand: ParsableCommand {
         mesh-ctl revoke host2 --reason key-stolen
         mesh-ctl revoke host2 --reason "contributor has left" --confirm host2 --passphrase-file secret.txt
 
-      To rejoin, the host needs new keys (`mesh-ctl init`) and a new welcome line. Needs the operator key and a \
+      To rejoin, the host needs an empty node folder and a new invitation. Needs the operator key and a \
       running local node.
       """)
 

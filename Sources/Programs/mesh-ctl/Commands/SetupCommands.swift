@@ -15,7 +15,7 @@ struct SetupCommand: ParsableCommand {
         mesh-ctl setup --undo
 
       Shows a plan and asks for confirmation. Then builds the extension into the map-server if that lacks it, \
-      creates the network and the world, configures rAthena, restarts its login-server and \
+      creates the mesh and the world, configures rAthena, restarts its login-server and \
       char-server, replaces its map-server and starts the node. Players are disconnected once. The command can be \
       repeated, also after an interruption. Settings given with --set are kept.
       """)
@@ -45,13 +45,13 @@ struct SetupCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("The name of a new network (default: that of --game, or rathena).", valueName: "name"))
+    help: ArgumentHelp("The name of a new mesh (default: that of --game, or rathena).", valueName: "name"))
   var network: NameArgument?
 
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "The name of this host in a new network (default: host1, or home with --yes).", valueName: "host"))
+      "The name of this host in a new mesh (default: host1, or home with --yes).", valueName: "host"))
   var name: NameArgument?
 
   @Flag(name: .long, help: "Use another game's login-server and accounts, from now until --undo.")
@@ -60,7 +60,7 @@ struct SetupCommand: ParsableCommand {
   @Flag(name: .long, help: "Do not stop or start rAthena's servers.")
   var noRestart: Bool = false
 
-  @Flag(name: .long, help: "Skip the rehearsal of the shards.")
+  @Flag(name: .long, help: "Skip the trial of the shards.")
   var noTrial: Bool = false
 
   @Flag(name: .long, help: "Stop the node and restore rAthena, at home or on another host. Keys and data are kept.")
@@ -112,28 +112,28 @@ struct SetupCommand: ParsableCommand {
 
 struct InviteCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "invite", abstract: "Print a token with which new hosts join.",
+    commandName: "invite", abstract: "Print an invitation with which new hosts join.",
     discussion: """
         mesh-ctl invite --class 0 --hosts 2
         mesh-ctl invite --contributor 2000113 --for 12h
         mesh-ctl invite --cancel
 
-      Needs the operator key. A background process keeps the key unlocked until the token is used or expires. The new \
-      host connects to the third port of the range (7002, TCP). Whoever has the token can join, so send it privately. \
-      Read docs/volunteers.md before inviting another person's machine.
+      Needs the operator key. A background process keeps the key unlocked until the invitation is used or expires. The \
+      new host connects to the third port of the range (7002, TCP). Whoever has the invitation can join, so send it \
+      privately. Read docs/volunteers.md before inviting another person's machine.
       """)
 
   @OptionGroup var global: GlobalOptions
   @OptionGroup var operatorOptions: OperatorOptions
   @OptionGroup var admission: AdmissionOptions
 
-  @Option(name: .customLong("for"), help: ArgumentHelp("How long the token is valid, up to 24h.", valueName: "time"))
+  @Option(name: .customLong("for"), help: ArgumentHelp("How long it is valid, up to 24h.", valueName: "time"))
   var validity: Span = Span(.seconds(3_600))
 
-  @Option(name: .long, help: ArgumentHelp("How many hosts the token admits, up to 16.", valueName: "count"))
+  @Option(name: .long, help: ArgumentHelp("How many hosts it admits, up to 16.", valueName: "count"))
   var hosts: Int = 1
 
-  @Flag(name: .long, help: "Make all tokens invalid and lock the operator key. Hosts that have joined stay.")
+  @Flag(name: .long, help: "Cancel all invitations and lock the operator key. Hosts that have joined stay.")
   var cancel: Bool = false
 
   /// This is the background process.
@@ -159,20 +159,23 @@ struct InviteCommand: ParsableCommand {
 
 struct JoinCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "join", abstract: "Add this machine to a mesh, with a token from `invite`.",
+    commandName: "join", abstract: "Add this machine to a mesh, with an invitation from `invite`.",
     discussion: """
-        mesh-ctl join TOKEN
-        mesh-ctl join TOKEN --rathena /srv/rathena --name host2 --address 198.51.100.5
+        mesh-ctl join INVITATION
+        mesh-ctl join INVITATION --rathena /srv/rathena --name host2 --address 198.51.100.5
 
       Shows a plan and asks once. The node then downloads the game, and runs the operator's map-server program and a \
       private MariaDB server. With --rathena, it runs this host's own build and downloads only the game's rules. This \
-      host can repeat the command with the same token, also after an interruption. Settings given with --set are kept.
+      host can repeat the command with the same invitation, also after an interruption. Settings given with --set are \
+      kept.
       """)
 
   @OptionGroup var global: GlobalOptions
   @OptionGroup var order: OrderOptions
 
-  @Argument(help: "The token, or - to read it from standard input. Text around it is ignored.")
+  @Argument(
+    help: ArgumentHelp(
+      "The invitation, or - to read it from standard input. Text around it is ignored.", valueName: "invitation"))
   var token: String
 
   @Option(name: .long, help: ArgumentHelp("This host's built copy of the rAthena tree.", valueName: "folder"))
@@ -204,7 +207,7 @@ struct JoinCommand: ParsableCommand {
   }
 
   private func pastedText(_ console: Console) throws(Fault) -> String {
-    if console.mayAsk { console.say("Paste the token. Then press Enter and Ctrl-D.") }
+    if console.mayAsk { console.say("Paste the invitation. Then press Enter and Ctrl-D.") }
     let pasted = try SavedText.decoded(try console.readInput(limit: PastedText.limit), of: "standard input")
     return String(decoding: pasted, as: UTF8.self)
   }

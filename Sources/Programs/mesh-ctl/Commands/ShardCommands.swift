@@ -41,7 +41,7 @@ struct MapsCommand: ParsableCommand {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Only shards in this state (short: with too few replicas); may be repeated.",
+      "Only shards in this state (held: paused; short: with too few replicas); may be repeated.",
       valueName: "acting|held|moving|unowned|short|pinned"))
   var state: [ShardFilter.Kind] = []
 

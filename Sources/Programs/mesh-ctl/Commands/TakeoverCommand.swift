@@ -8,13 +8,13 @@ import Wire
 struct TakeoverCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "takeover",
-    abstract: "Inspect a shard's surviving replicas, or force a takeover.",
+    abstract: "Inspect a shard's surviving replicas, or force a failover.",
     discussion: """
         mesh-ctl takeover prontera                       what each host has; changes nothing
         mesh-ctl takeover prontera --unclean --dry-run
         mesh-ctl takeover prontera --unclean --host host3 --reason "host2 burnt down"
 
-      Safe takeovers are automatic. Use --unclean only when every in-sync host is permanently lost: it discards \
+      A safe failover is automatic. Use --unclean only when every in-sync host is permanently lost: it discards \
       whatever the chosen host lacks, including acknowledged writes. It needs the operator key and a majority of \
       voters. Run this on a voter or a replica. Inspection exits with 3 if the shard has no acting owner.
       """)
@@ -26,7 +26,7 @@ struct TakeoverCommand: ParsableCommand {
   @Argument(help: ArgumentHelp("A map or a shard.", valueName: "map"))
   var map: String
 
-  @Flag(name: .long, help: "Force the takeover, accepting data loss.")
+  @Flag(name: .long, help: "Force the failover, accepting data loss.")
   var unclean = false
 
   @Option(
@@ -68,7 +68,7 @@ struct TakeoverCommand: ParsableCommand {
       let signed = try keyring.withOperator(operatorOptions, of: network, command: "takeover", console) { signer in
         order.signed(order.signedBytes().withUnsafeBytes { signer.sign(domain: OperatorSigner.orderDomain, $0) })
       }
-      console.showIfSlow("waiting for the takeover")
+      console.showIfSlow("waiting for the failover")
       // The connection may have been closed while the passphrase was typed.
       let reply: TakeoverReply = try console.connect(timeout: TakeoverCommand.patience).ask(
         .word(.takeUncleanly(map: map, signed: signed, reason: reason)))

@@ -13,7 +13,7 @@ struct VotersCommand: ParsableCommand {
         mesh-ctl voters
         mesh-ctl voters set host1 host2 host3
 
-      Takeovers, moves and new replicas need a majority of the voters.
+      Failovers, moves and new replicas need a majority of the voters.
       """,
     subcommands: [VotersShowCommand.self, VotersSetCommand.self], defaultSubcommand: VotersShowCommand.self)
 }

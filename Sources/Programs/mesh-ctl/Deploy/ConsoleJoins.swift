@@ -23,7 +23,7 @@ extension Console {
     }
   }
 
-  /// Earlier releases would start the heir without the other shards' state.
+  /// A host of 0.4.0 would start the heir without the other shards' state.
   private func requireOneRelease() throws(Fault) {
     let members: [MemberReport] = (try connect().ask(.members) as MembersReply).members
     guard let own = members.first(where: \.isSelf),

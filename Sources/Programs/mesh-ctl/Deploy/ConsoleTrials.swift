@@ -19,7 +19,7 @@ extension Console {
     guard let obstacle = site.sandbox.obstacle else { return site }
     guard settings.supervisor.sandbox != .required else { throw Fault(.trialNotIsolated, ["reason": obstacle]) }
     say("warning \(ErrorCode.trialNotIsolated.rawValue): this machine cannot isolate the trial (\(obstacle))")
-    say("  Its SQL writes are held back, but it can write files, read the node's keys and use the network.")
+    say("  Its SQL writes are withheld, but it can write files, read the node's keys and use the network.")
     return site
   }
 
@@ -40,7 +40,7 @@ extension Console {
 
   /// Also prints the warnings.
   func rehearse(_ world: World, against reference: Trial) -> Rehearsal {
-    say("rehearsing \(world.shards.count) shards, with their writes held back ...")
+    say("trying \(world.shards.count) shards, with their writes withheld ...")
     // A machine that runs the game has memory for half of its usual shards once more.
     let width = max(1, ThisMachine.measured.shardCount(forks: false) / 2)
     let rehearsal = Rehearsal(of: world, against: reference, width: width)

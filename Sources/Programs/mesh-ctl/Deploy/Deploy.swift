@@ -96,9 +96,9 @@ struct Deploy {
     if passed == nil { fields?.report.forEach(console.say) }
     if trial == nil, changes.hasOtherMaps { trial = try startTrial(records, of: nil) }
     if let trial, passed == nil {
-      console.say("trying it on a standby ...")
+      console.say("loading it in a trial ...")
       try trial.check(changed: Set(publication.ruleChanges.map(\.path))) {
-        console.say("the forked standby has failed, so trying it with a whole start ...")
+        console.say("the forked map-server has failed, so trying it with a whole start ...")
       }
       console.say(try trial.measure(), as: "warning", limit: 3)
       let rehearsal: Rehearsal? =
@@ -113,7 +113,7 @@ struct Deploy {
     let (cost, mayReload) = try DeployForecast(publication, from: world, to: built.world)
       .cost(forcesReplacement: command.replace, console)
     reply.cost = cost
-    let result = cost.text + (trial == nil ? "" : "The standby has loaded without new errors. ")
+    let result = cost.text + (trial == nil ? "" : "The trial has found no new errors. ")
     guard try command.order.confirm("\(result)This deploys version \(built.world.version).", command: "deploy", console)
     else {
       reply.result = "nothing was changed"

@@ -10,11 +10,11 @@ struct DeployCommand: ParsableCommand {
         mesh-ctl deploy --client-files /srv/client --support-contact https://ro.example.org/help
         mesh-ctl deploy --rollback
 
-      Shows the difference, loads the tree in a standby map-server, says what the deploy will cost the players, asks \
-      once, publishes a new world and waits for the \
-      hosts. A new error in the trial stops the command before any host changes. Edited scripts are reloaded in \
-      place; for other changes, new map-servers load first and then take over, one at a time. Players stay connected. \
-      After an upgrade of all hosts, it first rebuilds the map-server with the new extension.
+      Shows the difference, loads the tree in a trial at home, says what the deploy will cost the players, asks once, \
+      publishes a new world and waits for the hosts. A new error in the trial stops the command before any host \
+      changes. Most edits of scripts are reloaded in place; for other changes, new map-servers load first and then \
+      take over, one at a time. Players stay connected. After an upgrade of all hosts, it first rebuilds the \
+      map-server with the new extension.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -32,7 +32,7 @@ struct DeployCommand: ParsableCommand {
   @Flag(name: .long, help: "Show how far the hosts are.")
   var status: Bool = false
 
-  @Flag(name: .long, help: "Skip the trial on a standby, and the rehearsal of the shards.")
+  @Flag(name: .long, help: "Skip the trial of the new files and of the shards.")
   var noTrial: Bool = false
 
   @Flag(name: .long, help: "Replace the map-servers even if they could reload. Edited NPCs then keep their state.")

@@ -56,7 +56,7 @@ struct HomeSetup: SetupPlan {
     let (files, settings) = (node.keyring.files, node.settings)
     let hasNetwork = files.hasNetwork
     if hasNetwork, try !files.certificate().roles.contains(.bridge) {
-      throw Fault(.setupBlocked, ["reason": "this host has joined another machine's network", "command": "setup"])
+      throw Fault(.setupBlocked, ["reason": "this host has joined another machine's mesh", "command": "setup"])
     }
     try node.keyring.refuseCopy()
     let configured = settings.bridge.passwordFile
@@ -96,7 +96,7 @@ struct HomeSetup: SetupPlan {
     var steps: [String] = []
     if !hasNetwork {
       steps.append(
-        "Create the network \(wishes.network) and a passphrase-protected operator key in \(node.directory)")
+        "Create the mesh \(wishes.network) and a passphrase-protected operator key in \(node.directory)")
     }
     steps += chores.steps
     steps += extensionBuild.map { [$0.step] } ?? []

@@ -39,7 +39,9 @@ struct HostJoin: SetupPlan {
     }
     guard !files.hasIdentity || (try? files.identity().key.exchange) != token.inviterKey,
       !node.settings.bridge.isEnabled
-    else { throw Fault(.setupBlocked, ["reason": "this is home; use the token on the new host", "command": "join"]) }
+    else {
+      throw Fault(.setupBlocked, ["reason": "this is home; use the invitation on the new host", "command": "join"])
+    }
     try node.keyring.refuseCopy()
     let receipt = try PrivateFile.read(HostJoin.receipt(node), limit: 64) { String(decoding: $0, as: UTF8.self) }
     isEnrolled = certificate != nil && receipt == token.identifier
@@ -61,7 +63,7 @@ struct HostJoin: SetupPlan {
     steps =
       (isEnrolled
         ? []
-        : ["Join the network \(token.networkName) at \(token.endpoint) as \(name), with keys in \(node.directory)"])
+        : ["Join the mesh \(token.networkName) at \(token.endpoint) as \(name), with keys in \(node.directory)"])
       + (game?.steps ?? []) + [node.startStep(as: account)]
   }
 

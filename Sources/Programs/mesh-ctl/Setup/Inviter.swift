@@ -42,7 +42,7 @@ final class Inviter: EnrolmentAuthority {
     let store = try InvitationStore(files.folder, operators: files.network().operators, now: console.now.seconds)
     let unused = store.invitations.count { !$0.isUsedUp }
     try store.removeAll()
-    let reply = SetupReply(applied: true, plan: [], result: "cancelled \(Plural.of(unused, "unused token"))")
+    let reply = SetupReply(applied: true, plan: [], result: "cancelled \(Plural.of(unused, "unused invitation"))")
     console.show(reply, text: reply.text, plain: reply.text, verdict: reply.text)
     return .ok
   }
@@ -67,9 +67,9 @@ final class Inviter: EnrolmentAuthority {
     let hosts: String = command.hosts == 1 ? "one host" : "\(command.hosts) hosts"
     console.say(
       """
-      This token admits \(hosts) of class \(terms.trustClass) within \(Figures.coarse(command.validity.seconds)). \
+      This invitation admits \(hosts) of class \(terms.trustClass) within \(Figures.coarse(command.validity.seconds)). \
       Send it privately, and keep TCP port \(token.endpoint.port) of \(own.addressText) open.
-      On the new host:  mesh-ctl join TOKEN
+      On the new host:  mesh-ctl join INVITATION
       """)
     let reply = InviteReply(token: token.text, expires: Timestamp(seconds: expiry), address: "\(token.endpoint)")
     console.show(reply, text: reply.token + "\n", plain: reply.token + "\n", verdict: reply.token + "\n")
@@ -84,7 +84,7 @@ final class Inviter: EnrolmentAuthority {
       lastReview = console.now.seconds
       reviewKey()
     }
-    log("all tokens have expired")
+    log("all invitations have expired")
   }
 
   var invitations: [Invitation] { store.invitations }

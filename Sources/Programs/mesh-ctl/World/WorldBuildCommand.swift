@@ -89,7 +89,7 @@ struct WorldBuildCommand: ParsableCommand {
   var charStatusSize: UInt32 = 0
 
   @Option(
-    name: [.short, .long], help: ArgumentHelp("The output file (default: NETWORK-VERSION.world).", valueName: "file"))
+    name: [.short, .long], help: ArgumentHelp("The output file (default: MESH-VERSION.world).", valueName: "file"))
   var output: String?
 
   func validate() throws {
@@ -130,7 +130,7 @@ struct WorldBuildCommand: ParsableCommand {
     guard world.network == network.id else {
       throw Fault(
         .worldFile,
-        ["file": path, "reason": "it is of the network \(world.network), not of \(network.name) (\(network.id))"],
+        ["file": path, "reason": "it is of the mesh \(world.network), not of \(network.name) (\(network.id))"],
         at: path)
     }
     return world

@@ -14,7 +14,7 @@ struct WorldSignCommand: ParsableCommand {
         mesh-ctl world sign izlude-4.world
         mesh-ctl world sign izlude-4.world --activate-at 2027-01-31T04:00:00Z
 
-      Signing an already signed file makes it the next version. Use this to roll back to an older world.
+      Signing an already signed file makes it the next version. Use this to return to an older world.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -46,7 +46,7 @@ struct WorldSignCommand: ParsableCommand {
       guard unsigned.world.network == network.id else {
         throw Fault(
           .worldFile,
-          ["file": file, "reason": "it is of the network \(unsigned.world.network), here is \(network.name)"], at: file)
+          ["file": file, "reason": "it is of the mesh \(unsigned.world.network), here is \(network.name)"], at: file)
       }
       var world = unsigned.world
       let wasSigned = unsigned.bundle.document.isSigned
@@ -107,7 +107,7 @@ struct WorldVerifyCommand: ParsableCommand {
       guard document.world.network == network.id else {
         throw Fault(
           .worldFile,
-          ["file": file, "reason": "it is of the network \(document.world.network), here is \(network.name)"], at: file)
+          ["file": file, "reason": "it is of the mesh \(document.world.network), here is \(network.name)"], at: file)
       }
       guard document.isValid(network.worldVerification) else {
         throw Fault(

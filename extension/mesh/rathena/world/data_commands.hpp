@@ -41,7 +41,7 @@ class DataCommands : public Module, public ChangedData {
     });
   }
 
-  /// Volunteers of earlier releases kept their changes in records.
+  /// Stored map state may have records named "own change", which nothing reads.
   void restore(Phase phase, Restoration&) override {
     if (phase != Phase::done) return;
     for (const Key& key : context.records.keys_named(RecordType::world, "own change")) context.records.erase(key);
