@@ -1,6 +1,6 @@
 import Wire
 
-/// The failure detector: who is asked when, and what follows from the answers (`gossip.md` 5.5).
+/// The failure detector: who is asked when, and what follows from the answers.
 extension Membership {
   /// Relayed-only rounds in a row that make an observer say so.
   private static let oneWayRounds: UInt8 = 3

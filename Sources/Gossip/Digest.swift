@@ -1,6 +1,6 @@
 package import Wire
 
-/// A fingerprint of the table that two hosts compare in 8 bytes (`gossip.md` 5.6).
+/// A fingerprint of the table that two hosts compare in 8 bytes.
 ///
 /// Each entry is a leaf, 64 buckets are sums of leaves, the root is a sum of mixed buckets. Sums commute, so the order
 /// in which hosts learned things does not show, and a change costs O(1). Load, round trips and timers stay outside:

@@ -1,6 +1,6 @@
 import Wire
 
-/// Finding those again who were lost (`gossip.md` 5.8).
+/// Finding those again who were lost.
 ///
 /// Now and then somebody who seems dead, or a known way in that is in no table, is greeted. Whoever answers while it is
 /// held dead hears so (`tellDead`) and refutes; the same happens on its side to us. Only then do tables merge, and in

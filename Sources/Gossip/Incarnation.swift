@@ -3,7 +3,7 @@ package import Wire
 /// The life of a node and its refutations within that life; greater supersedes smaller, of one host only.
 ///
 /// `generation` is persisted before the first packet of a life: max(persisted + 1, seconds since 2025-01-01), so a mass
-/// restart never begins below what others remember (`gossip.md` 5.1). 40 + 24 bits.
+/// restart never begins below what others remember. 40 + 24 bits.
 package struct Incarnation: Hashable, Comparable, Sendable, CustomStringConvertible {
   package let rawValue: UInt64
 

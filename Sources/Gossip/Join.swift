@@ -1,7 +1,7 @@
 import Wire
 
 /// Coming in: Join to up to three peers at once, Welcome, one roster from one of them, then exchanges with three others
-/// until roots agree with three in a row (DESIGN 5.4, `gossip.md` 5.8).
+/// until roots agree with three in a row (DESIGN 5.4).
 struct JoinState {
   /// Ways in, best first: the bootstrap list and the peer book of the last life.
   private(set) var peers: ContiguousArray<Peer> = []

@@ -1,5 +1,5 @@
 /// What a host says of its own load, once a second at most. Unsigned; steers nothing but the choice of helpers and
-/// screens (DESIGN 5.1). Encodings: `gossip.md` 5.7.
+/// screens (DESIGN 5.1).
 package struct LoadRecord: Hashable, Sendable {
   /// 0–200 = 0–100 % in steps of a half, smoothed over 5 s.
   package var processor: UInt8

@@ -1,7 +1,7 @@
 import Wire
 
 /// The last load that was heard of each host, in the order in which news came. Load is no rumour: nothing is repeated
-/// a number of times; a packet takes the newest entries that its receiver has not been offered yet (`gossip.md` 5.7).
+/// a number of times; a packet takes the newest entries that its receiver has not been offered yet.
 package struct LoadTable {
   package struct Entry {
     package fileprivate(set) var record = LoadRecord()

@@ -3,7 +3,7 @@ package import Wire
 /// What one host knows of all others, and how it keeps knowing it.
 ///
 /// A pure value: same inputs, same seed, same effects. This file holds the state and sends each input to the extension
-/// that has its rule; `docs/internals/gossip.md` says which file that is.
+/// that has its rule.
 package struct Membership {
   package let host: HostID
   package let settings: MembershipSettings

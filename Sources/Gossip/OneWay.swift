@@ -17,7 +17,7 @@ package struct OneWayMark: Hashable {
 }
 
 /// The marks that stand. A host with marks of two distinct observers is `impaired`: alive to SWIM, unfit to own maps;
-/// that ends the flip-flop of one-way lines at its source (`gossip.md` 5.5).
+/// that ends the flip-flop of one-way lines at its source.
 ///
 /// What a liar can do: alone nothing, because two distinct contributors are needed; two together can mark eight hosts
 /// each, for as long as they go on. A mark lasts two minutes and counts for one incarnation only.

@@ -1,6 +1,6 @@
 /// Every constant of the membership that depends on the network, and the formulas that depend on its size.
 ///
-/// Spans are nanoseconds. Figures and formulas: `gossip.md` 5.4, 5.5, 5.9 and DESIGN 5.3. Limits that protect one host
+/// Spans are nanoseconds. Figures and formulas: DESIGN 5.3. Limits that protect one host
 /// from another and are the same everywhere are in `Limits`.
 package struct MembershipSettings: Hashable, Sendable {
   /// One probe per period; also the unit of suspicion. A sick node stretches its own by (1 + local health).

@@ -1,7 +1,7 @@
 import Wire
 
 /// What ownership may count on: slower than SWIM on purpose, so that a host on a bad line does not drag maps back and
-/// forth (`gossip.md` 5.8).
+/// forth.
 ///
 /// A host rises when it was alive without interruption for its hold-down: 5 s at first, after a death
 /// 60 s · 2^min(f, 5), f = earlier deaths not yet forgiven; one is forgiven each 10 minutes. Falls are gathered for

@@ -1,6 +1,6 @@
 import Wire
 
-/// Comparing tables: costs nothing while roots agree, and a few packets when a difference lasts (`gossip.md` 5.6).
+/// Comparing tables: costs nothing while roots agree, and a few packets when a difference lasts.
 struct SyncState {
   /// Whom we have sent our buckets, and when.
   var asked: (host: HostID, at: UInt64)?

@@ -50,7 +50,7 @@ extension Shell {
   static let releaseCheck: UInt64 = 10_000_000
   var releaseLimit: UInt64 { settings.network.profile == .wan ? 3_000_000_000 : 1_000_000_000 }
 
-  /// Longest time of the goodbye (`gossip.md` 5.8), in nanoseconds.
+  /// Longest time of the goodbye, in nanoseconds.
   var drain: UInt64 { settings.network.profile == .wan ? 3_000_000_000 : 1_000_000_000 }
 
   package func watchSignals(reload: @escaping () -> Void) throws(Fault) {

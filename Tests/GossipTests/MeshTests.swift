@@ -102,7 +102,7 @@ import Wire
 
   // MARK: Crash
 
-  /// Bounds: the slowest of the figures of `gossip.md` 3.4(e) for this size at p99, with room for 20 seeds.
+  /// Bounds: the slowest of the reference figures for this size at p99, with room for 20 seeds.
   @Test(arguments: [(3, 12.0), (8, 9.0), (32, 11.0)]) func crashIsKnownToAll(count: Int, bound: Double) {
     var times: [Double] = []
     for seed in 1...UInt64(count > 8 ? 5 : 20) {
@@ -375,7 +375,7 @@ import Wire
     }
     ages.sort()
     #expect(ages.count == 32 * 31)
-    // `gossip.md` 3.4(g) for 32 hosts: 0.7 and 2.1 s.
+    // Reference figures for 32 hosts: 0.7 and 2.1 s.
     let (median, high) = (ages[ages.count / 2], ages[ages.count * 99 / 100])
     #expect(median <= 1_000_000_000, "p50 \(median) ns")
     #expect(high <= 3_000_000_000, "p99 \(high) ns")

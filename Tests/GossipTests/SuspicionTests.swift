@@ -5,7 +5,7 @@ import Wire
 @Suite struct SuspicionTests {
   private static let second: UInt64 = 1_000_000_000
 
-  /// (confirmed, K, min, max, expected) in milliseconds; `gossip.md` 3.2 for K = 2.
+  /// (confirmed, K, min, max, expected) in milliseconds.
   @Test(arguments: [
     (0, 2, 3_000, 18_000, 18_000), (1, 2, 3_000, 18_000, 8_536), (2, 2, 3_000, 18_000, 3_000),
     (3, 2, 3_000, 18_000, 3_000), (0, 1, 3_000, 9_000, 9_000), (1, 1, 3_000, 9_000, 3_000),
@@ -24,7 +24,7 @@ import Wire
     #expect(MembershipSettings.confirmations(live: live) == confirmations)
   }
 
-  /// `gossip.md` 5.5: 4, 8 and 12 at 8, 64 and 128.
+  /// 4, 8 and 12 at 8, 64 and 128.
   @Test(arguments: [(1, 4), (8, 4), (64, 8), (128, 12), (1_000, 16)]) func retransmits(live: Int, times: Int) {
     #expect(MembershipSettings.retransmits(live: live) == times)
   }

@@ -2,7 +2,7 @@ import MapShard
 import Testing
 import Wire
 
-/// The counterexamples that `docs/internals/ownership.md` lists: for each rule the shortest trace that breaks without it. Every
+/// The counterexamples of the ownership protocol: for each rule the shortest trace that breaks without it. Every
 /// scenario is run with all rules (nothing may be wrong) and, where the build has planted bugs, without its rule (the
 /// scenario must notice).
 ///

@@ -65,7 +65,7 @@ import Testing
     #expect(result.violation == nil, "\(result.violation.map { "\($0)" } ?? "") after \(result.faults)")
   }
 
-  /// Two processes with the disk of the only voter keep two registers until one gives way (`docs/internals/ownership.md`).
+  /// Two processes with the disk of the only voter keep two registers until one gives way (`docs/design/mesh.md`).
   @Test func aCopiedVoterIsASecondRegister() {
     withKnownIssue("only the check at a real start keeps a copied voter from voting") {
       let result = MeshSoak.run(seed: 11, extra: .copiedVoter)

@@ -1,4 +1,4 @@
-/* The tunnel's frames, as docs/internals/client-protocol.md defines them. */
+/* The tunnel's frames, as TunnelRequest.swift and TunnelReply.swift in Sources/Rathena/Door/Tunnel define them. */
 #ifndef MC_FRAMES_H
 #define MC_FRAMES_H
 

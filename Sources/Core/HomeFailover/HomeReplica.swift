@@ -1,6 +1,6 @@
 package import Wire
 
-/// One of the three hosts that can be home: decides what its database does (docs/internals/home-failover.md).
+/// One of the three hosts that can be home: decides what its database does (docs/design/home.md).
 ///
 /// The owner of `@bridge` asks for a new term, and becomes the primary with the best log of two hosts. A host that has
 /// promised a term confirms nothing of an earlier one, which fences the old primary without its help. Times are milliseconds.

@@ -11,7 +11,7 @@ package struct NodeEffects {
   /// Something to make durable; nothing that depends on it leaves before `.persisted(token)` comes in.
   package struct Persist: Sendable {
     package enum Content: Sendable {
-      /// The life of this node, from membership (`gossip.md` 5.1).
+      /// The life of this node, from membership.
       case generation(UInt64)
       /// The peers to join through after a restart.
       case peers([KnownPeer])

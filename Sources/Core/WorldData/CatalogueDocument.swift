@@ -1,8 +1,16 @@
 import Hashing
 import Wire
 
-/// The signed document that doors serve to clients (docs/internals/client-protocol.md). A world stores only its
-/// signature; the rest is derived from the world's fields.
+/// The signed document that doors serve to clients. A world stores only its signature; the rest is derived from the
+/// world's fields. It is {body, operator key id 4, signature 64}, hashed and signed like a world. Counts and indices
+/// are unsigned LEB128. The body is:
+///
+///     header      "MWC\0" 4, network 8, world version 8
+///     maps        count, each {name length 1, name, width 2, height 2, address 32}
+///     contact     length 1, UTF-8 text
+///     files       count, each {path length 1, relative UTF-8 path with "/", size 8, BLAKE2b-256 of the content 32}
+///     neighbours  for each map: count, each the index of a map that its warp portals lead to
+///     end         offset of the maps 4, offset of the contact 4, "MCC1" 4
 struct CatalogueDocument: Hashable, Sendable {
   /// "MWC\0"
   private static let magic: UInt32 = 0x0043_574d

@@ -17,7 +17,7 @@ package import Wire
 // {for each shard: needs the operator's database 1,
 //  with a tree: rules: 0, or 1 and a listing; profile: 0, or 1 and a profile;
 //               instance maps: count (varint), each {length of the name 1, name},
-//  with a client catalogue: its contact, files and neighbours as in docs/internals/client-protocol.md;
+//  with a client catalogue: its contact, files and neighbours as in `CatalogueDocument`;
 //               exclusions: count (varint), each {length 1, pattern}; signature of the clients' document 64}
 
 extension World {

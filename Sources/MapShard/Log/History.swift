@@ -1,6 +1,6 @@
 import Wire
 
-/// Which snapshots of a shard are kept (`ownership.md` 3.11): the newest two, because a damaged one leaves the one before
+/// Which snapshots of a shard are kept: the newest two, because a damaged one leaves the one before
 /// with the log's tail; the last of each hour for a day; the last of each day for a week.
 package enum History {
   static let newest = 2

@@ -1,6 +1,6 @@
 import Wire
 
-/// Sizes and times of a host's log. The figures are those of `ownership.md` 3.10 and 3.11; tests make them small.
+/// Sizes and times of a host's log. Tests make them small.
 package struct LogSettings: Hashable, Sendable {
   /// Born with the data directory: tells this store's files from another's.
   package var store: UInt64

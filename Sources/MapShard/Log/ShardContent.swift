@@ -36,7 +36,6 @@ package struct ShardContent: Hashable, Sendable {
 
   /// DESIGN 8.
   package static let keysLimit = 100_000
-  /// `ownership.md` 3.8.
   package static let clientsLimit = 4_096
   /// Of the encoded content; what a transfer may carry (DESIGN 4.4).
   package static let sizeLimit = 64 << 20

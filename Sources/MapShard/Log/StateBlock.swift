@@ -12,7 +12,7 @@ enum StateBlock {
   /// A block ends behind a key whose hash says so, once it has this many bytes: the cuts depend on keys alone, so that a
   /// changed value changes one block and a new key at most two.
   private static let rawMinimum = 4 << 10
-  /// One key in so many ends a block; 64 entries of 120 bytes compress by 2.27 (`ownership.md` 2.5).
+  /// One key in so many ends a block; 64 entries of 120 bytes compress by 2.27.
   private static let cutMask: UInt64 = 63
   /// lz4 cannot expand by more.
   private static let expansionLimit = 255

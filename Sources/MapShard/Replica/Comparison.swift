@@ -1,6 +1,6 @@
 import Wire
 
-/// The comparison of copies (`ownership.md` 3.9): owner and followers freeze their states at one sequence, hash them in
+/// The comparison of copies: owner and followers freeze their states at one sequence, hash them in
 /// slices, and the owner compares.
 struct Comparison: Hashable, Sendable {
   /// To be frozen when the state reaches this sequence.

@@ -1,6 +1,6 @@
 import Wire
 
-/// An earlier state of the shard that is being put in place (`ownership.md` 3.11).
+/// An earlier state of the shard that is being put in place.
 struct PlannedRestore: Hashable, Sendable {
   let content: ShardContent
   let request: UInt64

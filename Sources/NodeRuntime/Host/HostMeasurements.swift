@@ -6,7 +6,7 @@ package import Gossip
 ///
 /// `sample` is called once a second. A number that this system does not tell is `nil`, never a guess.
 package final class HostMeasurements {
-  /// Smoothing of the processor's load (`gossip.md` 5.7).
+  /// Smoothing of the processor's load.
   package static let smoothing = 5.0
 
   /// Processors that this process may use; a control group's limit may make it a fraction.
@@ -98,7 +98,7 @@ package final class HostMeasurements {
     return ratios.max()
   }
 
-  /// What this host tells others about itself (`gossip.md` 5.7).
+  /// What this host tells others about itself.
   package func loadRecord(flags: LoadRecord.Flags = []) -> LoadRecord {
     LoadRecord(
       processor: LoadScale.halfPercent(processorRatio ?? 0), memory: LoadScale.percent(memoryRatio ?? 0),
@@ -133,7 +133,7 @@ struct LatenessWindow {
   }
 }
 
-/// The scales of load records (`gossip.md` 5.7), both ways.
+/// The scales of load records, both ways.
 package enum LoadScale {
   /// Lateness is counted from 1 ms.
   package static let lagUnit: UInt64 = 1_000_000

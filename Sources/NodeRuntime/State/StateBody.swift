@@ -4,7 +4,7 @@ import Wire
 
 /// The contents of the state files.
 package enum StateBody {
-  /// As many as the peer book has (`gossip.md` 5.8).
+  /// As many as the peer book has.
   static let peerLimit = 64
   /// `security.md` 3.9.
   static let revocationLimit = 10_000

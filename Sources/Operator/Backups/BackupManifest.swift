@@ -90,15 +90,19 @@ package struct BackupManifest: Codable, Hashable, Sendable {
   }
 }
 
-/// The files of a backup, apart from its databases.
+/// The files of a backup, apart from its databases. Those are in `database-N.sql.gz` and `database-N-logs.sql.gz`,
+/// dumped in the character set `binary` so that text keeps its bytes.
 package enum BackupPart: String, Sendable {
   case tree = "rathena.tar.gz"
   /// The store of deployed files.
   case releases = "releases.tar.gz"
   /// The shared book, the firewall's folder and the node's logs.
   case records = "records.tar.gz"
+  /// The newest signed world, without its maps.
   case world
+  /// A `SavedGame`: records with their host's class, shared variables and waiting answers.
   case mapState = "map-state"
+  /// Encrypted, as in the keys folder.
   case operatorKey = "operator-key"
 
   static let required: [BackupPart] = [.tree, .releases, .records, .world, .mapState]

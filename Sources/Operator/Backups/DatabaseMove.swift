@@ -7,7 +7,7 @@ import RathenaTree
 
 /// Moves the game's databases from the operator's MariaDB server into a home host's, and back. All methods block.
 ///
-/// Each step may run in another process than the one before; see docs/internals/database-move.md.
+/// Each step may run in another process than the one before; see docs/design/home.md.
 package struct DatabaseMove {
   package struct Survey {
     package var bytes: UInt64 = 0

@@ -70,7 +70,7 @@ package enum ShardRequest: Hashable, Sendable {
 
 /// A change of one key.
 package struct StateWrite: Hashable, Sendable {
-  /// What an acknowledgement means (`docs/internals/replication.md`).
+  /// What an acknowledgement means (`docs/design/mesh.md`).
   package enum Durability: String, Codable, Sendable, CaseIterable {
     case critical, normal, volatile
   }

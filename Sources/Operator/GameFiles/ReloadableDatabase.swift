@@ -1,6 +1,9 @@
 import RathenaTree
 
 /// What a template can read again with the same result as a start. The extension adds those that a start reads later.
+///
+/// Among players, a reload differs from a start: carried weights, shops' prices, spawn lines, monsters and running
+/// effects keep values from the old entries.
 package enum ReloadableDatabase: String, CaseIterable, Sendable {
   case battle, messages, items, cash, skills, monsters, jobs, attendance, motd, refine, pets, quests, achievements
 

@@ -3,7 +3,7 @@ import SecureChannel
 import Wire
 
 /// A certified host that has gone bad. It holds a session with the channel under test and says on it, and on streams of
-/// it, whatever it likes: so fuzzing gets behind the seals. Written from the layouts in `docs/internals/secure-channel.md`, with
+/// it, whatever it likes: so fuzzing gets behind the seals. Written from the documented layouts, with
 /// none of the channel's own encoders.
 final class HostileHost {
   private static let index: UInt32 = 0x1234_5678

@@ -11,7 +11,7 @@ import Wire
 import WorldData
 
 /// Notices that the database has gone back in time, and restarts the game from it with a `FreshStart`
-/// (docs/internals/backups.md).
+/// (docs/design/home.md).
 final class RollbackService: Service {
   private enum Phase {
     /// The database has not been read since the start or its last outage.

@@ -1,4 +1,4 @@
-/// Decides what a host does about its tree while a deploy passes through the mesh (docs/internals/distribution.md).
+/// Decides what a host does about its tree while a deploy passes through the mesh (docs/design/home.md).
 package struct DeployMachine {
   /// The tree, as it was read last, beside the newest world.
   package enum Tree {

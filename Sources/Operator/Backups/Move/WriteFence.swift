@@ -4,6 +4,7 @@ import Control
 ///
 /// Each write takes a shared lock on the row `closed` of an InnoDB table, so an update of that row waits for all writes
 /// in flight. A refused transaction keeps its lock, so `lift` changes another row, which is read without one.
+/// Aria would break `SAVEPOINT`, and MyISAM is not crash-safe. Triggers do not stop DDL, `TRUNCATE` or `NEXTVAL`.
 struct WriteFence {
   /// A session that sets this variable may write.
   static let pass: String = "@mesh_move_pass"

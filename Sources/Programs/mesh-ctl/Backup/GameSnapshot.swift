@@ -3,7 +3,7 @@ import Control
 import Glibc
 import KeyStore
 
-/// The game's tables and the map state as of one cut (`docs/internals/backups.md`).
+/// The game's tables and the map state as of one cut (`docs/design/home.md`).
 struct GameSnapshot {
   /// The last attempt accepts a missing shard, because the database matters more.
   private static let attempts: Int = 8

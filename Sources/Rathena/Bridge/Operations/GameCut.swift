@@ -43,7 +43,7 @@ package enum CutEvent: Sendable {
   case ended(Result<CutContent, CutFailure>)
 }
 
-/// Brings the database and the shards' map state to one moment, for a backup (`docs/internals/backups.md`).
+/// Brings the database and the shards' map state to one moment, for a backup (`docs/design/home.md`).
 ///
 /// Each owner puts a marker among its shard's messages, and holds back what follows. Once the char-server has written
 /// everything before the markers, the database stays at that moment until the cut ends.

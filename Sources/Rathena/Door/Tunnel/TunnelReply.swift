@@ -5,7 +5,21 @@ import Wire
 /// Why a door closes a tunnel.
 enum TunnelEnd: UInt8, Error { case sessionOver = 1, ticketRefused, tryAgain, protocolError, full }
 
-/// A frame that a door sends to `libmeshclient` (`docs/internals/client-protocol.md`).
+/// A frame that a door sends to `libmeshclient`, framed like a `TunnelRequest`.
+///
+/// A body has at most 2 MiB. An address is {IPv4 4 in network order, port 2}.
+///
+///     0x81 welcome   version 1, host id 8, challenge 16
+///     0x82 data      game bytes
+///     0x83 pong      token 8
+///     0x84 ticket    acknowledged 8, ticket length 2, ticket, game bytes. Takes effect once the frame is complete.
+///     0x85 doors     count 1, each {host id 8, address 6}. Up to 8 addresses at which the session can resume.
+///     0x86 world     version 8, root of the catalogue 32. After `welcome` and at each change.
+///     0x87 object    type 1, hash 32, status 1, bytes. After `busy`, the client asks again in a second.
+///     0x88 resumed   empty. The session continues on this tunnel.
+///     0x89 end       a `TunnelEnd` 1. The door then closes.
+///     0x8a transfer  address 6, game packet 0ac7 with its address at offset 22. The session goes to that door.
+///     0x8b place     id of the shard's owner 8, map name 16. At each change.
 enum TunnelReply {
   enum ObjectStatus: UInt8 { case found, unknown, busy }
 

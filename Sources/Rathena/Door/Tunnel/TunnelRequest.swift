@@ -2,7 +2,18 @@ import Hashing
 package import RathenaProtocol
 package import Wire
 
-/// A frame that `libmeshclient` sends to a door (`docs/internals/client-protocol.md`).
+/// A frame that `libmeshclient` sends to a door (`docs/design/protocols.md`): {kind 1, body length 4, body}.
+///
+/// Numbers are little-endian. Both sides skip unknown kinds, and ignore bytes after the known fields.
+///
+///     1 hello   version 1, Ed25519 public key 32. The first frame; the key is new for each session.
+///     2 data    game bytes. The first one starts a session.
+///     3 ping    token 8. Every 250 ms during a session, and every 5 s otherwise.
+///     4 resume  ticket length 2, ticket, signature 64, game bytes received 8, the bytes sent since `acknowledged`.
+///               The signature covers "mesh-resume/1", this tunnel's challenge and the ticket.
+///     5 fetch   type 1 (1 catalogue, 2 map), hash 32. One at a time.
+///     6 report  a `ClientReport`. Every 10 s during a session.
+///     7 bye     empty. The game client has closed, so the door need not keep the session.
 package enum TunnelRequest: Hashable {
   case hello(key: [UInt8])
   case data([UInt8])

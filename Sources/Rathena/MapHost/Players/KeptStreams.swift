@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// The recent output of the player streams that another door may take over (`docs/internals/client-protocol.md`).
+/// The recent output of the player streams that another door may take over (`docs/design/protocols.md`).
 struct KeptStreams {
   struct Handover {
     /// The map-server's output from the requested offset on.

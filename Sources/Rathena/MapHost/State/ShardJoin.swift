@@ -1,7 +1,12 @@
 package import RathenaProtocol
 package import Wire
 
-/// A shard that has left the world, and whose records its heir takes over (`docs/internals/distribution.md`).
+/// A shard that has left the world, and whose records its heir takes over.
+///
+/// 1. The shard's map-server plays on with its old files, while the heir's is replaced but not yet admitted.
+/// 2. The heir's host asks for the records. The shard's owner stops its map-server, hands in its saves and answers.
+/// 3. The heir's owner commits the records, and then writes `@joined/`. A successor without that entry repeats 2 and 3.
+/// 4. The bridge admits the heir's map-server, and only now counts the maps as the heir's.
 package struct ShardJoin: Hashable, Sendable {
   package let shard: ShardID
   package let heir: ShardID

@@ -1,4 +1,4 @@
-/// A node's request that its map-server reloads files (`docs/internals/distribution.md`).
+/// A node's request that its map-server reloads files.
 package struct ReloadRequest: Hashable, Sendable {
   package let number: UInt64
   /// Relative to the tree.

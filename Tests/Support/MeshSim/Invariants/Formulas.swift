@@ -1,6 +1,6 @@
 import Wire
 
-/// The formulas of `gossip.md` 5.5 and DESIGN 5.3, written down once more for the checks, so that a mistake in the core
+/// The formulas of DESIGN 5.3, written down once more for the checks, so that a mistake in the core
 /// is not repeated by what judges it.
 enum Formulas {
   /// log10 by repeated squaring, to about 1e-9.

@@ -14,7 +14,7 @@ struct Step {
   let isBehind: Bool
 }
 
-/// A check of `gossip.md` 5.10 that looks at a node after each of its turns. It returns what is wrong.
+/// A check that looks at a node after each of its turns. It returns what is wrong.
 protocol Invariant {
   static var number: Int { get }
   static var name: String { get }

@@ -43,7 +43,7 @@ struct Precedence: Invariant {
 }
 
 extension Status {
-  /// alive < suspect < dead < left < revoked (`gossip.md` 5.1), written down here once more, independently.
+  /// alive < suspect < dead < left < revoked, written down here once more, independently.
   var checkRank: Int8 {
     switch self {
     case .alive: 0

@@ -3,7 +3,7 @@ import SimKernel
 import Wire
 
 /// Check 11: what the ring follows alternates between up and down for each subject, and nobody becomes stable while he
-/// is suspect, nor before the hold-down of `gossip.md` 5.8 has passed (5 s at first, 60 s or more after a death that is
+/// is suspect, nor before the hold-down has passed (5 s at first, 60 s or more after a death that is
 /// not yet forgiven; one is forgiven each 10 minutes).
 struct RingEvents: Invariant {
   static let number = 11

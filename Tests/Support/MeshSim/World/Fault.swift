@@ -23,7 +23,7 @@ package enum Fault: Hashable, Sendable {
   /// The operator revokes a machine's certificate, on another machine.
   case revoke(Int, on: Int)
 
-  // Stalls (the three kinds of `gossip.md` 3.4)
+  // Stalls
   /// The whole process stands: SIGSTOP, a paused virtual machine.
   case freeze(Int, for: UInt64)
   /// One turn of the loop, then a stall of `pause`, over and over: a machine without processor time.

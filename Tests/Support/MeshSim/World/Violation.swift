@@ -2,7 +2,7 @@ import SimKernel
 
 /// A check that failed: what, when, where, and how to see it again.
 package struct Violation: Sendable {
-  /// Number in `gossip.md` 5.10.
+  /// The number of the check.
   package let check: Int
   package let name: String
   package let text: String

@@ -26,7 +26,7 @@ package struct NetworkSettings {
     self.reordering = reordering
   }
 
-  /// 0.2–0.8 ms: the local rows of `gossip.md` 3.4.
+  /// 0.2–0.8 ms.
   package static let localDelay = 200_000...UInt64(800_000)
   /// 20–120 ms: its WAN rows.
   package static let wideDelay = 20_000_000...UInt64(120_000_000)

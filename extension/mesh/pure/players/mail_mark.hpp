@@ -20,7 +20,7 @@ inline std::string mark_frame(std::uint32_t account, std::uint32_t character, co
 }
 
 /// Sets the character's variable `mesh_mail[mail]` and deletes it again. With failover of home, a trigger in the database
-/// acts on it (docs/internals/home-failover.md). Any other bridge drops the frame, or the char-server writes it in vain.
+/// acts on it (docs/design/home.md). Any other bridge drops the frame, or the char-server writes it in vain.
 struct MailMark {
   static constexpr std::uint32_t zeny = 1;
   static constexpr std::uint32_t items = 2;

@@ -1,4 +1,4 @@
-// Reloads the scripts and texts that a deploy has changed. See docs/internals/distribution.md.
+// Reloads the scripts and texts that a deploy has changed.
 #pragma once
 
 #include <sstream>
