@@ -123,7 +123,8 @@ MESH_API void mesh_connection_close(MeshConnection *connection);
 MESH_API void mesh_connection_free(MeshConnection *connection);
 
 /* Does the pending work, after waiting up to wait_ms for some. Call it with 0 once a frame, or whenever one of
- * mesh_connection_sockets is ready or mesh_connection_timeout has passed. */
+ * mesh_connection_sockets is ready or mesh_connection_timeout has passed. Keep calling it while a map loads,
+ * because a door closes a tunnel that is silent for 45 s. */
 MESH_API MeshState mesh_connection_process(MeshConnection *connection, int wait_ms);
 MESH_API size_t mesh_connection_sockets(const MeshConnection *connection, MeshSocket sockets[MESH_SOCKET_LIMIT]);
 /* Milliseconds until the next timer. */
