@@ -18,9 +18,7 @@ extension NodeTests.MeshTests {
       mkdir(scratch + "/temporary", 0o700)
       process = try LabProcess(
         name: "lab", executable: "/usr/bin/env",
-        arguments: SeededDraws.environment(seed: seed, in: scratch) + [
-          "TMPDIR=\(scratch)/temporary", binaries() + "/mesh-ctl", "lab", "run",
-        ] + arguments,
+        arguments: SeededDraws.environment(seed: seed, in: scratch) + ["TMPDIR=\(scratch)/temporary", binaries() + "/mesh-ctl", "lab", "run"] + arguments,
         logPath: log)
     }
 

@@ -114,8 +114,7 @@ extension Explanation.Row {
   /// The verdict, with the gain in ping where there is one.
   package func text(name: (HostID) -> String) -> String {
     guard pingGain != 0 else { return verdict.text(name: name) }
-    return
-      "\(verdict.text(name: name)); its players' ping would be \(abs(pingGain)) ms \(pingGain > 0 ? "lower" : "higher")"
+    return "\(verdict.text(name: name)); its players' ping would be \(abs(pingGain)) ms \(pingGain > 0 ? "lower" : "higher")"
   }
 }
 

@@ -220,8 +220,7 @@ final class ControlDesk: Service, ControlAnswering {
       })
     // A node that has just started knows no other host, and so no older one.
     let isSettled: Bool = loop.now.monotonic &- (shell.life.liveAt ?? loop.now.monotonic) >= Nanoseconds.seconds(10)
-    reply.allowsEndless =
-      isSettled && [.member, .alone].contains(shell.joining.state) && shell.protocolLevel >= .sharedBook
+    reply.allowsEndless = isSettled && [.member, .alone].contains(shell.joining.state) && shell.protocolLevel >= .sharedBook
     return reply
   }
 

@@ -274,7 +274,7 @@ extension GameCharacter {
     self.zeny = zeny
     self.items = items
     self.counter = counter
-    // A stored character may lack a save point.
+    // Files of the first release have no save point.
     if let map = record.text("save_map").flatMap({ LinkMapName($0) }), let x = record.number("save_x", as: UInt16.self),
       let y = record.number("save_y", as: UInt16.self)
     {

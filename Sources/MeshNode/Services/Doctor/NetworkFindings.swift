@@ -205,8 +205,7 @@ extension NetworkEvidence {
       return Finding(.nat, .ok, "no NAT: peers see this host at \(latest), an address of this machine")
     }
     if isReachable == true {
-      return Finding(
-        .nat, .ok, "behind a NAT that forwards: peers see this host at \(latest), and have connected to it")
+      return Finding(.nat, .ok, "behind a NAT that forwards: peers see this host at \(latest), and have connected to it")
     }
     return Finding(
       .nat, .warn, "behind a NAT: peers see this host at \(latest)",

@@ -85,9 +85,7 @@ final class VoterService: Service {
 
   /// A mesh of one or two hosts can do nothing about it.
   private var singleVoterWarnings: [Warning] {
-    guard let voters = shell.shards.voterSet?.voters, voters.count == 1, shell.membership.liveCount >= 3 else {
-      return []
-    }
+    guard let voters = shell.shards.voterSet?.voters, voters.count == 1, shell.membership.liveCount >= 3 else { return [] }
     let voter = voters[0].host
     let hosts = suggestedVoters?.map(\.host.shown) ?? [name(of: voter), "HOST", "HOST"]
     return [

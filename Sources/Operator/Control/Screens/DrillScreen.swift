@@ -70,9 +70,8 @@ package struct DrillScreen {
         .init(drill.host.shown), .init(drill.next?.shown, drill.next == nil ? .red : nil), .init("\(drill.players)"),
         .init("\(drill.returned)", drill.returned < drill.players ? .yellow : nil), .init("\(drill.lost)"),
         .init(drill.medianSeconds.map(Figures.short)), .init(drill.longestSeconds.map(Figures.short)),
-        .init(
-          drill.players > 0 && !(terminal.isTerminal && drill.savesEveryChange == true)
-            ? Figures.short(drill.oldestSaveSeconds) : nil),
+        .init(drill.players > 0 && !(terminal.isTerminal && drill.savesEveryChange == true)
+          ? Figures.short(drill.oldestSaveSeconds) : nil),
         .init(drill.silence?.longestSeconds.map(Figures.short)),
       ]
     }

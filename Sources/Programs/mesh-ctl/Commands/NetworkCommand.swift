@@ -48,8 +48,7 @@ struct NetworkCreateCommand: ParsableCommand {
         throw Fault(
           .networkExists, ["directory": files.folder.keys, "what": files.hasNetwork ? "a mesh" : "an operator"])
       }
-      let founding = Founding(
-        network: self.network.text, host: name.text, address: address?.endpoint, days: admission.days)
+      let founding = Founding(network: self.network.text, host: name.text, address: address?.endpoint, days: admission.days)
       let key = try Founding.key(passphraseFile: passphraseFile, command: "network create", keyring, console)
       let (network, certificate) = try founding.make(with: key, keyring, console)
       let reply = NetworkReply(

@@ -138,8 +138,7 @@ struct RathenaWriteCommand: ParsableCommand {
   var remove = false
 
   private var changesSettings: Bool {
-    let hasSettings =
-      tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
+    let hasSettings = tree.mapHost || database != nil || [tree.bridge, charIP, passwordFile, script].contains { $0 != nil }
     return !concernsExtension || hasSettings && !remove
   }
 
@@ -177,9 +176,7 @@ struct RathenaWriteCommand: ParsableCommand {
       let plan = changesSettings ? try ImportPlan(wishes, root: tree.folder) : nil
       var sources = try extensionPlan()
       if !remove, !noCompileCheck, sources?.files.isEmpty == false { sources = try checkedPlan(console) }
-      let settings = (plan?.files ?? []).map {
-        RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference)
-      }
+      let settings = (plan?.files ?? []).map { RathenaReply.File(file: "\(tree.folder)/\($0.path)", lines: $0.difference) }
       var rebuild = sources?.steps ?? []
       if sources == nil, try BuiltProgram(tree.folder + "/map-server").flaw != nil {
         rebuild = ["Add the extension, which the mesh needs:  " + RequiredExtension(root: tree.folder).remedy]

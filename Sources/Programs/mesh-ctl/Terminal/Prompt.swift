@@ -39,7 +39,7 @@ enum Passphrase {
   ) throws(Fault) -> Value {
     if let file {
       let result = try read(file) { content throws(Fault) -> Value in
-        // A stored key may be sealed with the undecoded line, byte order mark included.
+        // Older versions sealed keys with the undecoded line, byte order mark included.
         var line = content.prefix { $0 != 0x0a }
         if line.last == 0x0d { line = line.dropLast() }
         var isDecoded: Bool = false
@@ -52,7 +52,7 @@ enum Passphrase {
           }
         } catch let failure {
           guard !isDecoded || isRejection(failure) else { throw failure }
-          // If the file cannot be decoded, a key from 0.4.0 is sealed with the line up to any carriage return.
+          // 0.4.0 did so for a file that it could not decode, and ended the line at any carriage return.
           if !isDecoded, !isNew, line.contains(0x0d) { earlier.append(line.prefix { $0 != 0x0d }) }
           for line in earlier {
             do throws(Fault) {
