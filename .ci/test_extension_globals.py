@@ -70,7 +70,7 @@ class Globals(unittest.TestCase):
     def test_the_extension_has_no_new_ones(self) -> None:
         found = [(file.name, name) for file in SOURCES.rglob("*.hpp") for name in mutable_globals(file.read_text())]
         known = [(file, name) for file, names in KNOWN.items() for name in names.split()]
-        self.assertCountEqual(found, known, 'see "Where state lives" in docs/internals/extension-code.md')
+        self.assertCountEqual(found, known, 'see "Where state lives" in docs/design/extension.md')
 
     def test_variables_are_found(self) -> None:
         for line in [

@@ -9,8 +9,8 @@ import TestTier
 import Testing
 import Wire
 
-/// Whole nodes that serve a game, with all faults together. What is played is in `docs/internals/testing.md`; `mesh-sim soak --world
-/// game` plays as many worlds as one likes.
+/// Whole nodes that serve a game, with all faults together. `mesh-sim soak --world game` plays as many worlds as one
+/// likes, and its help describes them. `MESH_GAME_WORLDS=7,8,9` chooses the seeds of these tests.
 @Suite(.soak) struct GameTests {
   @Test func everybodyPlaysOn() {
     for seed in seeds {

@@ -2,7 +2,7 @@ import MeshSim
 import TestTier
 import Testing
 
-/// Random worlds of whole nodes. What they do is in `docs/internals/testing.md`; `mesh-sim soak` runs as many as one likes.
+/// Random worlds of whole nodes. `mesh-sim soak --help` describes them; `mesh-sim soak` runs as many as one likes.
 @Suite(.soak) struct MeshSoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [3, 4] as [UInt64] {

@@ -2,7 +2,7 @@ import MeshSim
 import TestTier
 import Testing
 
-/// Random worlds. What they do is in `docs/internals/testing.md`; `mesh-sim soak` runs as many as one likes.
+/// Random worlds. `mesh-sim soak --help` describes them; `mesh-sim soak` runs as many as one likes.
 @Suite(.soak) struct SoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [3] as [UInt64] {

@@ -36,7 +36,7 @@ import Testing
 
       ## From the char-server
 
-      | Frame | Purpose | Bytes | Goes to | [Follows its player](../internals/rathena-link.md#answers-with-value) |
+      | Frame | Purpose | Bytes | Goes to | [Follows its player](../design/bridge.md#paid-requests) |
       |---|---|---|---|---|
       \(answers.joined(separator: "\n"))
 

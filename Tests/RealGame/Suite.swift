@@ -2,6 +2,14 @@ import Control
 import WorldData
 
 /// Tests that belong together, and the game that they need.
+///
+/// A suite plays in namespaces of its own, on a mesh that is made as in the quickstart and on an undisturbed single
+/// map-server. Most tests are *rows*: one observation that must be alike on both. To add one, add a `ParityRow` to a
+/// scene in `MapState/Scenes`, or a `ShardRow` to one in `Shards/Scenes`. Other tests call `Game.test`.
+///
+/// A test also fails if only the mesh prints an error or loses a link. `Expectations` has the exceptions. A power loss
+/// in these games keeps the kernel's cache. `home-large` needs 30 GB in `TMPDIR`, and `overload` needs `strace`.
+/// The suites about earlier releases need a tree on which their extension compiles.
 struct Suite {
   enum Tier {
     case quick
@@ -37,7 +45,7 @@ struct Suite {
   /// Names its log and its line in the table of results, such as `shards:scripts`.
   var id: String { part.map { "\(name):\($0.name)" } ?? name }
 
-  /// The most seconds that it should take.
+  /// The most seconds that it should take. Split a suite that takes longer into parts.
   func timeLimit(isFull: Bool) -> Int { tier == .quick && !isFull ? 600 : 1_800 }
 
   func isSelected(by options: RunOptions) -> Bool {

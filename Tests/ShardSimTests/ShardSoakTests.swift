@@ -2,7 +2,7 @@ import ShardSim
 import TestTier
 import Testing
 
-/// Random worlds. What they do is in `docs/internals/testing.md`; `mesh-sim soak --world shards` runs as many as one likes.
+/// Random worlds. `mesh-sim soak --help` describes them; `mesh-sim soak --world shards` runs as many as one likes.
 @Suite(.soak) struct ShardSoakTests {
   @Test func theSameSeedTwiceIsTheSameRun() {
     for seed in [2, 7, 19] as [UInt64] {

@@ -1,5 +1,5 @@
 // The relay's topics, for C++ and Swift. A topic says what the body of a relay message means.
-// MESH_TOPIC_RANGE(purpose, first number) decides who may send the topics up to the next range; see docs/internals/relay.md.
+// MESH_TOPIC_RANGE(purpose, first number) decides who may send the topics up to the next range (docs/design/bridge.md).
 // After a change, run `MESH_WRITE_PAGES=1 bootstrap/test RelayTopicTests` to generate the Swift form.
 
 // The bridge

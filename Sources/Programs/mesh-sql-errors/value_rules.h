@@ -1,5 +1,5 @@
-// Decides what becomes of a save whose value does not fit its column. See "Values that do not fit" in
-// docs/internals/rathena-link.md.
+// Decides what becomes of a save whose value does not fit its column. Only the database knows its live columns, so it
+// fits the value, and the library then reads the warnings. Zeny and items are never given up in this way.
 #pragma once
 #include "statement_text.h"
 

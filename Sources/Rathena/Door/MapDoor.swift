@@ -4,7 +4,7 @@ package import Wire
 /// One player's connection at a map door: his socket stays here for his whole stay, whatever becomes of the map-servers
 /// that serve him.
 ///
-/// A pure value for one connection. `docs/internals/re-entry.md` draws the states.
+/// A pure value for one connection. See "Re-entry" in `docs/design/bridge.md`.
 package struct MapDoor {
   /// What a client may say before a map-server is there for the first time.
   package static let earlyLimit: Int = 8_192

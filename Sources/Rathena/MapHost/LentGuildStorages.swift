@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// The guild storages that a map-server has borrowed (`docs/internals/guild-storage.md`).
+/// The guild storages that a map-server has borrowed.
 struct LentGuildStorages {
   /// The extension's first frame on each link is the return of this guild's storage.
   fileprivate static let announcement: UInt32 = 0

@@ -1,6 +1,6 @@
 import Wire
 
-/// The frames by which the storage of a guild is open at one map-server at a time (`docs/internals/guild-storage.md`).
+/// The frames by which the storage of a guild is open at one map-server at a time (`docs/design/bridge.md`).
 ///
 /// | frame | layout |
 /// |---|---|

@@ -2,7 +2,7 @@ import Wire
 
 /// A request that costs a player something if it or its answer is lost, so it must outlive the host as a save does.
 ///
-/// "Paid requests" in `docs/internals/across-shards.md` has the rules.
+/// "Paid requests" in `docs/design/bridge.md` has the rules.
 package enum PaidRequest: Sendable {
   /// Of a mercenary, an elemental, a pet or a homunculus. Repeating it only leaves an unused row in the database.
   case creation

@@ -1,6 +1,11 @@
 import MeshLab
 
-/// Tests of the extension that need no second host (`docs/internals/extension.md`).
+/// Tests of the extension that need no second host.
+///
+/// The bench has no door, replica, second shard or SQL proxy. A dropped record or a report of the extension fails a
+/// test. To test that some state survives, add a `ParityRow` to a scene in `MapState/Scenes`. To test what a packet
+/// does to records and saves, follow `BatchTests`. `SeededOutages` interrupts an event at moments that `--seed`
+/// chooses.
 enum BenchSuite {
   /// Without those about a new world or a change of doors.
   private static var scenes: [any ParityScene.Type] { ParityRun.scenes(for: Disturbance.ofBench) }

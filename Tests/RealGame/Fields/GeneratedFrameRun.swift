@@ -8,6 +8,9 @@ import WorldData
 
 /// Feeds generated frames of a class 1 host through the bridge's core to the suite's own char-server, on its machine's
 /// loopback. Each visitor then enters the plain map-server, which has the char-server's other slot.
+///
+/// The test `sanitizer` needs a tree that is built with `-fsanitize=address -fsanitize-recover=address`, and without
+/// rAthena's memory manager.
 final class GeneratedFrameRun {
   /// In latin1, any bytes are valid text. The autosave writes guilds soon, but the char-server hangs once it has
   /// more guilds than that period has milliseconds.
@@ -26,7 +29,8 @@ final class GeneratedFrameRun {
   private static let restartLimit: Int = 8
   /// An honest map-server causes this with a plagiarised skill.
   private static let ordinarySQLErrors: [String] = ["Out of range value for column 'lv'"]
-  /// The kind and a function of each of rAthena's own memory errors that `docs/reference/fields.md` lists.
+  /// The kind and a function of each of rAthena's own memory errors: it sends one byte from beyond an item announcement
+  /// that names a monster, and uses a freed list entry when it grants a missing level achievement at login.
   private static let knownReports: [[String]] = [
     ["stack-buffer-overflow", "READ of size 60", "clif_broadcast_obtain_special_item"],
     // Without frame pointers, the stack that has freed the list is cut short.

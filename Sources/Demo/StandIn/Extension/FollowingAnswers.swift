@@ -1,6 +1,6 @@
 import RathenaProtocol
 
-/// The fake extension's side of "Answers with value" in `docs/internals/extension.md`: each number is given once.
+/// The fake extension's side of "Paid requests" in `docs/design/bridge.md`: each number is given once.
 struct FollowingAnswers {
   private var waiting: [KeptAnswer] = []
   private var given: [KeptAnswer] = []

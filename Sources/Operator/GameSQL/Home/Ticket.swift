@@ -2,6 +2,10 @@
 ///
 /// A session that finds a receipt gives its answer. It then runs a read for its effects on the session, and
 /// `SQLOutcome.echo` in place of a write.
+///
+/// A write can run twice if the database stops between a MyISAM write and its receipt. If home loses its memory while
+/// the script waits, so can a MyISAM write that goes step by step or in the script's open transaction, a write under
+/// `LOCK TABLES` or without rights on the table of receipts, and one whose receipt is over a day old.
 package struct Ticket: Equatable, Sendable {
   package struct Key: Hashable, Sendable {
     package let source: UInt64

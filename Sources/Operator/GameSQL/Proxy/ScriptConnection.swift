@@ -1,6 +1,21 @@
 import Wire
 
 /// Serves the extension, which sends the queries of many scripts at once and says when each turn ends.
+///
+/// A frame is {length 4, kind 1, body}, little-endian.
+///
+///     From the extension
+///     1 hello    the token
+///     2 query    id 4, turn 4, flags 1, the `RunMark` if any, length 1 and the NPC's name, the statement
+///                flags: 1 log database, 2 the game loop blocks, 4 last of the turn, 8 marked
+///     3 release  turn 4
+///
+///     To the extension
+///     1 rows     id 4, columns 4, rows 4, each cell as a length 4 (all ones for NULL) and its bytes
+///     2 error    id 4, code 2, the database's message
+///     3 failed   id 4, flags 1, a message; the turn is over
+///                flags: 1 the statement may have run, 2 the failure can pass
+///     4 slow     id 4; suspend the script now
 final class ScriptConnection: SQLSocketHandler {
   private static let frameLimit: Int = (1 << 20) + 512
   private static let turnLimit: Int = 8_192

@@ -2,8 +2,8 @@ import RathenaFirewall
 import RathenaProtocol
 import Wire
 
-/// What waits for each character's saves: the edits that the char-server makes to its rows, which a late or repeated save
-/// would undo, and loads. See "Rows that the char-server changes" in `docs/internals/across-shards.md`.
+/// What waits for each character's saves: the edits that the char-server makes to its rows, which a late or repeated
+/// save would undo, and loads. See "Rows that the char-server changes" in `docs/design/bridge.md`.
 struct CharacterEdits {
   enum Kind: Comparable {
     case boundItems, relation, atCharacterSelect, load

@@ -1,8 +1,12 @@
 import RathenaProtocol
 import Wire
 
-/// The end of a marriage or a friendship, as one of the two characters must hear it again. See "Ended relations" in
-/// `docs/internals/across-shards.md`.
+/// The end of a marriage or a friendship, as one of the two characters must hear it again.
+///
+/// A character misses it during a crossing, an entry or a logout, and its older data can bring the relation back. The
+/// bridge therefore repeats the edit when the logout is settled or a map-server loads the inventory. It never repeats a
+/// divorce or a removal after the character has been in play, because that could undo a new relation. The relation can
+/// stay if the bridge ends before it has stored the ending, or the map-server crashes before it saves the change.
 package struct EndedRelation: Hashable, Sendable {
   enum Kind: UInt8 { case marriage, friendship }
 

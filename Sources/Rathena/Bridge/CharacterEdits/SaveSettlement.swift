@@ -2,7 +2,7 @@ import RathenaProtocol
 import Wire
 
 /// Makes sure that no bridge writes a character's saves again, so that the char-server can edit the character's rows.
-/// See "Rows that the char-server changes" in `docs/internals/across-shards.md`.
+/// See "Rows that the char-server changes" in `docs/design/bridge.md`.
 enum SaveSettlement {
   static func isWritten(_ player: PlayerKey, _ sessions: Sessions, _ backend: Backend) -> Bool {
     let items = SaveTarget(Command.saveStorage, of: player.character)

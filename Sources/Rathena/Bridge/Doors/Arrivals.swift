@@ -13,7 +13,10 @@ package struct MissedArrivals: Hashable, Sendable {
   fileprivate var lastAt: UInt64
 }
 
-/// Follows each client from the packet that names a map door to its arrival (`docs/internals/doors.md`).
+/// Follows each client from the packet that names a map door to its arrival.
+///
+/// A failed change of doors disconnects a player, but a failed login does not. Changes for a shorter path therefore
+/// begin only when more clients have followed such a packet to another host than have not.
 struct Arrivals {
   private struct Way {
     let host: HostID

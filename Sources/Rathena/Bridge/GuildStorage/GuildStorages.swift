@@ -2,8 +2,8 @@ import RathenaFirewall
 import RathenaProtocol
 import Wire
 
-/// Which shard has the storage of each guild. A stock map-server locks it against its own players only, so two members at
-/// two map-servers could take the same item (`docs/internals/guild-storage.md`).
+/// Which shard has the storage of each guild. A stock map-server locks it against its own players only, so two members
+/// at two map-servers could take the same item (`docs/design/bridge.md`).
 struct GuildStorages {
   private enum State: Equatable {
     /// The char-server is reading it for this map-server, or for the bridge.

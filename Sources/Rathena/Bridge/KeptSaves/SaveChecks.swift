@@ -2,7 +2,7 @@ import RathenaProtocol
 import Wire
 
 /// Sends saves so that the database's errors become known, and repeats the rejected ones. See "Rejected saves" in
-/// `docs/internals/rathena-link.md`.
+/// `docs/design/bridge.md`.
 struct SaveChecks {
   /// Per second, so that a broken table leaves the char-server time for other work.
   private static let retriedTargets: Int = 64

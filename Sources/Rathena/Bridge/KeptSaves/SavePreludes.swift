@@ -1,8 +1,10 @@
 import RathenaProtocol
 import Wire
 
-/// Frames that precede a save of which the char-server would otherwise skip a part. See "Saves that depend on earlier
-/// ones" in `docs/internals/rathena-link.md`.
+/// Frames that precede a save of which the char-server would otherwise skip a part.
+///
+/// The char-server writes a quest's time only when it inserts the quest. It writes only the parts of a status that
+/// differ from its copy, which is wrong after a partial write.
 struct SavePreludes {
   private struct Deadline: Hashable {
     let quest: UInt32

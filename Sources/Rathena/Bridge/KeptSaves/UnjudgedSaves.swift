@@ -18,7 +18,7 @@ package struct HandledMark: Hashable, Comparable, Sendable {
 }
 
 /// Saves that contradict the inherited state, although they are newer than that state. See "Whose saves count" in
-/// `docs/internals/rathena-link.md`.
+/// `docs/design/bridge.md`.
 ///
 /// A character goes on only after the bridge has its saves. So a superseded save is at or below its shard's mark, and a later
 /// one belongs to a stay that the state has lost. Saves of a known stay that cannot be passed on wait here too.

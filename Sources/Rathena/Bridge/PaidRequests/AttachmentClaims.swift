@@ -2,8 +2,11 @@ import DequeModule
 import RathenaProtocol
 import Wire
 
-/// Stores a mail's attachment before the char-server removes it, so that a lost answer can be replaced. "Claimed
-/// attachments" in `docs/internals/across-shards.md` says why that doubles nothing.
+/// Stores a mail's attachment before the char-server removes it, so that a lost answer can be replaced.
+///
+/// Nothing is doubled: the content comes from the char-server, only the claim's own request can have emptied the mail,
+/// and the extension gives each number once. This assumes that `@bridge` keeps its committed writes, and that no
+/// website or script empties the mail before the recovery.
 struct AttachmentClaims {
   private struct Request {
     let frame: [UInt8]

@@ -1,8 +1,8 @@
 import RathenaProtocol
 import Wire
 
-/// Gives each answer with value to its player once, and keeps the database's escrow in step. See "Answers with value" in
-/// `docs/internals/rathena-link.md`.
+/// Gives each answer with value to its player once, and keeps the database's escrow in step. See "Paid requests" in
+/// `docs/design/bridge.md`.
 enum PaidAnswers {
   private static let guildCreated: UInt16 = 0x3830
   /// With a number for the mail or the auction, these return nothing.

@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// All open requests with value, and the changes of their states. See "Paid requests" in `docs/internals/across-shards.md`.
+/// All open requests with value, and the changes of their states. See "Paid requests" in `docs/design/bridge.md`.
 struct PaidRecords {
   /// Beyond these, an answer goes only to the map-server that has its player at that moment.
   private static let (limitPerPlayer, byteLimit): (Int, Int) = (64, 16 << 20)

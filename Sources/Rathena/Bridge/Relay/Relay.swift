@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Routes messages between the extensions of serving map-servers (`docs/internals/relay.md`).
+/// Routes messages between the extensions of serving map-servers (`docs/design/bridge.md`).
 struct Relay {
   private static let parkedLimit: Int = 256
   /// Volunteers can add no variables from 90% on.

@@ -17,8 +17,7 @@ package struct ClaimedAccount: Hashable, Sendable {
   package let game: String
 }
 
-/// Keeps an account in one game at a time, also while the login-server has forgotten a game's players. See "Several games"
-/// in `docs/internals/rathena-link.md`.
+/// Keeps an account in one game at a time, also while the login-server has forgotten a game's players.
 ///
 /// A game claims an account with a `##` variable of its own, and then reads the others' claims. The login-server does both
 /// in order, so two games never both succeed.

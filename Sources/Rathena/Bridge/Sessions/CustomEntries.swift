@@ -1,8 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Lets in the characters that a fork loads with frames of its own. See "Characters without a client" in
-/// `docs/internals/rathena-link.md`.
+/// Lets in the characters that a fork loads with frames of its own.
 ///
 /// The bridge cannot write a fork's refusal. So it drops an answer whose account is in use, and asks again when it is free.
 struct CustomEntries {

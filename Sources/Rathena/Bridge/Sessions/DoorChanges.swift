@@ -12,8 +12,8 @@ package struct DoorQuestion: Hashable, Sendable {
   let doubted: HostID?
 }
 
-/// Decides through which door a re-entry goes, and follows the players who have been sent to another door until they are
-/// in the game again (`docs/internals/doors.md`).
+/// Decides through which door a re-entry goes, and follows the players who have been sent to another door until they
+/// are in the game again (`docs/design/bridge.md`).
 ///
 /// The session at the old door stays in the `DoorTable` until the client arrives, so the player counts as waiting at a door
 /// throughout. That also limits the number of changes.

@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Decides when and where a door may bring its player to a map-server (`docs/internals/re-entry.md`).
+/// Decides when and where a door may bring its player to a map-server (`docs/design/bridge.md`).
 struct DoorRequests {
   /// Who gives the character to the next map-server.
   private enum Source { case cache, cacheAheadOfCharServer, charServer }

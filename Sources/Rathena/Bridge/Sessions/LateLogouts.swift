@@ -2,7 +2,7 @@ import RathenaProtocol
 import Wire
 
 /// The sessions that have neither a client nor a map-server, and have not logged out. A map-server loads each of these
-/// characters once more, runs its logout events and saves it. See "Late logouts" in `docs/internals/re-entry.md`.
+/// characters once more, runs its logout events and saves it.
 struct LateLogouts {
   private struct Owed {
     let player: DoorPlayer

@@ -1,8 +1,8 @@
 import RathenaProtocol
 import Wire
 
-/// Which map-server has each character's newest saves, and whether the char-server has them too. See "Whose saves count" in
-/// `docs/internals/rathena-link.md`.
+/// Which map-server has each character's newest saves, and whether the char-server has them too. See "Whose saves
+/// count" in `docs/design/bridge.md`.
 ///
 /// A character's *holder* is the reign that has loaded it from the char-server or saved it last. Usually the player's presence
 /// row tells the next bridge. A holder is *kept* in the bridge's state when the row names another reign or is gone.

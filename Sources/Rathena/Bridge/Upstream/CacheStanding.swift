@@ -1,8 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Whether a cached character may replace a load while the char-server is linked. See "From the cache" in
-/// `docs/internals/re-entry.md`.
+/// Whether a cached character may replace a load while the char-server is linked.
 enum CacheStanding {
   /// The char-server may have something that the cache lacks. Only its next entry ends this.
   case doubtful

@@ -2,7 +2,7 @@ import RathenaProtocol
 import Wire
 
 /// Delays the saves that only the extension makes, and keeps the newest of each kind. The hosts' outboxes protect them
-/// meanwhile. See "Merged saves" in `docs/internals/rathena-link.md`.
+/// meanwhile. See "Merged saves" in `docs/design/bridge.md`.
 ///
 /// A shard's saves wait in one *round*. A sequence acknowledges all earlier ones, so nothing from a round's beginning on may
 /// be acknowledged until the whole round is written.

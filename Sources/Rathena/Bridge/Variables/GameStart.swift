@@ -10,7 +10,7 @@ package struct TableMark: Hashable, Codable, Sendable {
   package init(lineage: UInt64, version: UInt32) { (self.lineage, self.version) = (lineage, version) }
 }
 
-/// Decides whether the whole game starts, or only goes on with another bridge (`docs/internals/start.md`).
+/// Decides whether the whole game starts, or only goes on with another bridge (`docs/design/extension.md`).
 package struct GameStart: Equatable, Sendable {
   /// For the extension: field 1 is the secret of this start, and field 2 the version of the `TableMark` plus one.
   static let key: [UInt8] = Array("start".utf8)

@@ -1,7 +1,7 @@
 import RathenaProtocol
 import Wire
 
-/// Carries players' packets between their doors and this host's map-servers (`docs/internals/crowds.md`).
+/// Carries players' packets between their doors and this host's map-servers (`docs/design/bridge.md`).
 struct PlayerStreams {
   /// A play link has no queue of connections. This only keeps a crowd from overtaking `MapServerLinks.isCrowded`.
   private static let enteringOverLink: Int = 16

@@ -1,4 +1,7 @@
 /// The fields of a catalogue row after its command and length. They follow each other without padding.
+///
+/// The types do not cover padding, emblems, a fork's members and frames, whether an item exists, or the strength and
+/// duration of a status change. Nor do they limit the number of variables, mails, pets, parties and guilds.
 package struct FrameFields: Sendable {
   package let head: [FieldGroup]
   package let tail: FrameTail<RecordType>

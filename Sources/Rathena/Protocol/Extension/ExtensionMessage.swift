@@ -30,7 +30,10 @@ package enum ExtensionState: Hashable, Sendable {
   }
 }
 
-/// A message between a node and the extension of one of its map-servers (`docs/internals/extension.md`).
+/// A message between a node and the extension of one of its map-servers (`docs/design/extension.md`).
+///
+/// Layout: {kind 1, length of the payload 4, payload}, little-endian. An unknown kind or a malformed payload ends the
+/// link.
 package enum ExtensionMessage: MeshMessage {
   /// Char-link bytes, valid as long as the message's bytes.
   case link(UnsafeRawBufferPointer)

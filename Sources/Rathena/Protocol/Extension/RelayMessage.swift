@@ -1,9 +1,25 @@
 package import Wire
 
-/// A message between the extensions of different shards (`docs/internals/relay.md`).
+/// A message between the extensions of different shards (`docs/design/bridge.md`).
+///
+/// The bridge sets the fields from `source` to `name`. `actor` is the character on whose behalf the message is sent, or
+/// 0. `request` is the sender's number if it awaits replies, or 0. With the route `variable`, it is the value's
+/// version.
 package struct RelayMessage: Hashable, Sendable {
   package enum Route: UInt8, Sendable {
-    case all, map, name, character, account, server, reply, player, shard, carry, variable
+    /// To all other serving map-servers.
+    case all
+    /// To the map-server that has the target.
+    case map, name, character, account
+    /// To the map-server whose `source` is the target. A reply passes once, with its request's topic and number.
+    case server, reply
+    /// To all others. The bridge keeps the latest message while the actor is in the game, or by the target as a key
+    /// while the sender serves. It repeats them at each `hello`. An empty body withdraws one.
+    case player, shard
+    /// To the actor's next map-server in this login, just before the entry.
+    case carry
+    /// To all, including the sender. `@bridge` stores it with the target as its key.
+    case variable
   }
 
   /// What a topic's number says about who may send it.

@@ -1,7 +1,6 @@
 import Wire
 
-/// The body of a relay message between the bridge and an extension about a guild's storage
-/// (`docs/internals/guild-storage.md`).
+/// The body of a relay message between the bridge and an extension about a guild's storage.
 package struct StorageMessage: Hashable, Sendable {
   /// The first three ask for the storage, with rising force. The bridge repeats them to its holder.
   package enum Verb: UInt8, Sendable {

@@ -1,6 +1,6 @@
 package import ScriptPermits
 
-/// What a tree's map-server can load without harm (`docs/reference/fields.md`).
+/// What a tree's map-server can load without harm.
 package struct SaveFacts {
   package static let databases: [String] = ["db/quest_db.yml", "db/achievement_db.yml", "db/skill_db.yml"]
 

@@ -4,7 +4,12 @@ import RathenaProtocol
 import StandIn
 import Wire
 
-/// One order of events in the world `mail`, written as text. `docs/internals/testing.md` lists the commands.
+/// One order of events in the world `mail`, written as text. The patterns in `step` are the commands, one per line, and
+/// `two bridges` changes the set-up. A `#` begins a comment. `expect` and `wait for` give up after 25 s.
+///
+/// A mail to an unknown name is refunded. Each `@collect` takes one step: it loads the inbox, takes an attachment, or
+/// deletes an empty mail. `@cart 1` puts an item into the cart, `@cart -1` takes it out, and `@vend` loads the cart
+/// again.
 ///
 /// The players say only what the text says. All checks of a soak apply.
 package struct Transcript: Sendable {

@@ -2,7 +2,8 @@ import Gossip
 import NodeCore
 import Wire
 
-/// All checks that look at every turn of every node; see `docs/internals/testing.md` for the list and for what is sampled.
+/// All checks that look at every turn of every node. Changed entries are checked in each turn; whole tables, encodings
+/// and bounds are sampled. For a new check, add an `Invariant`, call it here, and break its rule once to see it fail.
 package struct Checks {
   let directory: HostDirectory
   var truth: Truth

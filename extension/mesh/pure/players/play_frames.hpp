@@ -1,4 +1,4 @@
-// The frames of the play link, as docs/internals/crowds.md specifies them, and a player's waiting input.
+// The frames of the play link, as PlayFrame.swift specifies them, and a player's waiting input.
 #pragma once
 
 #include <algorithm>

@@ -14,7 +14,7 @@
 
 namespace mesh {
 
-/// The body of a relay message about a guild storage, as docs/internals/guild-storage.md specifies it.
+/// The body of a relay message about a guild storage, as StorageMessage.swift specifies it.
 struct StorageMessage {
   /// The first three ask for the storage, with rising force.
   enum class Verb : std::uint8_t { open, use, evict, in_use, gone };

@@ -1,4 +1,4 @@
-// The messages between the extension and the node, as docs/internals/extension.md specifies them.
+// The messages between the extension and the node, as ExtensionMessage.swift specifies them.
 #pragma once
 
 #include <cassert>

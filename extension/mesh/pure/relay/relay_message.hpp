@@ -1,4 +1,4 @@
-// A message between the extensions of two shards, as docs/internals/relay.md specifies it.
+// A message between the extensions of two shards, as RelayMessage.swift specifies it.
 #pragma once
 
 #include "../base/codec.hpp"

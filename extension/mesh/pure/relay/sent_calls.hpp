@@ -1,4 +1,4 @@
-// Repeats scripts' calls to other shards until they are answered. docs/internals/relay.md describes the design.
+// Repeats scripts' calls to other shards until they are answered. docs/design/bridge.md describes the design.
 #pragma once
 
 #include <list>

@@ -1,4 +1,4 @@
-// What the shards share about a start of the whole game. docs/internals/start.md describes the design.
+// What the shards share about a start of the whole game. docs/design/extension.md describes the design.
 #pragma once
 
 #include <set>

@@ -1,4 +1,4 @@
-// The extension's end of the connection to the node's SQL proxy, as docs/internals/sql-proxy.md specifies it.
+// The extension's end of the connection to the node's SQL proxy, as ScriptConnection.swift specifies it.
 #pragma once
 
 #include <charconv>

@@ -8,7 +8,7 @@
 
 namespace mesh {
 
-/// docs/internals/sql-proxy.md specifies the marks. Times are Unix microseconds.
+/// RunMark.swift specifies the marks. Times are Unix microseconds.
 class SqlMarks {
  public:
   /// Ends the catching up of a map-server that never hears from a bridge.

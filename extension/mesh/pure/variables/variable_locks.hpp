@@ -1,4 +1,4 @@
-// Locks on shared variables, between shards. docs/internals/locks.md describes the design.
+// Locks on shared variables, between shards. docs/design/extension.md describes the design.
 #pragma once
 
 #include "../base/containers.hpp"

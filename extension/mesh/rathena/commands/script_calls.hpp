@@ -1,4 +1,4 @@
-// The module that lets scripts act on other shards. docs/internals/across-shards.md describes the design.
+// The module that lets scripts act on other shards. docs/design/bridge.md describes the design.
 #pragma once
 
 #include "../npcs/split_duplicates.hpp"

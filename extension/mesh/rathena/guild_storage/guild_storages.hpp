@@ -1,4 +1,4 @@
-// Borrows a guild's storage from the bridge for as long as it is used. docs/internals/guild-storage.md has the design.
+// Borrows a guild's storage from the bridge for as long as it is used. docs/design/bridge.md has the design.
 #pragma once
 
 #include "../../pure/players/storage_loans.hpp"

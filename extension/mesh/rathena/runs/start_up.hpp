@@ -1,4 +1,4 @@
-// Lets the start-up events of all map-servers act as those of one. docs/internals/start.md describes the design.
+// Lets the start-up events of all map-servers act as those of one. docs/design/extension.md describes the design.
 #pragma once
 
 #include "../../pure/scripts/game_start.hpp"

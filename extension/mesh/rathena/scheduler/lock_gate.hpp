@@ -1,4 +1,4 @@
-// The module that stops a script before it uses variables that it has not reserved. See docs/internals/locks.md.
+// The module that stops a script before it uses variables that it has not reserved. See docs/design/extension.md.
 #pragma once
 
 #include "../dialogues/open_dialogues.hpp"

@@ -1,4 +1,4 @@
-// The module that sends scripts' SQL to the node's proxy. docs/internals/extension.md describes the design.
+// The module that sends scripts' SQL to the node's proxy. docs/design/extension.md describes the design.
 #pragma once
 
 #include <random>

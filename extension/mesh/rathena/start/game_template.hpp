@@ -1,5 +1,5 @@
 // Lets a map-server that has loaded all maps and databases be the template of a host's other map-servers.
-// docs/internals/template.md describes the design.
+// docs/design/extension.md describes the design.
 #pragma once
 
 #include <malloc.h>

@@ -9,7 +9,7 @@ inline map_data* map_of_point(const decltype(mmo_charstatus::last_point)& point)
   return find_map(std::string(point.map, strnlen(point.map, sizeof point.map)));
 }
 
-/// Where an entering character will stand. The node may have moved that to the save point; see docs/internals/re-entry.md.
+/// Where an entering character will stand. The node may have moved that to the save point; see EntryPlacement.swift.
 inline auto& entry_point(mmo_charstatus& character) {
   return map_of_point(character.last_point) != nullptr ? character.last_point : character.save_point;
 }
