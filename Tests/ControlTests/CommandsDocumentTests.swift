@@ -33,7 +33,7 @@ struct CommandsDocumentTests {
     let text = """
       # Commands
 
-      Generated from `mesh-ctl --help`. See also [files, output and states](cli.md) and [errors](errors.md).
+      Generated from `mesh-ctl --help`. See also [output for scripts](../interfaces.md) and [errors](errors.md).
       \(commands)
       """
     let file = docs.appending(path: "reference/commands.md")

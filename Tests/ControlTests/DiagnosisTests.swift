@@ -56,7 +56,7 @@ struct DiagnosisTests {
 
 
         ! M012  the host "home" does not answer on ADDRESS; h3 is home now, and the game goes on at the other doors
-                mesh-ctl invite --class 0  # replace it unless it returns: docs/runbooks/home-lost.md
+                mesh-ctl invite --class 0  # replace it unless it returns: docs/troubleshooting.md#home-is-lost
                 6 consequences; see --wide
 
       """

@@ -75,9 +75,11 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     hooks = write_private(folder / "hooks", f"webhook: {webhook.url}/flaky\n")
     second = stack.enter_context(Dashboard(programs, folder, "--dir", demo.node, "--hooks", hooks))
 
-    documented = re.findall(r"^\| `(mesh_\w+)`", (ROOT / "docs/reference/monitoring.md").read_text(), re.MULTILINE)
+    promised = (ROOT / "Tests/Dashboard/metrics.txt").read_text().split()
+    documented = set(re.findall(r"`(mesh_\w+)`", (ROOT / "docs/interfaces.md").read_text()))
     exported = re.findall(r"^# TYPE (\w+)", check_metrics(second.url), re.MULTILINE)
-    assert documented == exported, f"the reference lists other metrics, or another order: {set(documented) ^ set(exported)}"
+    assert promised == exported, f"metrics.txt lists other metrics, or another order: {set(promised) ^ set(exported)}"
+    assert documented and documented <= set(exported), f"the manual names unknown metrics: {documented - set(exported)}"
     for command in ("status", "members", "events", "ring", "maps", "voters", "players", "bridge status", "bridge frames",
                     "bridge queue", "bridge logs", "bridge calls", "drill history", "firewall status", "firewall list",
                     "clients", "crashes", "console"):

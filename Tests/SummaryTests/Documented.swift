@@ -1,6 +1,6 @@
 import Foundation
 
-/// What docs/reference/sql.md promises.
+/// What docs/interfaces.md promises.
 enum Documented {
   private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
     .deletingLastPathComponent()
@@ -15,7 +15,7 @@ enum Documented {
 
   /// The blocks of SQL, each with one or more statements.
   static func statements() throws -> [String] {
-    try text("docs/reference/sql.md").components(separatedBy: "```sql\n").dropFirst()
+    try text("docs/interfaces.md").components(separatedBy: "```sql\n").dropFirst()
       .compactMap { $0.components(separatedBy: "```").first }
   }
 }

@@ -5,7 +5,7 @@ import MeshLab
 import Summary
 import Testing
 
-/// One server for the time of a suite, with an account as docs/reference/sql.md makes it.
+/// One server for the time of a suite, with an account as docs/interfaces.md makes it.
 final class MariaDBLab: @unchecked Sendable {
   @TaskLocal static var current: MariaDBLab?
 

@@ -188,7 +188,7 @@ struct StoreChecks {
     }
   }
 
-  /// Every question of docs/reference/sql.md has an answer, from a mesh in which each has one.
+  /// Every question of docs/interfaces.md has an answer, from a mesh in which each has one.
   func questions() throws {
     let hour: UInt64 = 3_600
     try execute("CREATE TABLE login (account_id INT UNSIGNED NOT NULL PRIMARY KEY, userid VARCHAR(23) NOT NULL)")
@@ -205,7 +205,7 @@ struct StoreChecks {
       try store.tidy(now: Samples.now)
     }
     let questions = try Documented.statements().filter { $0.hasPrefix("SELECT") }
-    #expect(questions.count == 6)
+    #expect(questions.count == 2)
     for question in questions {
       #expect(try !rows(question.replacing(";", with: "")).isEmpty, "\(question)")
     }

@@ -1,4 +1,4 @@
--- Tables in which the mesh tells how its hosts and maps are, for SQLite. docs/reference/sql.md explains the columns.
+-- Tables in which the mesh tells how its hosts and maps are, for SQLite. docs/interfaces.md explains the columns.
 -- mesh-summary makes them itself and brings older ones up to date; this file is for people, and for accounts that
 -- may not create tables. No table of rAthena is ever touched.
 

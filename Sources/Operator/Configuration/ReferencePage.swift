@@ -7,7 +7,7 @@ package enum ReferencePage {
   private static let head = """
     # Configuration
 
-    The mesh reads `p2p_athena.conf` ([search order](cli.md#where-a-nodes-files-are)), which needs only the settings you \
+    The mesh reads `p2p_athena.conf` ([location](../operate.md#the-nodes-folder)), which needs only the settings you \
     change. The shipped file lists every default and imports `import/p2p_conf.txt` for your overrides; copy that from \
     `import-tmpl/p2p_conf.txt`. This page is generated from `Sources/Operator/Configuration`.
 

@@ -251,7 +251,7 @@ extension Schema {
     ),
     Setting(
       "supervisor.warm_standby", \.supervisor.warmStandbys, .number(.count, 0...64), .live,
-      "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves a map-server's startup time at failover, and needs as much memory as one without players (docs/manual/sizing.md). None is started if that would leave less than a quarter of memory free, or at home less than 400 MiB for a deploy."
+      "Maximum number of standby map-servers kept loaded for other hosts' shards. A standby saves a map-server's startup time at failover, and needs as much memory as one without players (see docs/limits.md). None is started if that would leave less than a quarter of memory free, or at home less than 400 MiB for a deploy."
     ),
     Setting(
       "supervisor.template", \.supervisor.usesTemplate, .truth, .restart,

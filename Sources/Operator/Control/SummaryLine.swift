@@ -1,6 +1,6 @@
 /// One line from a bridge's node to `mesh-summary`: how a host or a shard is, or what was measured. As JSON it is an
 /// object with one member, `{"host":{…}}`, `{"shard":{…}}`, `{"sample":{…}}` or `{"hours":{…}}`. Texts and limits are those of the tables
-/// (docs/reference/sql.md).
+/// (docs/interfaces.md).
 package enum SummaryLine: Hashable, Sendable {
   case host(Host)
   case shard(Shard)

@@ -1,4 +1,4 @@
-/// Where the files of one node are. `mesh-node` and `mesh-ctl` find them by the same rules (docs/reference/cli.md):
+/// Where the files of one node are. `mesh-node` and `mesh-ctl` find them by the same rules:
 ///
 /// ```
 /// DIR                     --dir, else MESH_DIR, else `mesh` in the working folder

@@ -4,7 +4,7 @@ import Glibc
 import SystemPackage
 
 /// The configuration of a node and where its files are: the same rules for `mesh-node` and `mesh-ctl`
-/// (docs/reference/cli.md, "Where a node's files are").
+/// (docs/operate.md#the-nodes-folder).
 package struct NodeSetup: Sendable {
   /// `nil` when the configuration has errors: then nobody knows where the files are.
   package let folder: NodeFolder?

@@ -77,7 +77,7 @@ package enum Tables {
   package static func page(_ dialect: Dialect) -> String {
     let name = dialect == .sqlite ? "SQLite" : "MariaDB"
     let head = """
-      -- Tables in which the mesh tells how its hosts and maps are, for \(name). docs/reference/sql.md explains the columns.
+      -- Tables in which the mesh tells how its hosts and maps are, for \(name). docs/interfaces.md explains the columns.
       -- mesh-summary makes them itself and brings older ones up to date; this file is for people, and for accounts that
       -- may not create tables. No table of rAthena is ever touched.
       """

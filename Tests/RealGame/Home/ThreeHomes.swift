@@ -5,7 +5,7 @@ import RathenaProtocol
 /// Steers a mesh with failover of home as an operator does, and strikes it.
 final class ThreeHomes {
   enum Fault: String, CaseIterable {
-    /// Home's processes are killed, and its disk is deleted. The runbook then replaces it.
+    /// Home's processes are killed, and its disk is deleted. A new host then replaces it.
     case destroy
     case cut, freeze
     /// Of all three hosts.
@@ -134,7 +134,7 @@ final class ThreeHomes {
     setLiving(mesh.hosts)
   }
 
-  /// docs/runbooks/home-lost.md, with `home enable` killed at each of its steps.
+  /// Replaces a lost home candidate, with `home enable` killed at each of its steps.
   private func replace(_ lost: Host) throws {
     // Not before the takeover, whose time this would add to.
     let tree = lost === mesh.hosts[0] ? [mesh.rathena.tree.root] : []

@@ -20,7 +20,10 @@ protocol LogForwardingNode: AnyObject {
   func tell(_ announcement: Announcement)
 }
 
-/// Brings hosts' log rows and log files to the operator's database and tree (docs/reference/game-logs.md).
+/// Brings hosts' log rows and log files to the operator's database and tree.
+///
+/// A row arrives once, because the bridge skips one whose id and digest are in `p2p_log_origins`. MyISAM has no
+/// transactions, so after an interruption the bridge checks the batch in `p2p_log_pending`.
 final class LogForwarding {
   /// A problem is announced when it has lasted this many seconds, so a restart elsewhere causes no warning.
   private static let patience: Int = 30

@@ -7,7 +7,7 @@ import RathenaProtocol
 import Wire
 import WorldData
 
-/// At the serving bridge, keeps all shards' shops in the operator's own tables (docs/reference/websites.md).
+/// At the serving bridge, keeps all shards' shops in the operator's own tables.
 final class ShopPublisher: Service {
   static let topic: UInt8 = 17
   /// Ticks between two checks of unchanged tables.

@@ -13,7 +13,7 @@ import SecureChannel
 import Wire
 import WorldData
 
-/// How hosts and maps are, for the operator's database (docs/reference/sql.md).
+/// How hosts and maps are, for the operator's database (docs/interfaces.md).
 final class SummaryService: Service {
   unowned let shell: Shell
   private let placement: PlacementService

@@ -63,7 +63,9 @@ extension ErrorCode {
     """
     A shard's map-server has crashed or hung twice within an hour while it handled this character or script. \
     Everybody else plays on. At home, `mesh-ctl crashes ID` shows the script and the backtrace. Fix the script, the \
-    program or the character's data, and then lift the measure.
+    program or the character's data, and then lift the measure. Deploy a fixed script only after that, because \
+    only `OnInit` restarts its timers. An item's or a pet's script counts against its character, and corrupt memory \
+    can blame an innocent player. A measure that a volunteer's report has caused ends after an hour.
     """)
 
   package static let crashesRepeat: ErrorCode = ErrorCode(

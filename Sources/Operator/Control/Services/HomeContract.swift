@@ -83,6 +83,6 @@ extension ErrorCode {
     """
     The game goes on with the other two home candidates, but would stop if one of them failed. A host that returns, or whose \
     database was damaged, copies home's database by itself. `mesh-ctl home status` on that host names a lasting cause. \
-    For a host that is lost for good, see docs/runbooks/home-lost.md.
+    For a host that is lost for good, see docs/troubleshooting.md#home-is-lost.
     """)
 }

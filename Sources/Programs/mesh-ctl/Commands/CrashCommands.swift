@@ -9,6 +9,11 @@ struct CrashesCommand: ParsableCommand {
         mesh-ctl crashes                     the measures, and the crashes of all hosts
         mesh-ctl crashes 12                  one crash in full
         mesh-ctl crashes lift 12             let the character in, or the script run
+
+      A report follows a fault, an error exit, a kill, or a hang of 10 s. Its script line is that of the last label. \
+      With debug information, `addr2line -e map-server OFFSET` turns a backtrace's offset into a line of C++. Each \
+      host keeps two core dumps in data/cores, unless kernel.core_pattern sends them elsewhere. Before you attach gdb \
+      to a running map-server, enter `handle SIGBUS nostop noprint`.
       """,
     subcommands: [CrashesShowCommand.self, CrashesLiftCommand.self], defaultSubcommand: CrashesShowCommand.self)
 }

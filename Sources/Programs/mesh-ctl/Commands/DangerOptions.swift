@@ -3,7 +3,7 @@ import Control
 import Hashing
 import WorldData
 
-/// What orders that can lose data share (`docs/reference/cli.md`): they show what would be lost, want the sentence typed or
+/// What orders that can lose data share: they show what would be lost, want the sentence typed or
 /// the number of the plan, and a reason for the audit log.
 struct DangerOptions: ParsableArguments {
   @Flag(name: .long, help: "Show the plan without applying it.")

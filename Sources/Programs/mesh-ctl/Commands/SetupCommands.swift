@@ -86,7 +86,7 @@ struct SetupCommand: ParsableCommand {
         var fault = Fault(
           .setupBlocked, ["reason": "this host takes part in a failover of home", "command": "setup"],
           notes: [
-            "`mesh-ctl deploy` publishes changes, and docs/manual/home.md shows how to change settings.",
+            "`mesh-ctl deploy` publishes changes, and docs/database.md shows how to change settings.",
             "For anything else, run `mesh-ctl home undo` first.",
           ])
         fault.help = undo ? "mesh-ctl home undo  # where you ran `home enable`" : "mesh-ctl deploy  # at home"

@@ -73,7 +73,7 @@ private struct HostReplacement: SetupPlan {
         candidates.filter { $0 != old && $0 != own } + [new], backup: nil, options, home, console)
     } else if lost.roles.contains(.bridge), !candidates.contains(new) {
       throw HostReplacement.refusal(
-        "\(lost.name) could be home, so another home candidate must replace it; see docs/runbooks/home-lost.md")
+        "\(lost.name) could be home, so another home candidate must replace it; see docs/troubleshooting.md")
     } else if voting.contains(old) {
       voters = try peers.voterChange(to: voting.map { $0 == old ? new : $0 })
     }
