@@ -33,7 +33,7 @@ struct CommandsDocumentTests {
     let text = """
       # Commands
 
-      Generated from `mesh-ctl --help`. See also [files, output and states](cli.md) and [errors](errors.md).
+      Generated from `mesh-ctl --help`. See also [output for scripts](../interfaces.md) and [errors](errors.md).
       \(commands)
       """
     let file = docs.appending(path: "reference/commands.md")
@@ -54,7 +54,7 @@ struct CommandsDocumentTests {
   @Test(arguments: ["invite", "admit"])
   func admissionNamesTheVolunteersGuide(command: String) async throws {
     let help: String = try await Program.run([command, "--help"]).output
-    #expect(help.contains("docs/manual/volunteers.md"))
+    #expect(help.contains("docs/volunteers.md"))
   }
 
   @Test func twelveDailyCommandsComeFirstAndEveryCommandHasAGroup() async throws {

@@ -51,7 +51,7 @@ extension NodeTests.MeshTests {
 
   @Test(
     "SIGTERM ends a lab at any moment and leaves no process and no folder",
-    arguments: ["making a network", "n1/node.log"])
+    arguments: ["making a mesh", "n1/node.log"])
   func interrupted(at moment: String) async throws {
     try await onOwnThread {
       let run = try Run(["--nodes", "3", "--players", "0"])
@@ -148,7 +148,7 @@ extension NodeTests.MeshTests {
 
       let third = try Run(["--keep", scratch + "/kept", "--once"])
       #expect(LabClock.wait(upTo: 180) { third.says("writing to all shards") }, "\(third.process.logTail())")
-      #expect(third.says("kept here") && third.says("n3 ") && !third.says("making a network"))
+      #expect(third.says("kept here") && third.says("n3 ") && !third.says("making a mesh"))
       #expect(third.process.terminate(within: 20) == .exited(ExitCode.terminated.rawValue))
     }
   }

@@ -196,7 +196,7 @@ final class ControlDesk: Service, ControlAnswering {
     command(.revoke(bytes))
     guard identity.roster.isRevoked(host) else {
       return refused(
-        "the revocation is not signed by an operator of the network \(identity.network.name)", target)
+        "the revocation is not signed by an operator of the mesh \(identity.network.name)", target)
     }
     tell(
       Announcement(

@@ -117,7 +117,7 @@ final class VoterService: Service {
     guard let set, set.number > before else {
       let fault = Fault(
         .votersRefused,
-        ["reason": "it is damaged, not signed by an operator of this network, or does not follow set \(before)"])
+        ["reason": "it is damaged, not signed by an operator of this mesh, or does not follow set \(before)"])
       return (.line(fault.line()), Change(fault))
     }
     let names = set.voters.map { name(of: $0.host) }.joined(separator: " ")

@@ -64,9 +64,9 @@ extension ErrorCode {
     "M451", "no host is home", "no host is home at present, so logins and saves wait", help: "mesh-ctl home status",
     severity: .unhealthy,
     """
-    A takeover takes some seconds. It needs two of the three home candidates, each with a running database, and a majority of \
-    the voters. If only one of them has a database, all three must run. Start the missing hosts. Players in the game \
-    play on meanwhile.
+    A failover of home takes some seconds. It needs two of the three home candidates, each with a running database, \
+    and a majority of the voters. If only one of them has a database, all three must run. Start the missing hosts. \
+    Players in the game play on meanwhile.
     """)
 
   package static let homeWithoutReplica: ErrorCode = ErrorCode(
@@ -83,6 +83,6 @@ extension ErrorCode {
     """
     The game goes on with the other two home candidates, but would stop if one of them failed. A host that returns, or whose \
     database was damaged, copies home's database by itself. `mesh-ctl home status` on that host names a lasting cause. \
-    For a host that is lost for good, see docs/runbooks/home-lost.md.
+    For a host that is lost for good, see docs/troubleshooting.md#home-is-lost.
     """)
 }

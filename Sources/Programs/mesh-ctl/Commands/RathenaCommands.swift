@@ -11,7 +11,7 @@ struct RathenaCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "rathena", abstract: "Check or configure an rAthena tree, or start its servers.",
     discussion: """
-      Only `write --extension` changes the sources: it edits src/custom and adds to src/map. See docs/manual/rathena.md.
+      Only `write --extension` changes the sources: it edits src/custom and adds to src/map. See docs/your-server.md.
 
         mesh-ctl rathena check /srv/rathena
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4
@@ -52,7 +52,7 @@ struct TreeOptions: ParsableArguments {
 
 struct RathenaCheckCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "check", abstract: "Finds problems in an rAthena tree and shows how to fix them.",
+    commandName: "check", abstract: "Find problems in an rAthena tree and show how to fix them.",
     discussion: """
         mesh-ctl rathena check /srv/rathena              where login- and char-server run
         mesh-ctl rathena check /srv/rathena --map-host   where only the mesh's map-servers run
@@ -80,7 +80,7 @@ struct RathenaCheckCommand: ParsableCommand {
 
 struct RathenaWriteCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "write", abstract: "Writes the settings that the mesh needs, or installs its map-server extension.",
+    commandName: "write", abstract: "Write the settings that the mesh needs, or install its map-server extension.",
     discussion: """
         mesh-ctl rathena write /srv/rathena --char-ip 198.51.100.4 --password-file mesh/keys/char-link
         mesh-ctl rathena write /srv/rathena --map-host --database 127.0.0.1/ragnarok --database-password-file secret

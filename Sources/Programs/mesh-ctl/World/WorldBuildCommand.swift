@@ -22,7 +22,7 @@ struct WorldBuildCommand: ParsableCommand {
 
       With --rathena, the tree's compiler measures the build: client date, renewal mode, packet lengths and struct \
       layouts. Lines such as `to-client 0x0bf7 12` in the tree's conf/mesh_lengths.txt override measured lengths. See \
-      docs/reference/build-profile.md.
+      docs/your-server.md.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -89,7 +89,7 @@ struct WorldBuildCommand: ParsableCommand {
   var charStatusSize: UInt32 = 0
 
   @Option(
-    name: [.short, .long], help: ArgumentHelp("The output file (default: NETWORK-VERSION.world).", valueName: "file"))
+    name: [.short, .long], help: ArgumentHelp("The output file (default: MESH-VERSION.world).", valueName: "file"))
   var output: String?
 
   func validate() throws {
@@ -130,7 +130,7 @@ struct WorldBuildCommand: ParsableCommand {
     guard world.network == network.id else {
       throw Fault(
         .worldFile,
-        ["file": path, "reason": "it is of the network \(world.network), not of \(network.name) (\(network.id))"],
+        ["file": path, "reason": "it is of the mesh \(world.network), not of \(network.name) (\(network.id))"],
         at: path)
     }
     return world
