@@ -233,6 +233,53 @@ TEST(a_waiting_run_keeps_its_lock_until_its_shard_is_back) {
   CHECK(world.wait(1, writing({"$a"})) > 0);
 }
 
+TEST(a_new_bridge_grants_no_lock_until_the_last_holder_is_back) {
+  for (const bool returns : {true, false}) {
+    World world;
+    world.wait(0, writing({"$a"}));
+    world.run(VariableLocks::longest_doubt);
+    world.shards[0].is_frozen = true;
+    world.kept.clear();
+    for (const int index : {1, 2}) {
+      world.shards[index].locks.do_all_serve = [&] { return !world.shards[0].is_frozen; };
+      world.admit(index);
+    }
+    CHECK(world.wait(1, writing({"$a"}), 1000) < 0 && world.wait(2, writing({"$a"}), 1000) < 0);
+    CHECK(world.kept.count({1, "lock\t1"}) == 1 && world.kept.size() == 1);
+    world.shards[0].is_frozen = !returns;
+    if (returns) world.admit(0);
+    const std::int64_t waited = world.wait(2, writing({"$a"}));
+    CHECK(returns ? waited == 20 : waited > 10000 && waited < VariableLocks::longest_doubt);
+  }
+}
+
+TEST(the_variables_of_an_ended_map_server_wait_for_its_successor) {
+  World world;
+  Shard& holder = world.shards[0];
+  holder.announces = true;
+  world.shards[1].locks.do_all_serve = [&] { return !holder.is_frozen; };
+  world.wait(0, writing({"$a"}));
+  world.wait(2, writing({"$other"}));
+  world.run(VariableLocks::longest_doubt);
+  holder.is_frozen = true;
+  for (auto [key, withdrawal] : world.kept) {
+    withdrawal.body.clear();
+    withdrawal.request = 0;
+    if (key.first == 0) holder.sent.push_back(withdrawal);
+  }
+  CHECK(world.wait(1, writing({"$a"}), 5000) < 0 && world.wait(1, writing({"$other"}), 100) > 0);
+  holder.is_frozen = false;
+  world.admit(0);
+  CHECK(world.wait(1, writing({"$a"})) == 0);
+}
+
+TEST(the_end_of_a_use_asks_for_a_checkpoint) {
+  Shard shard;
+  CHECK(!shard.locks.yield(writing({"$a"})) && !shard.locks.yield(writing({"$a"}, {"$b"})));
+  CHECK(shard.locks.yield(writing({"$a"})) && !shard.locks.yield(writing({"$a"})));
+  CHECK(shard.locks.yield({}) && !shard.locks.yield({}));
+}
+
 TEST(a_claim_that_its_shard_has_forgotten_is_withdrawn) {
   World world;
   world.round(world.shards[0], 0, [&] { world.shards[0].locks.acquire(writing({"$a"}), world.now); });

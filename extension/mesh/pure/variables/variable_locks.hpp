@@ -21,9 +21,13 @@ class VariableLocks {
   /// A volunteer's process that has stood still for longer cannot know whether its claims have expired.
   static constexpr std::int64_t longest_stall = 2000;
   static constexpr std::size_t most_claims = 1024;
+  /// How long a lock waits for the last writes of a shard that has lost its claims.
+  static constexpr std::int64_t longest_doubt = 15000;
 
   /// Whether a map-server other than `source` serves the map.
   std::function<bool(const std::string& map, std::uint32_t source)> is_taken_over = [](auto&, auto) { return false; };
+  /// Whether each other shard has a map-server at this bridge. It has then repeated the writes that had no echo.
+  std::function<bool()> do_all_serve = [] { return true; };
 
   VariableLocks(Relay& link, Reports& warnings) : relay_(link), reports_(warnings) {
     relay_.on(Topic::hello, [this](const RelayMessage&) {
@@ -34,6 +38,9 @@ class VariableLocks {
       excesses_.clear();
       unanswered_since_.reset();
       has_lost_claims_ = true;
+      VariableSet all;
+      for (const char* pattern : {"$*", ".*"}) all.add(pattern, true);
+      doubt(all);
     });
     relay_.on(Topic::lock, [this](const RelayMessage& message) { receive(message); });
     relay_.on(Topic::receipt, [this](const RelayMessage& message) { confirm(message); });
@@ -42,7 +49,10 @@ class VariableLocks {
   /// Whether a script may use the variables now. If not, they are claimed; ask again in each round.
   bool acquire(const VariableSet& names, std::int64_t now) {
     notice_stall(now);
-    if (holds(names)) return !is_used_elsewhere(names, false);
+    const bool must_wait = is_in_doubt(names);
+    if (holds(names)) return !must_wait && !is_used_elsewhere(names, false);
+    // The shards would only hand the lock back and forth.
+    if (must_wait && has_rival(names)) return false;
     const auto is_under_way = [&](auto& entry) {
       const Own& own = entry.second;
       return !own.is_held() && own.names.covers(names) &&
@@ -72,6 +82,9 @@ class VariableLocks {
              !is_taken_over(entry.first, use.source);
     });
   }
+
+  /// Whether a shard that is away may have changed one of the variables under a claim that no longer exists.
+  bool is_in_doubt(const VariableSet& names) const { return doubted_.conflicts(names) && !do_all_serve(); }
 
   bool holds(const std::string& name, bool is_written) const {
     return std::any_of(own_.rbegin(), own_.rend(), [&](const auto& entry) {
@@ -103,7 +116,10 @@ class VariableLocks {
 
   /// Gives up what other shards have asked for, except `in_use`. Call in each round, when no script is running and the
   /// waiting ones have had their chance. The changed values go first.
-  void yield(const VariableSet& in_use) {
+  ///
+  /// Returns whether a variable is no longer in use. The batch then needs a checkpoint, or a successor could continue the
+  /// run that had the variable, after another shard has changed it.
+  bool yield(const VariableSet& in_use) {
     for (auto entry = own_.begin(); entry != own_.end();) {
       Own& own = entry->second;
       own.is_fresh &= !own.is_held();
@@ -112,6 +128,7 @@ class VariableLocks {
       if (own.is_held() && !own.asked.empty() && shrink(own, in_use)) tell(entry->first, own);
       entry = own.names.empty() ? own_.erase(entry) : std::next(entry);
     }
+    return !in_use.covers(std::exchange(in_use_, in_use));
   }
 
   /// Call in each round, after `yield`. Returns whether a claim has become held.
@@ -119,6 +136,8 @@ class VariableLocks {
     notice_stall(now);
     const std::int64_t elapsed = std::min(now - maintained_at_.value_or(now), longest_step);
     maintained_at_ = now;
+    if (!doubted_since_) doubted_since_ = now;
+    if (!doubted_.empty() && now - *doubted_since_ >= longest_doubt) doubted_ = {};
     bool has_granted = false;
     bool needs_probe = unanswered_since_.has_value();
     for (auto entry = own_.begin(); entry != own_.end();) {
@@ -223,6 +242,27 @@ class VariableLocks {
                        [this](auto& use) { return holds(use.first, use.second); });
   }
 
+  bool has_rival(const VariableSet& set) const {
+    return std::any_of(set.names().begin(), set.names().end(),
+                       [this](auto& use) { return has_rival(use.first, use.second); });
+  }
+
+  void doubt(const VariableSet& names) {
+    doubted_.add(names);
+    doubted_since_.reset();
+  }
+
+  /// At the end of a map-server, the bridge withdraws its claims and then its use. A shard never withdraws the latter.
+  void follow_withdrawals(const RelayMessage& message) {
+    if (!message.body.empty() || message.source != withdrawer_) withdrawn_ = {};
+    withdrawer_ = message.source;
+    if (!message.body.empty() || message.trust_class != 0) return;
+    if (message.target == use_key && !withdrawn_.empty()) doubt(std::exchange(withdrawn_, {}));
+    if (const Foreign* known = find_value(foreign_, ForeignClaims::key_type{message.source, message.target})) {
+      withdrawn_.add(known->names);
+    }
+  }
+
   void claim(const VariableSet& names, std::int64_t now) {
     Own& own = own_.emplace(++last_serial_, Own{names.within_limit(), now}).first->second;
     if (!unanswered_since_) unanswered_since_ = now;
@@ -268,12 +308,6 @@ class VariableLocks {
       name.add(entry.first, true);
       return !is_used_elsewhere(name, true);
     });
-  }
-
-  void presume(Own& own) {
-    const auto& names = own.names.names();
-    own.is_presumed =
-        std::none_of(names.begin(), names.end(), [this](auto& use) { return has_rival(use.first, use.second); });
   }
 
   /// The earliest claim for which this one waits.
@@ -359,7 +393,7 @@ class VariableLocks {
     if (receipt.body.find_first_not_of('\0') == std::string::npos) {
       if (entry == own_.end()) return;
       entry->second.state = State::unheard;
-      if (receipt.trust_class != Relay::no_bridge) presume(entry->second);
+      if (receipt.trust_class != Relay::no_bridge) entry->second.is_presumed = !has_rival(entry->second.names);
       return;
     }
     if (sent) reached_at_ = std::max(reached_at_, sent.mapped());
@@ -405,6 +439,7 @@ class VariableLocks {
     require(message.route == Route::shard && begins_with(message.target, key_prefix), "it is no claim");
     VariableSet names = VariableSet::decode(Reader(message.body));
     if (relay_.is_ready() && !message.body.empty()) reach_others();
+    follow_withdrawals(message);
     if (message.target == use_key) return note_use(message, std::move(names));
     const ForeignClaims::key_type key{message.source, message.target};
     const auto known = foreign_.find(key);
@@ -436,6 +471,13 @@ class VariableLocks {
   std::map<std::string, Use> uses_;
   std::int64_t next_cleaning_ = 0;
   std::optional<Use> announced_;
+  /// At the last `yield`.
+  VariableSet in_use_;
+  /// Of the claims that the latest messages have withdrawn, all of which had this source.
+  VariableSet withdrawn_;
+  std::uint32_t withdrawer_ = 0;
+  VariableSet doubted_;
+  std::optional<std::int64_t> doubted_since_;
   /// By source: when its probation ends.
   std::map<std::uint32_t, std::int64_t> late_;
   std::map<std::uint32_t, Excess> excesses_;

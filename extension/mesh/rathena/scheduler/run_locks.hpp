@@ -14,6 +14,7 @@ class RunLocks {
     locks_.is_taken_over = [](const std::string& map, std::uint32_t source) {
       return find_map(map) != nullptr || RemoteMaps::is_served_by_other(map, source);
     };
+    locks_.do_all_serve = [] { return context.calls.receivers_of(Destination::all()).is_complete; };
     context.shared_values.is_fenced = [this](const RelayMessage& write) {
       return locks_.is_fenced(write.source, VariableSet::name_of(write.target));
     };
@@ -52,15 +53,18 @@ class RunLocks {
     const VariableUse& use = run.variables.use;
     return !missing.empty() && std::all_of(missing.names().begin(), missing.names().end(), [&](const auto& entry) {
       return (use.is_counter(entry.first) && !use.examines(entry.first)) ||
-             (locks_.holds(entry.first, entry.second) && !locks_.is_used_elsewhere(missing, false));
+             (locks_.holds(entry.first, entry.second) && !locks_.is_used_elsewhere(missing, false) &&
+              !locks_.is_in_doubt(missing));
     });
   }
 
   /// The run goes on although it lacks locks. What it adds to a counter is shared once this shard has the lock.
   void go_without(ScriptRun& run) {
     const VariableSet missing = missing_locks(run.variables);
+    const bool is_in_doubt = locks_.is_in_doubt(missing);
     for (const auto& [name, is_written] : missing.names()) {
-      if (is_written && run.variables.use.is_counter(name) && !locks_.holds(name, true)) counters_.insert(name);
+      const bool lacks_lock = is_in_doubt || !locks_.holds(name, true);
+      if (is_written && run.variables.use.is_counter(name) && lacks_lock) counters_.insert(name);
     }
     run.variables.reserved.add(std::exchange(run.variables.wanted, {}));
   }
@@ -100,7 +104,7 @@ class RunLocks {
     });
     if (own_map_.empty()) own_map_ = OtherShards::own_map();
     if (context.other_shards.are_expected()) locks_.announce(own_map_, in_use, awaits_others);
-    locks_.yield(in_use);
+    context.is_checkpoint_wanted |= locks_.yield(in_use);
     return locks_.maintain(now);
   }
 
