@@ -183,6 +183,24 @@ TEST(unconfirmed_write_goes_to_the_next_bridge) {
   CHECK(copy.sent() == lost && copy.values.get("$a") == "own");
 }
 
+TEST(a_write_whose_echo_was_lost_does_not_replace_a_later_one) {
+  Copy copy;
+  copy.admit(1, value("earlier"));
+  copy.values.write("$a", "own");
+  copy.sent();
+  copy.admit(3, value("later", UINT64_MAX));
+  CHECK(copy.sent().empty() && copy.heard.back() == "later" && !copy.values.has_unconfirmed());
+}
+
+TEST(a_write_replaces_the_value_that_it_has_seen_whatever_the_clocks_say) {
+  Copy copy;
+  copy.admit(1, value("earlier", UINT64_MAX));
+  copy.values.write("$a", "own");
+  const std::vector<std::string> lost = copy.sent();
+  copy.admit(1, value("earlier", UINT64_MAX));
+  CHECK(copy.sent() == lost && copy.values.get("$a") == "own");
+}
+
 TEST(successor_sends_a_write_that_was_lost) {
   Copy first;
   Copy second;

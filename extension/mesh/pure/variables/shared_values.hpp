@@ -223,6 +223,7 @@ class SharedValues {
   /// Returns whether the message concerns no other handler, or not yet.
   bool take(const RelayMessage& message) {
     if (message.topic == Topic::hello) {
+      for (const auto& write : unconfirmed_) inherited_.try_emplace(write.first, entries_[write.first].version);
       for (auto& [key, entry] : entries_) entry.version = 0;
       has_ready_ = awaits_pages_ = holds_ready_ = false;
     } else if (message.topic == Topic::ready) {
@@ -294,7 +295,7 @@ class SharedValues {
   }
 
   void finish_loading() {
-    // The earlier map-server's write has arrived and been overwritten, or has lost against a later one.
+    // A write from before `hello` has arrived and been overwritten, or has lost against a later one.
     for (const auto& [key, seen] : std::exchange(inherited_, {})) {
       Entry& entry = entries_[key];
       if (entry.version == seen || !entry.pending || entry.shared.stamp <= entry.pending->stamp) continue;
@@ -363,7 +364,7 @@ class SharedValues {
   std::map<std::string, Entry> entries_;
   /// For each pending write, whether a maintenance has passed since it was made.
   std::map<std::string, bool> unconfirmed_;
-  /// The version that the earlier map-server had seen.
+  /// For each write that is from before `hello` or from an earlier map-server, the version that its writer had seen.
   std::map<std::string, std::uint32_t> inherited_;
   std::uint64_t last_stamp_ = 0;
   std::int64_t next_maintenance_ = 0;
