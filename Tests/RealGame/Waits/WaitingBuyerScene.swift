@@ -44,6 +44,8 @@ final class WaitingBuyerScene: ShardScene {
       "buyer_buy": pay + insert + give,
       "buyer_enter": pay + enter + give,
       "buyer_sweep": #"areawarp "geffen", 119, 59, 119, 59, "payon", 179, 100;"#,
+      "buyer_send": #"warpchar "payon", 179, 100, atoi(getarg(0));"#,
+      "buyer_send_partner": #"warppartner "payon", 179, 100;"#,
       "buyer_tally": """
       query_sql "SELECT COUNT(*) FROM \(table) WHERE buyer = " + getcharid(0), .@records;
       for (.@i = 0; .@i < getarraysize($buyer_list); .@i++) if ($buyer_list[.@i] == getcharid(0)) .@records++;
@@ -176,6 +178,12 @@ final class WaitingBuyerScene: ShardScene {
       removal("far-areawarp", "an `areawarp` from another shard", by: .prontera, to: "payon") { _ in
         "@parity swept buyer_sweep"
       },
+      removal("warpchar", "another player's `warpchar`", by: .init("geffen", 122, 59), to: "payon") {
+        "@parity sent buyer_send \($0.character)"
+      },
+      removal("warppartner", "the partner's `warppartner`", by: .init("geffen", 122, 59), to: "payon") { _ in
+        "@parity sent buyer_send_partner"
+      },
       removal("recall", "a GM's `@recall`", by: .prontera, to: "prontera") { "@recall \($0.name)" },
       removal("kick", "a GM's `@kick`", by: .prontera, to: nil) { "@kick \($0.name)" },
     ]
@@ -187,7 +195,8 @@ final class WaitingBuyerScene: ShardScene {
   ) -> ShardRow {
     ShardRow(name, title, gives: Self.sold) { cast in
       let ann: GameClient = try Self.buyer("Ann", cast)
-      let gm: GameClient = try cast.player("Gus", at: post, group: ShardCast.administrator)
+      let gm: GameClient = try cast.player(
+        "Gus", at: post, group: ShardCast.administrator, columns: ", partner_id = \(ann.character)")
       try cast.pause()
       try cast.whileWaiting(for: Self.table, after: { ann.say("@parity bought buyer_buy") }) {
         gm.say(line(ann))

@@ -13,6 +13,7 @@ class GroupWarps : public Module {
   void install() override {
     wrap("warpparty", &in_party);
     wrap("warpguild", &in_guild);
+    wrap("warppartner", &as_partner);
     wrap("areawarp", &in_area);
     wrap("mapwarp", &on_map);
     wrap("maprespawnguildid", &in_castle);
@@ -140,6 +141,12 @@ class GroupWarps : public Module {
 
   static std::optional<Target> in_guild(script_state* st, map_session_data& sd) {
     return sd.status.guild_id != 0 && sd.status.guild_id == script_getnum(st, 5) ? for_member(st, sd) : std::nullopt;
+  }
+
+  static std::optional<Target> as_partner(script_state* st, map_session_data& sd) {
+    const map_session_data* own = map_id2sd(st->rid);
+    const bool is_partner = own != nullptr && own->status.partner_id == sd.status.char_id;
+    return is_partner ? std::optional(target_at(st, 2)) : std::nullopt;
   }
 
   static std::optional<Target> in_area(script_state* st, map_session_data& sd) {

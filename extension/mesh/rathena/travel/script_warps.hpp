@@ -1,4 +1,4 @@
-// The script command `warp` with a map of another shard.
+// The script commands `warp` and `warpchar` with a map of another shard.
 #pragma once
 
 #include "departures.hpp"
@@ -9,7 +9,7 @@ namespace mesh {
 class ScriptWarps : public Module {
  public:
   void install() override {
-    wrap_script_command("warp", &warp);
+    wrap_script_commands({"warp", "warpchar"}, &warp);
     wrap_script_commands({"getmapxy", "strcharinfo"}, &answer_for_destination);
   }
 
