@@ -38,6 +38,13 @@ final class WaitingBuyerScene: ShardScene {
         mes "Good luck.";
         close;
       }
+      geffen,117,63,4\tscript\tTeller\t4_F_KAFRA1,{
+        \(insert)
+        .@far = mobcount("payon", "all");
+        .turn = .turn + 1;
+        dispbottom "turn=" + .turn;
+        end;
+      }
       \(portal.map),\(portal.x),\(portal.y),0\twarp\tBuyerPortal\t1,1,payon,179,100
       """,
     verbs: [
@@ -63,6 +70,7 @@ final class WaitingBuyerScene: ShardScene {
   var rows: [ShardRow] {
     [
       ShardRow("notice", "the player and the operator hear of a long wait", gives: Self.sold, play: Self.longWait),
+      ShardRow("queue", "a buyer's next click does not overtake another buyer", gives: "1 2 3", play: Self.queue),
       outage("database", "the database stands still", .databaseFrozen, quick: 45, full: 45),
     ] + departures + disturbances + lastRows
   }
@@ -96,6 +104,19 @@ final class WaitingBuyerScene: ShardScene {
     if cast.mesh != nil { try expectNotices(1, of: ann) }
     try expectNotices(0, of: bob)
     return try tally(of: ann)
+  }
+
+  /// The script's second wait begins after Bob has queued, so it comes after his in each round.
+  private static func queue(_ cast: ShardCast) throws -> String {
+    let (ann, bob) = (try buyer("Ann", cast), try buyer("Bob", cast))
+    let teller: Int = try ann.see("the teller") { $0.unit(named: "Teller") }.id
+    try cast.whileWaiting(for: table, after: { ann.click(teller) }) {
+      for player in [bob, ann] {
+        player.click(teller)
+        try cast.pause(1)
+      }
+    }
+    return try [ann, bob, ann].map { try $0.hear("turn=") }.joined(separator: " ")
   }
 
   /// - Parameter quick: seconds without `--full`.

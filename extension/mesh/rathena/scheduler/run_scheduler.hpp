@@ -202,9 +202,19 @@ class RunScheduler : public Module {
 
   bool resume() {
     context.script_runs.end_stopped();
-    const bool has_resumed = context.suspended_runs.resume();
-    if (has_resumed) context.script_runs.end_stopped();
-    return has_resumed;
+    if (!context.suspended_runs.resume()) return false;
+    begin_queued();
+    context.script_runs.end_stopped();
+    return true;
+  }
+
+  /// A run that has just ended may have opened its NPC. Its player's next click must not overtake the queue.
+  static void begin_queued() {
+    std::vector<uint32> queued;
+    context.suspended_runs.each([&](std::uint64_t, const ScriptRun& run) {
+      if (run.awaited == ScriptRun::Awaited::earlier_run) queued.push_back(run.st->id);
+    });
+    for (const uint32 id : queued) context.suspended_runs.resume(id);
   }
 
   void started(script_state& st) {
