@@ -69,6 +69,8 @@ final class Buyer: CustomStringConvertible {
   }
 
   private func strike() {
+    // Until a login is complete, a single map-server does not find the character either.
+    if fate == .isWarped, client.isEntering { return }
     fateAt = LabClock.now + Buyer.patience
     let goal: Int = Ware.town(after: town)
     switch fate {
