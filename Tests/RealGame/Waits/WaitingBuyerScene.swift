@@ -38,12 +38,21 @@ final class WaitingBuyerScene: ShardScene {
         mes "Good luck.";
         close;
       }
+      geffen,117,63,4\tscript\tTeller\t4_F_KAFRA1,{
+        \(insert)
+        .@far = mobcount("payon", "all");
+        .turn = .turn + 1;
+        dispbottom "turn=" + .turn;
+        end;
+      }
       \(portal.map),\(portal.x),\(portal.y),0\twarp\tBuyerPortal\t1,1,payon,179,100
       """,
     verbs: [
       "buyer_buy": pay + insert + give,
       "buyer_enter": pay + enter + give,
       "buyer_sweep": #"areawarp "geffen", 119, 59, 119, 59, "payon", 179, 100;"#,
+      "buyer_send": #"warpchar "payon", 179, 100, atoi(getarg(0));"#,
+      "buyer_send_partner": #"warppartner "payon", 179, 100;"#,
       "buyer_tally": """
       query_sql "SELECT COUNT(*) FROM \(table) WHERE buyer = " + getcharid(0), .@records;
       for (.@i = 0; .@i < getarraysize($buyer_list); .@i++) if ($buyer_list[.@i] == getcharid(0)) .@records++;
@@ -61,6 +70,7 @@ final class WaitingBuyerScene: ShardScene {
   var rows: [ShardRow] {
     [
       ShardRow("notice", "the player and the operator hear of a long wait", gives: Self.sold, play: Self.longWait),
+      ShardRow("queue", "a buyer's next click does not overtake another buyer", gives: "1 2 3", play: Self.queue),
       outage("database", "the database stands still", .databaseFrozen, quick: 45, full: 45),
     ] + departures + disturbances + lastRows
   }
@@ -94,6 +104,19 @@ final class WaitingBuyerScene: ShardScene {
     if cast.mesh != nil { try expectNotices(1, of: ann) }
     try expectNotices(0, of: bob)
     return try tally(of: ann)
+  }
+
+  /// The script's second wait begins after Bob has queued, so it comes after his in each round.
+  private static func queue(_ cast: ShardCast) throws -> String {
+    let (ann, bob) = (try buyer("Ann", cast), try buyer("Bob", cast))
+    let teller: Int = try ann.see("the teller") { $0.unit(named: "Teller") }.id
+    try cast.whileWaiting(for: table, after: { ann.click(teller) }) {
+      for player in [bob, ann] {
+        player.click(teller)
+        try cast.pause(1)
+      }
+    }
+    return try [ann, bob, ann].map { try $0.hear("turn=") }.joined(separator: " ")
   }
 
   /// - Parameter quick: seconds without `--full`.
@@ -176,6 +199,12 @@ final class WaitingBuyerScene: ShardScene {
       removal("far-areawarp", "an `areawarp` from another shard", by: .prontera, to: "payon") { _ in
         "@parity swept buyer_sweep"
       },
+      removal("warpchar", "another player's `warpchar`", by: .init("geffen", 122, 59), to: "payon") {
+        "@parity sent buyer_send \($0.character)"
+      },
+      removal("warppartner", "the partner's `warppartner`", by: .init("geffen", 122, 59), to: "payon") { _ in
+        "@parity sent buyer_send_partner"
+      },
       removal("recall", "a GM's `@recall`", by: .prontera, to: "prontera") { "@recall \($0.name)" },
       removal("kick", "a GM's `@kick`", by: .prontera, to: nil) { "@kick \($0.name)" },
     ]
@@ -187,7 +216,8 @@ final class WaitingBuyerScene: ShardScene {
   ) -> ShardRow {
     ShardRow(name, title, gives: Self.sold) { cast in
       let ann: GameClient = try Self.buyer("Ann", cast)
-      let gm: GameClient = try cast.player("Gus", at: post, group: ShardCast.administrator)
+      let gm: GameClient = try cast.player(
+        "Gus", at: post, group: ShardCast.administrator, columns: ", partner_id = \(ann.character)")
       try cast.pause()
       try cast.whileWaiting(for: Self.table, after: { ann.say("@parity bought buyer_buy") }) {
         gm.say(line(ann))
