@@ -16,7 +16,7 @@ extension ErrorCode {
     """
     Failovers, moves and new replicas need a majority of voters. Without one, a shard keeps running only while its \
     owner and all its replicas are up. Start the missing node, or replace it with `mesh-ctl voters set` if its data \
-    is lost. With failover of home, `mesh-ctl home enable` replaces a home candidate and its vote.
+    is lost. With failover of home, `mesh-ctl replace` replaces a home candidate and its vote.
     """)
 
   package static let takeoverRefused = ErrorCode(
