@@ -61,7 +61,7 @@ package struct Diagnosis {
     let hasMajority = situation.homeHosts.count { !situation.isAbsent($0) } >= 2
     return switch loss.state {
     case .alive, .suspect: nil
-    case .revoked: "mesh-ctl replace \(loss.host) NEW-HOST  # see docs/troubleshooting.md#home-is-lost"
+    case .revoked: "mesh-ctl replace \(loss.host.shown) NEW-HOST  # see docs/troubleshooting.md#home-is-lost"
     case .dead where hasMajority && stopsLogins: situation.homeStatusCommand
     case .dead where hasMajority:
       "mesh-ctl invite --class 0  # replace it unless it returns: docs/troubleshooting.md#home-is-lost"
