@@ -128,7 +128,7 @@ import Wire
   /// 1062004: a move gets another target, and the first one has the shard's only standby.
   /// 1062041: a bridge with delayed saves is frozen until another one has written newer ones.
   /// 1120025: the char-server admits a second login while the bridge restarts.
-  /// 1120185: a crossing player's host dies with the bridge, just after it has dropped the session.
+  /// 1120185: a crossing player's host dies with the bridge, and has only a copy of an earlier save.
   /// 1120004: an owner that cannot serve refutes each suspicion, and the standby is cut off too.
   /// 1120186: the bridge asks a voter that is cut off about a new owner.
   @Test(

@@ -58,7 +58,7 @@ struct KeptMessages {
   }
 
   /// The shard may have newer records of the player. Only its own map-server can tell, and prefers them.
-  mutating func restrictCarried(by account: UInt32, to shard: ShardID) {
+  mutating func restrictCarried(by account: UInt32, to shard: ShardID?) {
     if carried[account]?.isDelivered == true { carried[account]?.onlyFor = shard }
   }
 

@@ -175,6 +175,9 @@ struct Relay {
     kept.forgetCarried(by: account, ifDelivered: true, &step)
   }
 
+  /// The player's last save is from before the crossing.
+  mutating func noteNoArrival(of account: UInt32) { kept.restrictCarried(by: account, to: nil) }
+
   func hasCarried(by account: UInt32) -> Bool { kept.hasCarried(by: account) }
 
   mutating func restore(carried message: RelayMessage) { kept.restore(carried: message) }
