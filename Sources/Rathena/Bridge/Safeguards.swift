@@ -244,8 +244,6 @@ struct Safeguards {
     _ = gate.inspect(
       frame, from: stream.id, in: stream.reign, mayBeRepeated: false, policy, scene.backend.shards, &step)
     scene.backend.upstream.endRound(of: stream.reign, &step)
-    // The map-server now drops its record of the session. The next bridge must not take the player for being there.
-    step.effects.awaitingCommit.append(stream.reign.host)
     step.send(to: stream.id, upTo: ChangeServerFrame.answerSize) { $0.changeGrantedFrame(frame) }
     scene.sessions.beginCrossing(row, to: DoorPlace(map: change.map, x: change.x, y: change.y), &scene.backend, &step)
     return nil
