@@ -85,7 +85,7 @@ struct CommandsDocumentTests {
     for path in try FileManager.default.subpathsOfDirectory(atPath: docs.path) where path.hasSuffix(".md") {
       var isCode = false
       for line in try String(contentsOf: docs.appending(path: path), encoding: .utf8).split(separator: "\n") {
-        let text = line.trimmingCharacters(in: .whitespaces).replacing(/^(\$ )?sudo /, with: "")
+        let text = line.trimmingCharacters(in: .whitespaces).replacing(/^(\$ )?sudo\s/, with: "")
         if text.hasPrefix("```") { isCode.toggle() }
         guard isCode, text.hasPrefix("mesh-ctl ") else { continue }
         found.insert(["  ", " #", " >", " <", " |", " &&"].reduce(text) { $0.components(separatedBy: $1)[0] })
