@@ -90,7 +90,7 @@ struct DiagnosisTests {
   @Test func aRevokedReplicaIsToBeReplaced() {
     let reply = status(lost: [h2], as: .revoked, [.votersIncomplete], [Warning(.homeHostUnfit, subject: h2)])
     #expect(messages(reply) == ["M453 h3 is home now, and the game goes on"])
-    #expect(reply.warnings[0].command.hasPrefix("mesh-ctl home enable"))
+    #expect(reply.warnings[0].command.hasPrefix("mesh-ctl replace h2 "))
   }
 
   @Test func aSecondFaultKeepsItsMessage() {

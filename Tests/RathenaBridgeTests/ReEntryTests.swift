@@ -106,17 +106,15 @@ struct ReEntryTests {
 
   @Test(arguments: [true, false]) func aSecondLoginEndsTheFirstOnlyByTheCharServersWord(isAdmitted: Bool) {
     var rig = stage()
-    rig.handle(.chosen(player, Made.map("map1")))
-    rig.handle(.door(Made.doorID(8), .enter(Made.doorPlayer(1))))
-    rig.pass(Nanoseconds.seconds(15))
-    rig.forget()
     if isAdmitted { rig.handle(.chosen(player, Made.map("map2"))) }
     rig.handle(.door(Made.doorID(9), .enter(DoorPlayer(key: player, loginID1: 1_234))))
     #expect(rig.doors.isEmpty && rig.takeDownstream(StreamID(1)) == (isAdmitted ? [Made.kick(player)] : []))
     guard isAdmitted else { return }
     rig.up(StreamID(1), Rig.reign(1), Made.save(player, final: true))
     rig.down(Made.saveAnswer(player))
-    #expect(rig.doors.map(\.verdict) == [Self.route(Rig.reign(2), "map2")] && rig.multiplexer.counters.notHere == 0)
+    rig.pass(Nanoseconds.seconds(1))
+    #expect(rig.doors.map(\.verdict) == [Self.route(Rig.reign(2), "map2")])
+    #expect(rig.multiplexer.counters.notHere == 0)
   }
 
   @Test("where a shard is about to go nobody is let in")

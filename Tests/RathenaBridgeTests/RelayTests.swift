@@ -225,26 +225,6 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(got.allSatisfy { $0.body == [7] && $0.actor == visitor.character && $0.source == 2 && $0.trustClass == 1 })
   }
 
-  @Test(arguments: [1, 3] as [UInt64]) func afterASaveThatMayBeACopyOnlyItsShardGetsTheSession(next: UInt64) {
-    var rig = Rig.relayStage()
-    rig.login(visitor)
-    rig.relay(message(17, .carry, by: visitor, body: [7]))
-    rig.cross(visitor)
-    rig.send(Made.authRequest(visitor.key), from: 1)
-    rig.down(visitor.entry(changing: true))
-    rig.start(1, stream: StreamID(9), epoch: 2)
-    rig.handle(.streamExtended(StreamID(9), isLogged: true))
-    visitor.save().withUnsafeBytes { rig.handle(.leftSave($0, Rig.reign(1), sequence: 1_000)) }
-    #expect(rig.multiplexer.counters.leftSavesPassed == 1)
-    let (stream, reign) = next == 1 ? (StreamID(9), Rig.reign(1, epoch: 2)) : (StreamID(3), Rig.reign(3))
-    rig.handle(.chosen(visitor.key, Made.map("map\(next)")))
-    rig.up(stream, reign, Made.authRequest(visitor.key))
-    rig.down(visitor.entry(changing: true))
-    let topics = rig.relays[stream, default: []].map(\.topic)
-    #expect(rig.row(visitor.key)?.reign == reign)
-    #expect(topics.contains(RelayTopic.carriedAgain.rawValue) == (next == 1))
-  }
-
   @Test func aWriteThatMissedAnotherIsAConflict() {
     var rig = Rig.relayStage()
     #expect(rig.relay(message(64, .variable, to: key, body: [1])) == [1, 2, 3])

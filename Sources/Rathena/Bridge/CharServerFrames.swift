@@ -418,7 +418,6 @@ struct CharServerFrames {
       let shard = shards.shard(of: map), shard != reign.shard
     {
       scene.sessions.late.move(account, to: shard)
-      scene.relay.noteNoArrival(of: account)
     }
     guard let login = scene.sessions.lateLogin(of: request, on: reign.shard, shards: shards),
       !scene.sessions.hasKeptSaves(of: account, scene.backend), let status = try? accepted.status.bytes

@@ -366,10 +366,9 @@ struct HostFrames {
     }
     if let refusal = guards.take(frame, stream: sender.stream, reign: sender.reign, &scene, &step) { return refusal }
     guards.policy.learn(save: frame, from: sender.stream, &step)
-    if row?.state == .playing, row?.reign == sender.reign {
-      // What a host hands in again may be its copy of a save from before the entry.
-      let mayBeCopy: Bool = sender.stream == nil || scene.backend.shards[sender.reign.shard].unresent != nil
-      scene.relay.playerSaved(account: save.player.account, on: sender.reign.shard, mayBeCopy: mayBeCopy, &step)
+    // A save from a shard's log may be the copy of one from before the entry.
+    if sender.stream != nil, row?.state == .playing, row?.reign == sender.reign {
+      scene.relay.playerSaved(account: save.player.account, &step)
     }
     if sender.stream != nil {
       scene.sessions.saved(save, at: sender.reign, shards: &scene.backend.shards, &step)

@@ -13,7 +13,7 @@ struct KeptMessages {
 
   /// By account.
   private var players: [UInt32: RelayMessage] = [:]
-  private var carried: [UInt32: (message: RelayMessage, isDelivered: Bool, onlyFor: ShardID?)] = [:]
+  private var carried: [UInt32: (message: RelayMessage, isDelivered: Bool)] = [:]
   private var shards: [StreamID: Published] = [:]
 
   var all: [RelayMessage] {
@@ -40,26 +40,21 @@ struct KeptMessages {
   func hasCarried(by account: UInt32) -> Bool { carried[account] != nil }
 
   mutating func keep(carried message: RelayMessage, _ step: inout Step) {
-    carried[message.account] = (message, false, nil)
+    carried[message.account] = (message, false)
     step.effects.entries.append(.carried(account: message.account, message))
   }
 
   /// The earlier bridge may have delivered it.
-  mutating func restore(carried message: RelayMessage) { carried[message.account] = (message, true, nil) }
+  mutating func restore(carried message: RelayMessage) { carried[message.account] = (message, true) }
 
   /// The message stays, because its map-server may end before the player is in the game there.
-  mutating func deliverCarried(by account: UInt32, to shard: ShardID) -> RelayMessage? {
-    guard let (message, isRepeated, onlyFor) = carried[account], onlyFor ?? shard == shard else { return nil }
+  mutating func deliverCarried(by account: UInt32) -> RelayMessage? {
+    guard let (message, isRepeated) = carried[account] else { return nil }
     carried[account]?.isDelivered = true
     guard isRepeated else { return message }
     var repeated = RelayMessage(.carriedAgain, body: message.body)
     (repeated.actor, repeated.source, repeated.trustClass) = (message.actor, message.source, message.trustClass)
     return repeated
-  }
-
-  /// The shard may have newer records of the player. Only its own map-server can tell, and prefers them.
-  mutating func restrictCarried(by account: UInt32, to shard: ShardID?) {
-    if carried[account]?.isDelivered == true { carried[account]?.onlyFor = shard }
   }
 
   mutating func forgetCarried(by account: UInt32, ifDelivered: Bool = false, _ step: inout Step) {

@@ -160,7 +160,7 @@ struct Relay {
 
   /// Comes before the player's entry frame.
   mutating func playerEnters(_ entry: AuthAcceptedFrame, at stream: Downstream, _ step: inout Step) {
-    guard var carried = kept.deliverCarried(by: entry.player.account, to: stream.reign.shard), entry.isChangingServers,
+    guard var carried = kept.deliverCarried(by: entry.player.account), entry.isChangingServers,
       carried.actor == entry.player.character, members.contains(stream.id)
     else { return kept.forgetCarried(by: entry.player.account, &step) }
     if carried.trustClass > 0, classes[stream.reign.shard] == 0 {
@@ -170,13 +170,9 @@ struct Relay {
   }
 
   /// A map-server's records of a player are in the same batch as its first save, and replace what the player carried.
-  mutating func playerSaved(account: UInt32, on shard: ShardID, mayBeCopy: Bool, _ step: inout Step) {
-    guard !mayBeCopy else { return kept.restrictCarried(by: account, to: shard) }
+  mutating func playerSaved(account: UInt32, _ step: inout Step) {
     kept.forgetCarried(by: account, ifDelivered: true, &step)
   }
-
-  /// The player's last save is from before the crossing.
-  mutating func noteNoArrival(of account: UInt32) { kept.restrictCarried(by: account, to: nil) }
 
   func hasCarried(by account: UInt32) -> Bool { kept.hasCarried(by: account) }
 
