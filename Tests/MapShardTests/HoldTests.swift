@@ -33,6 +33,19 @@ import Wire
     #expect(world.violations == [])
   }
 
+  @Test(arguments: [false, true]) func membersKeepTheLeaseOfAnOwnerWithAnotherProfile(stalls: Bool) {
+    let world = TestWorld(hosts: 4)
+    world.settings = .wan
+    world.restart(2)
+    world.place([2, 3, 4])
+    #expect(world.run(atMost: 10_000) { world.acts(2) && world.view(2)?.rec?.record.members.count == 3 })
+    world.run(2_000)
+    for other in [1, 3, 4] { world.cut(2, other) }
+    if stalls { for member in [3, 4] { world.input(world.host(member), .stall(1_000)) } }
+    #expect(world.run(atMost: 10_000) { world.acts(3) || world.acts(4) })
+    #expect(!world.acts(2) && world.violations == [])
+  }
+
   /// Seconds of loading are more than a place in the list.
   @Test func whoCanServeAtOnceTakesOverFirst() {
     for ready in [3, 4] {

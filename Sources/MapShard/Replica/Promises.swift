@@ -19,7 +19,8 @@ extension ShardHost {
       case .answer(let stamp, let life, let series):
         let wasGivenUp = isGivenUp(from.host)
         peers.update(from.host) { $0.unansweredSince = 0 }
-        if stamp == HeartbeatMessage.noPromise { touchAll() } else { hear(stamp, life, series, from: from) }
+        let sentAt: UInt64 = stamp & ~HeartbeatMessage.longLease
+        if stamp == HeartbeatMessage.noPromise { touchAll() } else { hear(sentAt, life, series, from: from) }
         if wasGivenUp { sendHeartbeat(to: from.host, &effects) }
       }
     } catch {
@@ -33,7 +34,8 @@ extension ShardHost {
       counters.otherLife += 1
       return
     }
-    let span = settings.breaks(.giveShorterThanHold) ? settings.hold / 2 : settings.give
+    let give: UInt64 = stamp & HeartbeatMessage.longLease == 0 ? settings.give : ShardSettings.wan.give
+    let span = settings.breaks(.giveShorterThanHold) ? settings.hold / 2 : give
     let until = now &+ span
     let fits = peers.update(to.host) { $0.given = (to.life, until) }
     // Without a place for the promise there is none.
@@ -95,7 +97,8 @@ extension ShardHost {
     counters.heartbeatsSent += 1
     let time = now
     if peers[host]?.unansweredSince == 0 { peers.update(host) { $0.unansweredSince = time } }
-    send(.heartbeat(toLife: life, stamp: isGivenUp(host) ? HeartbeatMessage.noPromise : now), to: host, &effects)
+    let stamp: UInt64 = settings.hold == ShardSettings.wan.hold ? now | HeartbeatMessage.longLease : now
+    send(.heartbeat(toLife: life, stamp: isGivenUp(host) ? HeartbeatMessage.noPromise : stamp), to: host, &effects)
   }
 
   /// No answer has come in time to be of use. The member may still hear this host, and would renew its promise for ever.

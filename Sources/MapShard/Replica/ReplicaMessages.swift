@@ -9,6 +9,8 @@ package enum HeartbeatMessage: Hashable {
   static let sizeLimit = 32
   /// The stamp of an owner that gets no answers. It asks for a sign of life, and for no promise.
   static let noPromise: UInt64 = .max
+  /// A bit of the stamp. The owner counts the lease of the profile `wan`, which a member of any profile then gives.
+  static let longLease: UInt64 = 1 << 63
 
   package func write(into writer: inout Writer) {
     switch self {

@@ -11,7 +11,9 @@ extension ShardHost {
       shift(&peer.lastHeard)
       shift(&peer.answeredAt)
       shift(&peer.unansweredSince)
-      if let given = peer.given { peer.given = (given.life, min(given.until &+ span, time &+ give)) }
+      if let given = peer.given, given.until < time &+ give {
+        peer.given = (given.life, min(given.until &+ span, time &+ give))
+      }
     }
     for index in replicas.indices {
       shift(&replicas[index].reignSince)
