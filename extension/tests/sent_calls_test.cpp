@@ -259,3 +259,43 @@ TEST(a_question_does_not_wait_for_a_checkpoint) {
     CHECK(server.calls.has_attempts() && server.relay.needs_checkpoint() == has_effect);
   }
 }
+
+TEST(a_call_that_follows_its_script_takes_effect_once) {
+  // The call has not left, is on its way, has taken effect, or is answered.
+  for (int steps = 0; steps < 4; ++steps) {
+    World world;
+    const auto settle = [&world] {
+      for (int round = 0; round < 12; ++round) world.round(round % 3);
+    };
+    const Ticket ticket = world.call(0, Destination::map("2"), "a", true);
+    for (int step = 0; step < steps; ++step) world.round(step == 1 ? 2 : 0);
+    const std::string carried = world.servers[0]->calls.describe(ticket).bytes();
+    world.servers[0]->calls.hand_over(ticket);
+    // A later call of the old shard overtakes the repetition.
+    world.call(0, Destination::map("2"), "b");
+    settle();
+    CHECK(world.servers[0]->calls.find(ticket) == nullptr);
+    world.servers[1]->calls.adopt(Reader(carried));
+    CHECK_THROWS(world.servers[1]->calls.adopt(Reader(carried)));
+    world.round(1);
+    world.crash(1);
+    world.start(1);
+    settle();
+    CHECK(world.servers[2]->log() == "ab");
+    CHECK(world.servers[1]->calls.is_answered(ticket));
+    CHECK(world.servers[1]->calls.take(ticket) == std::vector<std::string>{"1"});
+  }
+}
+
+TEST(an_adopted_call_leaves_the_receipts_of_its_old_shard) {
+  World world;
+  world.call(0, Destination::map("2"), "a");
+  const Ticket ticket = world.call(0, Destination::map("2"), "b", true);
+  world.servers[1]->calls.adopt(Reader(world.servers[0]->calls.describe(ticket).bytes()));
+  world.servers[0]->calls.hand_over(ticket);
+  for (const int shard : {0, 2, 1, 2}) world.round(shard);
+  // The old shard has lost the reply to its first call.
+  world.admit(0);
+  for (int round = 0; round < 12; ++round) world.round(round % 3);
+  CHECK(world.servers[2]->log() == "ab");
+}

@@ -7,6 +7,7 @@ final class WaitingBuyerScene: ShardScene {
   private static let coupons: Int = 5
   private static let table: String = "buyer_sales"
   private static let sold: String = "1 paid, 1 recorded, 1 rewarded in geffen"
+  private static let soldAnywhere: String = "1 paid, 1 recorded, 1 rewarded"
   private static let page: String = "One moment. Thank you. [close]"
   private static let portal: Stage.Place = Stage.Place("geffen", 115, 61)
   private static let notice: String = "Please wait."
@@ -45,11 +46,24 @@ final class WaitingBuyerScene: ShardScene {
         dispbottom "turn=" + .turn;
         end;
       }
+      payon,183,104,4\tscript\tBuyerClerk\t4_F_KAFRA1,{
+        end;
+      OnSale:
+        query_sql "INSERT INTO \(table) VALUES (-1)";
+        end;
+      }
       \(portal.map),\(portal.x),\(portal.y),0\twarp\tBuyerPortal\t1,1,payon,179,100
       """,
     verbs: [
       "buyer_buy": pay + insert + give,
       "buyer_enter": pay + enter + give,
+      "buyer_order": """
+      \(pay)
+      donpcevent "BuyerClerk::OnSale";
+      query_sql "UPDATE \(table) SET buyer = " + getcharid(0) + " WHERE buyer = -1";
+      \(give)
+      """,
+      "buyer_push": "attachrid getcharid(3, getarg(0)); pushpc DIR_WEST, 3; end;",
       "buyer_sweep": #"areawarp "geffen", 119, 59, 119, 59, "payon", 179, 100;"#,
       "buyer_send": #"warpchar "payon", 179, 100, atoi(getarg(0));"#,
       "buyer_send_partner": #"warppartner "payon", 179, 100;"#,
@@ -193,6 +207,9 @@ final class WaitingBuyerScene: ShardScene {
         }
         return try Self.tally(of: ann)
       },
+      ShardRow(
+        "knock-back", "a push into a portal while another shard's event runs", gives: Self.soldAnywhere,
+        play: Self.knockBack),
       removal("areawarp", "another player's `areawarp`", by: .init("geffen", 122, 59), to: "payon") { _ in
         "@parity swept buyer_sweep"
       },
@@ -208,6 +225,19 @@ final class WaitingBuyerScene: ShardScene {
       removal("recall", "a GM's `@recall`", by: .prontera, to: "prontera") { "@recall \($0.name)" },
       removal("kick", "a GM's `@kick`", by: .prontera, to: nil) { "@kick \($0.name)" },
     ]
+  }
+
+  /// rAthena makes this crossing itself, so the script follows its player and rewards there.
+  private static func knockBack(_ cast: ShardCast) throws -> String {
+    let ann: GameClient = try buyer("Ann", at: .init("geffen", portal.x + 3, portal.y), cast)
+    let gm: GameClient = try cast.player("Gus", at: .geffen, group: ShardCast.administrator)
+    try cast.pause()
+    try cast.whileWaiting(for: table, after: { ann.say("@parity bought buyer_order") }) {
+      gm.say("@parity pushed buyer_push \(ann.name)")
+      try ann.wait(for: "the portal") { ann.map == "payon" && !ann.isEntering }
+      try cast.pause(1)
+    }
+    return try cast.stage.awaitText(soldAnywhere) { try String(Self.tally(of: ann).prefix(Self.soldAnywhere.count)) }
   }
 
   /// - Parameter goal: where the GM's line sends the buyer. `nil`: out of the game.

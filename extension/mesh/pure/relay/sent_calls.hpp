@@ -93,6 +93,29 @@ class SentCalls {
     return replies;
   }
 
+  /// The record of a call with an effect, for `adopt` on the shard to which its script moves.
+  Writer describe(const Ticket& ticket) const { return encode(*index_.at(ticket)); }
+
+  /// Another shard repeats the call from now on. Later calls get a new author, so that they do not end its receipt.
+  void hand_over(const Ticket& ticket) {
+    erase(index_.at(ticket));
+    author_ += 2;
+    for (Entry& entry : entries_) {
+      if (entry.ticket.author == ticket.author && !std::exchange(entry.shares_author, true)) record(entry);
+    }
+  }
+
+  /// Continues the call that another shard has handed over. Throws `BadRecord`.
+  void adopt(const Reader& value) {
+    Entry adopted = decode(value);
+    require(find(adopted.ticket) == nullptr, "its call is here already");
+    adopted.shares_author = true;
+    last_serial_ = std::max(last_serial_, adopted.ticket.serial);
+    const auto entry = insert(std::move(adopted));
+    record(*entry);
+    advance(entry);
+  }
+
   /// No script will take the answers of these calls. Their effects still happen.
   template <typename Test>
   void abandon(Test is_abandoned) {
@@ -146,6 +169,8 @@ class SentCalls {
     std::set<std::string> reached = {};
     std::int64_t retry_at = 0;
     int refusals = 0;
+    /// Another shard may repeat a call of the same author, so this one must end no receipts.
+    bool shares_author = false;
   };
 
   using Place = std::list<Entry>::iterator;
@@ -153,15 +178,18 @@ class SentCalls {
   static Key key_of(const Ticket& ticket) { return {RecordType::world, {}, prefix + ticket.name()}; }
 
   void record(const Entry& entry) {
+    if (entry.call.has_effect) store_.put(key_of(entry.ticket), encode(entry));
+  }
+
+  static Writer encode(const Entry& entry) {
     const SentCall& call = entry.call;
-    if (!call.has_effect) return;
     Writer value = entry.ticket.encode();
     value.number(1, static_cast<std::uint8_t>(call.topic)).number(2, static_cast<std::uint8_t>(call.to.route));
     value.text(3, call.to.target).number(5, call.actor).flag(6, call.is_in_turn).flag(7, call.is_awaited);
     value.text(8, call.npc).text(9, call.command).text(10, call.target).flag(11, entry.is_answered);
     if (!entry.is_answered) value.text(4, call.body);
     for (const std::string& reply : entry.replies) value.element(12, reply);
-    store_.put(key_of(entry.ticket), value);
+    return value.flag(13, entry.shares_author);
   }
 
   static Entry decode(const Reader& value) {
@@ -178,6 +206,7 @@ class SentCalls {
                 true,
                 value.flag(11)};
     for (const std::string_view reply : value.elements(12, Store::longest_value)) entry.replies.emplace_back(reply);
+    entry.shares_author = value.flag(13);
     return entry;
   }
 
@@ -246,7 +275,9 @@ class SentCalls {
     std::string body = call.body;
     if (call.has_effect) {
       Writer fields = entry.ticket.encode();
-      fields.number(Ticket::first_open_field, open_.lower_bound({entry.ticket.author, 0})->serial);
+      if (!entry.shares_author) {
+        fields.number(Ticket::first_open_field, open_.lower_bound({entry.ticket.author, 0})->serial);
+      }
       body += fields.flag(Ticket::is_repeated_field, entry.is_repeated).bytes();
     }
     const auto done = [this, ticket = entry.ticket, receiver](const Answers& answers) {

@@ -18,7 +18,10 @@ class RecordedRuns : public Module {
   void install() override {
     context.take_runs = [this](const map_session_data& sd, std::size_t room) { return take(sd, room); };
     context.continue_runs = [this](const Reader& list) {
-      for (const Reader& value : list.messages(1, RelayMessage::longest_body)) rebuild(value, false);
+      for (const Reader& value : list.messages(1, RelayMessage::longest_body)) {
+        rebuild(value, false);
+        if (value.has(carried_call)) context.calls.adopt(value.message(carried_call));
+      }
     };
   }
 
@@ -91,6 +94,8 @@ class RecordedRuns : public Module {
     locked,
     surroundings,
     awaits_effect,
+    /// Only in a crossing.
+    carried_call,
   };
 
   static Key key_of(std::uint64_t run) { return {RecordType::world, {}, BrokenLoops::prefix + std::to_string(run)}; }
@@ -139,6 +144,12 @@ class RecordedRuns : public Module {
     return open != nullptr && open->has_effect;
   }
 
+  /// A forwarded command with one receiver awaits the same call on any shard. Others would act a second time there.
+  static bool can_follow(const SentCall& open) {
+    const bool is_forwarded = (open.topic == Topic::call || open.topic == Topic::trusted_call) && !open.command.empty();
+    return is_forwarded && open.to.route != Route::all;
+  }
+
   /// For rAthena's own crossings, such as a knock-back into a portal. A run that is bound to this shard stays.
   Writer take(const map_session_data& sd, std::size_t room) {
     std::vector<ScriptRun*> runs;
@@ -149,16 +160,20 @@ class RecordedRuns : public Module {
     Writer list;
     for (ScriptRun* run : runs) {
       const npc_data* owner = run->npc();
-      const bool is_bound = has_open_effect(*run) || context.suspended_runs.has_event_of(run->id) ||
+      const bool has_call = has_open_effect(*run);
+      const bool is_bound = (has_call && !can_follow(*context.calls.find(*run->call))) ||
+                            context.suspended_runs.has_event_of(run->id) ||
                             (owner != nullptr && context.other_shards.npcs().find(owner->exname) == nullptr);
       if (is_bound) continue;
       try_or_report("A waiting script stays on the shard that its player has left", [&] {
         run->variables = {};
         context.suspended_runs.release_callers(*run);
-        const Writer fields = encode(*run);
+        Writer fields = encode(*run);
+        if (has_call) fields.message(carried_call, context.calls.describe(*run->call));
         require(list.size() + fields.size() + 8 <= room, "its variables are too large");
         if (owner != nullptr) context.shared_variables->export_npc(*owner);
         list.message(1, fields);
+        if (has_call) context.calls.hand_over(*std::exchange(run->call, std::nullopt));
         run->st->rid = 0;
         cancel_sleep(*run->st);
       });
