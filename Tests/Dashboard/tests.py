@@ -98,6 +98,7 @@ def test_failover_of_a_real_mesh(folder, stack, browser):
     browser.expect("#warnings", f"{demo.victim} does not answer")
     browser.expect("#hosts tbody tr:first-child", "dead")
     browser.expect("#failovers", f"{demo.victim} → ")
+    browser.expect("#tiles", "4 map-servers, 10 players")
     check_page(browser, demo.url, "failover")
 
     deadline = time.monotonic() + PATIENCE

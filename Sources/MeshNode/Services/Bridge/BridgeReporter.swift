@@ -76,9 +76,12 @@ package struct BridgeReporter {
   }
 
   private func servers(_ multiplexer: Multiplexer) -> [BridgeReply.MapServer] {
-    multiplexer.mapServers.map { server in
+    // A map-server's own count can be ten seconds old.
+    var players: [Reign: Int] = [:]
+    for row in multiplexer.presence.sorted where row.state == .playing { players[row.reign, default: 0] += 1 }
+    return multiplexer.mapServers.map { server in
       self.server(
-        server.reign, BridgeReply.MapServer.State(server.state), players: server.users,
+        server.reign, BridgeReply.MapServer.State(server.state), players: players[server.reign] ?? 0,
         why: server.waitsFor?.words)
     }
   }
