@@ -43,6 +43,7 @@ enum SavedFields {
       "setunitdata gethominfo(7), UHOM_LEVEL, .@n;",
       "setunitdata getpetinfo(PETINFO_BLOCKID), UPET_INTIMACY, max(1, .@n);",
       "addfame .@n;", "setfont .@n;", "setoption .@n & 0x80000000, 1;", #"savepoint "payon", .@n, .@n;"#,
+      #"savepoint "geffen", .@n, .@n;"#,
       "skill 28, .@n, SKILL_PERM_GRANT;", "skill 29, .@n, SKILL_TEMPLEVEL;", "setquest 2069;",
       "sc_start4 SC_INCHIT, max(600000, .@n), .@n, .@n, .@n, .@n;",
       #"bonus_script "{ bonus bStr,1; }", max(600, .@n / 1000), .@n & 0x8000, .@n, .@n;"#,

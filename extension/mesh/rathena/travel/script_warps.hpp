@@ -1,4 +1,4 @@
-// The script commands `warp` and `warpchar` with a map of another shard.
+// The script commands `warp`, `warpchar` and `savepoint` with a map of another shard.
 #pragma once
 
 #include "departures.hpp"
@@ -11,9 +11,26 @@ class ScriptWarps : public Module {
   void install() override {
     wrap_script_commands({"warp", "warpchar"}, &warp);
     wrap_script_commands({"getmapxy", "strcharinfo"}, &answer_for_destination);
+    wrap_script_commands({"save", "savepoint"}, &set_save_point);
   }
 
  private:
+  /// A client's coordinates have ten bits.
+  static constexpr int32 coordinate_limit = 1024;
+
+  /// rAthena checks the cell only on its own maps. The char-server cannot load a character with a negative coordinate.
+  static int32 set_save_point(ScriptCommand original, script_state* st) {
+    const int32 who = script_lastdata(st) > 5 ? 7 : 5;
+    map_session_data* sd = script_hasdata(st, who) ? map_charid2sd(script_getnum(st, who)) : map_id2sd(st->rid);
+    if (sd == nullptr) return original(st);
+    auto& point = sd->status.save_point;
+    const auto before = point;
+    const int32 result = original(st);
+    if (point.x < coordinate_limit && point.y < coordinate_limit) return result;
+    point = before;
+    return SCRIPT_CMD_FAILURE;
+  }
+
   static int32 warp(ScriptCommand original, script_state* st) {
     map_session_data* sd = script_hasdata(st, 5) ? map_charid2sd(script_getnum(st, 5)) : map_id2sd(st->rid);
     if (sd == nullptr) return original(st);
