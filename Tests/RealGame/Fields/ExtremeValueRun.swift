@@ -5,11 +5,14 @@ import Wire
 /// Gives every saved field every extreme value. Each character must then cross and log in again with all that it owns.
 struct ExtremeValueRun {
   static var plan: GamePlan {
-    // The firewall would hold the saves of a volunteer that creates so much zeny.
-    GamePlan(
+    // The firewall would hold the saves of a volunteer that creates so much, or move its shard to class 0.
+    let limits: [String] = [
+      "hard_zeny", "hard_cash", "hourly_zeny", "hourly_cash", "hourly_experience", "hourly_levels", "hourly_items",
+    ]
+    return GamePlan(
       hosts: [1], shards: "shard prontera: prontera payon izlude\nshard geffen: geffen\n",
       contents: [CompanionScene.content, content],
-      settings: [GamePlan.withoutStandbys, "firewall.on_hard_limit=alert"])
+      settings: [GamePlan.withoutStandbys, "firewall.on_hard_limit=alert"] + limits.map { "firewall.\($0)=0" })
   }
 
   private static let content: SceneContent = SceneContent(
