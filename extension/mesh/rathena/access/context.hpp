@@ -171,6 +171,11 @@ inline std::optional<MapAddress> address_of_map(uint16 index) {
   return map_mapname2ipport(index, &address.ip, &address.port) == 0 ? std::optional(address) : std::nullopt;
 }
 
+/// The character whose id is this optional argument, or else the attached one. Null if that player is not here.
+inline map_session_data* script_player(script_state* st, int32 argument) {
+  return script_hasdata(st, argument) ? map_charid2sd(script_getnum(st, argument)) : map_id2sd(st->rid);
+}
+
 /// Also finds a player who is entering or leaving.
 inline map_session_data* find_player(std::uint32_t account) {
   if (map_session_data* sd = map_id2sd(account)) return sd;

@@ -58,7 +58,7 @@ class GuildStorageLog : public Module {
 
   static int32 show_all(ScriptCommand original, script_state* st) {
     if (ScriptWaits::is_waiting(st)) return ScriptWaits::proceed(st);
-    map_session_data* sd = script_hasdata(st, 2) ? map_charid2sd(script_getnum(st, 2)) : map_id2sd(st->rid);
+    map_session_data* sd = script_player(st, 2);
     if (sd == nullptr || sd->status.guild_id <= 0 || !playing() || !context.other_shards.exist()) return original(st);
     const std::uint32_t character = sd->status.char_id;
     const bool can_wait = st->oid != 0 && st->script->script_buf != nullptr;

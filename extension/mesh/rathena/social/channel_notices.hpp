@@ -21,7 +21,7 @@ class ChannelNotices : public Module {
           });
     }
     wrap_script_command("channel_join", [](ScriptCommand original, script_state* st) {
-      const Watch watch(script_hasdata(st, 3) ? map_charid2sd(script_getnum(st, 3)) : map_id2sd(st->rid));
+      const Watch watch(script_player(st, 3));
       return original(st);
     });
   }

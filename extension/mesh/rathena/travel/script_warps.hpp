@@ -21,7 +21,7 @@ class ScriptWarps : public Module {
   /// rAthena checks the cell only on its own maps. The char-server cannot load a character with a negative coordinate.
   static int32 set_save_point(ScriptCommand original, script_state* st) {
     const int32 who = script_lastdata(st) > 5 ? 7 : 5;
-    map_session_data* sd = script_hasdata(st, who) ? map_charid2sd(script_getnum(st, who)) : map_id2sd(st->rid);
+    map_session_data* sd = script_player(st, who);
     if (sd == nullptr) return original(st);
     auto& point = sd->status.save_point;
     const auto before = point;
@@ -32,7 +32,7 @@ class ScriptWarps : public Module {
   }
 
   static int32 warp(ScriptCommand original, script_state* st) {
-    map_session_data* sd = script_hasdata(st, 5) ? map_charid2sd(script_getnum(st, 5)) : map_id2sd(st->rid);
+    map_session_data* sd = script_player(st, 5);
     if (sd == nullptr) return original(st);
     std::string destination = script_getstr(st, 2);
     std::pair<int32, int32> cell{script_getnum(st, 3), script_getnum(st, 4)};
