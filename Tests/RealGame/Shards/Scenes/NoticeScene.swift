@@ -184,6 +184,8 @@ final class NoticeScene: ShardScene {
       try ann.receive(0x01f2) { $0.u32(at: 2) == bob.account && $0.u32(at: 10) == 0 }
       let entry = GamePacket(0x0802, .u16(50), .u16(1), .text("", size: 12))
       try cat.request(entry, answer: 0x0809, at: ann)
+      // Otherwise this answer could arrive late, and pass for that of the second booking.
+      try cat.receive(0x0803)
       return try cast.afterFailover(of: ["geffen"], awaiting: [cat]) {
         let again = try cat.insist(on: entry, answer: 0x0803).u16(at: 2)
         let log = NoticeLog(of: ann, in: cast)
