@@ -13,7 +13,7 @@ import WorldData
 private let script: String = """
   map1,1,1,1|script|Bank|1,{ end; OnInit: .prize = 501; end; OnReward: getitem .prize, 1; end; OnDead: end; }
   map1,2,1,1|script|Clerk|1,{ .secret = 1; $vault = 1; addtimer 5, "Bank::OnReward"; }
-  -|script|Exchange|-1,{ end; OnInit: .price = 10; end; OnPay: sleep2 5; getitem .@item, 1, .@account; end; }
+  -|script|Exchange|-1,{ end; OnInit: .price = 10; $starts++; end; OnPay: sleep2 5; getitem .@item, 1, .@account; end; }
   -|script|Guide|-1,{ end; OnGo: sleep2 5; getitem 501, 1; end; }
   map2,1,1,1|script|Scout|1,{
     $visits[1]++; set getvariableofnpc(.guests, "Bank"), 1;
@@ -102,6 +102,15 @@ extension Rig {
     #expect(rig.relay(write(".nExchange\t.price", 2, scripts: 9)) == [2])
     #expect(rig.multiplexer.relay.variables == 0)
     #expect(rig.relayRefusals.isEmpty)
+  }
+
+  @Test func aVolunteerKeepsTheGamesCountOfStarts() throws {
+    var rig = try Rig.permitStage()
+    let (shared, own) = (write("$starts", 4, scripts: 7), write("$starts", 2, scripts: 9))
+    rig.relay(shared, from: 1)
+    #expect(rig.relay(own) == [2])
+    #expect(rig.relays[StreamID(2)]?.map(\.body) == [own.body, shared.body])
+    #expect(rig.multiplexer.relay.variables == 1 && rig.relayRefusals.isEmpty)
   }
 
   @Test func classZeroRenewsAVolunteersStartUpValues() throws {

@@ -12,10 +12,15 @@ struct TrustTests {
           setbattleflag "base_exp_rate", getbattleflag("base_exp_rate") + $@change;
           end;
         }
+        -\tscript\tStarts\t-1,{
+        OnInit:
+          $starts++;
+        }
         """,
       verbs: [
         "change": #"$@change = atoi(getarg(0)); donpcevent "Bonus::OnChange";"#,
         "rate": #"return getbattleflag("base_exp_rate");"#,
+        "starts": "return $starts;",
       ])
     return GamePlan(
       hosts: [0, 1, 1], shards: ShardLayout.towns, contents: [content], hasSingle: false, blindsAnalysis: false)
@@ -41,13 +46,14 @@ struct TrustTests {
       }
       try mesh.move("payon", to: own)
       try players[0].ask("change 10")
-      try expect(rate: "110", for: players)
+      try expect("rate", "110", for: players)
       try mesh.drain(own, waits: true)
-      try expect(rate: "110", for: players)
+      try expect("rate", "110", for: players)
       try players[0].ask("change -10")
-      try expect(rate: "100", for: players)
+      try expect("rate", "100", for: players)
       try mesh.undrain(own)
     }
+    game.test("counter") { try countStarts(on: volunteers) }
     game.test("castle") {
       try mesh.move("geffen", to: own)
       try mesh.settle()
@@ -65,9 +71,25 @@ struct TrustTests {
     }
   }
 
-  private func expect(rate: String, for players: [GameClient]) throws {
-    try game.loop.wait(for: "the rate \(rate) on all shards", upTo: 30, every: 0.2) {
-      try players.allSatisfy { try $0.insist("rate") == rate }
+  /// A deploy counts once, and a volunteer's further map-servers do not count.
+  private func countStarts(on volunteers: [Host]) throws {
+    defer { game.meshed.dismissAll() }
+    let players: [GameClient] = try [Stage.Place.geffen, .prontera].map { try game.meshed.newPlayer(.poor(at: $0)) }
+    let count: Int = try game.meshed.number(players[0], "starts")
+    try expect("starts", "\(count)", for: players)
+    try mesh.rathena.tree.append("-\tscript\tAdded\t-1,{\nend;\n}\n", to: GameTree.scriptPath)
+    _ = try mesh.deploy(["--replace"]).demand("deploy")
+    for host in volunteers.reversed() {
+      try mesh.settle()
+      try expect("starts", "\(count + 1)", for: players)
+      try mesh.pin("prontera", to: host)
+    }
+    try expect("starts", "\(count + 1)", for: players)
+  }
+
+  private func expect(_ verb: String, _ value: String, for players: [GameClient]) throws {
+    try game.loop.wait(for: "`\(verb)` to give \(value) on all shards", upTo: 30, every: 0.2) {
+      try players.allSatisfy { try $0.insist(verb) == value }
     }
   }
 }

@@ -38,7 +38,10 @@ struct VariableRights {
     if head.starts(with: ".n".utf8), gate.allows(at: time, { $0.allows(.own, head.dropFirst(2), on: shard) }) {
       return .share
     }
-    if gate.allows(at: time, { $0.allows(.initialise, key: key, on: shard) }) { return .keepLocal }
+    if gate.allows(at: time, { $0.allows(.initialise, key: key, on: shard) }) {
+      // A volunteer's copy of `mapreg` is outdated, so it would count from another value than class 0.
+      return PermanentVariable.isPermanent(key) ? .ignore : .keepLocal
+    }
     let offer = SharedVariable(message, version: 0, writer: shard)
     return offer.initialScripts != nil || offer.isDeletion ? .ignore : .refuse
   }
