@@ -201,6 +201,30 @@ TEST(a_write_replaces_the_value_that_it_has_seen_whatever_the_clocks_say) {
   CHECK(copy.sent() == lost && copy.values.get("$a") == "own");
 }
 
+TEST(an_echoed_write_that_the_next_bridge_lacks_is_repeated) {
+  Copy copy;
+  copy.admit(1, value("earlier"));
+  copy.values.write("$a", "own");
+  const std::vector<std::string> write = copy.sent();
+  copy.order(2, write.at(0));
+  copy.admit(1, value("earlier"));
+  CHECK(copy.sent() == write && copy.values.get("$a") == "own" && copy.heard == std::vector<std::string>{"earlier"});
+  copy.order(2, write.at(0));
+  copy.admit(2, write.at(0));
+  CHECK(copy.sent().empty() && !copy.values.has_unconfirmed());
+}
+
+TEST(an_echoed_write_yields_to_a_later_one_with_a_slow_clock_or_a_reused_version) {
+  for (const auto& [version, stamp] : {std::pair<std::uint32_t, std::uint64_t>{6, 1}, {2, UINT64_MAX}}) {
+    Copy copy;
+    copy.admit(1, value("earlier"));
+    copy.values.write("$a", "own");
+    copy.order(5, copy.sent().at(0));
+    copy.admit(version, value("later", stamp));
+    CHECK(copy.sent().empty() && copy.heard.back() == "later");
+  }
+}
+
 TEST(successor_sends_a_write_that_was_lost) {
   Copy first;
   Copy second;

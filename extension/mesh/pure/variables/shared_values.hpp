@@ -40,6 +40,8 @@ class SharedValues {
     SharedValue shared = {};
     /// 0 while the bridge has no value.
     std::uint32_t version = 0;
+    /// Of the echo, while `shared` is this map-server's own write. Otherwise 0.
+    std::uint32_t own_version = 0;
     std::uint8_t writer_class = 0;
     std::unique_ptr<SharedValue> pending = {};
   };
@@ -138,9 +140,7 @@ class SharedValues {
   bool write(const std::string& key, const std::string& value, std::uint64_t scripts = 0) {
     if (!check_size(key, value)) return false;
     Entry& entry = entries_[key];
-    entry.pending = std::make_unique<SharedValue>(SharedValue{value, scripts, next_stamp()});
-    unconfirmed_[key] = false;
-    store_.put(record_key(key), Writer().text(1, entry.pending->encoded(spell(key))).number(2, entry.version));
+    keep_pending(key, entry, {value, scripts, next_stamp()});
     send(key, entry);
     return true;
   }
@@ -214,6 +214,12 @@ class SharedValues {
     if (is_loaded()) relay_.write_variable(Topic::variable, key, entry.pending->encoded(spell(key)), entry.version);
   }
 
+  void keep_pending(const std::string& key, Entry& entry, SharedValue value) {
+    entry.pending = std::make_unique<SharedValue>(std::move(value));
+    unconfirmed_[key] = false;
+    store_.put(record_key(key), Writer().text(1, entry.pending->encoded(spell(key))).number(2, entry.version));
+  }
+
   void confirm(const std::string& key, Entry& entry) {
     entry.pending.reset();
     unconfirmed_.erase(key);
@@ -273,16 +279,23 @@ class SharedValues {
     require(key.find('\0') == std::string::npos, "it is no variable");
     SharedValue value = decode(key, Reader(body));
     Entry& entry = entries_[key];
-    const std::string previous = std::exchange(entry.shared, std::move(value)).value;
+    const SharedValue previous = std::exchange(entry.shared, std::move(value));
     entry.version = body.empty() ? 0 : version;
     entry.writer_class = writer_class;
     new_deletions_ += entry.shared.value.empty() && !body.empty();
+    // A bridge echoes a write before it has stored it, so its successor can have an earlier value.
+    const bool is_lost = version < std::exchange(entry.own_version, 0) && entry.shared.stamp < previous.stamp;
+    if (is_lost && !is_loaded() && !entry.pending) {
+      keep_pending(key, entry, previous);
+      inherited_[key] = entry.version;
+    }
     if (entry.pending) {
-      if (entry.pending->stamp == entry.shared.stamp && entry.pending->value == entry.shared.value) confirm(key, entry);
-      return;
+      if (entry.pending->stamp != entry.shared.stamp || entry.pending->value != entry.shared.value) return;
+      entry.own_version = version;
+      return confirm(key, entry);
     }
     if (body.empty()) entries_.erase(key);
-    if (relay_.is_open()) announce_change(key, previous);
+    if (relay_.is_open()) announce_change(key, previous.value);
   }
 
   void announce_change(const std::string& key, const std::string& previous) {
