@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-/// A release, by its commit. The first two call themselves 0.1.0, and the others are 0.2.0, 0.3.0 and 0.4.0.
+/// A release, by its commit. The first two call themselves 0.1.0, and the others are 0.2.0 to 0.5.0.
 ///
 /// The stored data of each must open. Only `previous` is promised to programs and peers.
 enum Release: String, CaseIterable, Comparable {
@@ -10,6 +10,7 @@ enum Release: String, CaseIterable, Comparable {
   case third = "12a24ce8"
   case fourth = "d03167f9"
   case fifth = "8f9959b1"
+  case sixth = "441637d4"
 
   static let previous: Release = .fifth
 
@@ -37,7 +38,7 @@ enum Release: String, CaseIterable, Comparable {
   /// The programs that are to write this release's fixtures in this run, if any.
   func recordingPrograms() throws -> String? {
     guard ProcessInfo.processInfo.environment["MESH_RECORD_RELEASE"] == rawValue else { return nil }
-    try #require(self == .previous, "only the fixtures of \(Release.previous.rawValue) can be recorded")
+    try #require(self >= .previous, "the fixtures of \(rawValue) can no longer be recorded")
     return try Release.previousPrograms()
   }
 

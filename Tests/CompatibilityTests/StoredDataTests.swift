@@ -29,6 +29,8 @@ private struct StoredData {
   /// The first release had no map state and no histories of characters.
   private var plays: Bool { release != .first }
   private var hasBusyBridge: Bool { release >= .fourth }
+  private var hasBook: Bool { release >= .sixth }
+  private let limit = "51234567"
   private let database = "mesh/data/summaries.sqlite"
   private let shards = ["prontera", "geffen"]
   private let character = "150000"
@@ -59,6 +61,10 @@ private struct StoredData {
       try ask("state history \(shard)")
     }
     try ask("world show", ignoring: ["at"])
+    if hasBook {
+      try space.waitFor("config show", printing: limit, at: node)
+      try space.waitFor("explain geffen", printing: "pinned to home", at: node)
+    }
     if plays {
       facts += try mapState(space)
       try ask("char history \(character)", ignoring: ["at"])
@@ -166,6 +172,10 @@ private struct StoredData {
     try space.run("mesh-ctl world sign 1.world --passphrase-file passphrase")
     try space.run("mesh-ctl world publish 1.world")
     try play(space, node, ports: ports)
+    if hasBook {
+      try space.run("mesh-ctl config set firewall.hourly_zeny \(limit)")
+      try space.run("mesh-ctl pin geffen home --yes")
+    }
     for shard in shards {
       for key in ["kept", "changed", "deleted"] { try space.waitFor("state put \(shard) \(key) first", at: node) }
       try space.run("mesh-ctl state put \(shard) 00ff 80000a --hex")
