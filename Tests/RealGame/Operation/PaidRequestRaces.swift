@@ -1,6 +1,7 @@
 import Control
 import Glibc
 import MeshLab
+import RathenaProtocol
 
 /// Players buy an egg, hatch one and send a mail, and the char-server ends without having read the requests.
 /// It has removed another player's attachment, and has not answered.
@@ -93,7 +94,8 @@ struct PaidRequestRaces {
     try purchase.get()
     if restartingBridge {
       try mesh.home.expectUndoRefused(toKeep: "the egg of \(player.name)")
-      try logInAgain(players)
+      // If home's stop has overtaken a logout, the next bridge waits for a door that may still have that client.
+      try logInAgain(players, within: Double(LinkLimits.limbo) / 1e9 + GameLoop.patience)
     }
 
     let expected = "1 \(Stage.startingZeny - 100)"
@@ -137,9 +139,9 @@ struct PaidRequestRaces {
     kill(charServer, SIGSTOP)
   }
 
-  private func logInAgain(_ players: [GameClient]) throws {
+  private func logInAgain(_ players: [GameClient], within seconds: Double = GameLoop.patience) throws {
     for player in players {
-      try game.loop.wait(for: "the logout", every: 0.2) {
+      try game.loop.wait(for: "the logout", upTo: seconds, every: 0.2) {
         try !mesh.players().contains { $0.account == player.account }
           && mesh.rathena.query("SELECT name FROM `char` WHERE online AND char_id = \(player.character)").isEmpty
       }

@@ -22,6 +22,8 @@ package struct Transcript: Sendable {
     case say(player: Int, String)
     case warp(player: Int, toShard: Int)
     case wait(UInt64)
+    /// Unlike after a logout, the players do not come back.
+    case leave
     /// Until the char-server has carried out the request of each late answer.
     case awaitLateAnswers
     case awaitBridge
@@ -66,6 +68,7 @@ package struct Transcript: Sendable {
     var shard: Int? { number(0, below: shards) }
 
     if matches("wait _ ms"), let span = time(0) { return .wait(span) }
+    if matches("all players leave") { return .leave }
     if matches("wait for the request") { return .awaitLateAnswers }
     if matches("wait for the bridge") { return .awaitBridge }
     if matches("wait for the entry of player _ on shard _"), let player, let goal = number(1, below: shards) {
@@ -115,7 +118,12 @@ package struct Transcript: Sendable {
     for shard in 0..<Transcript.shards { world.apply(.pin(shard: shard, on: shard + 1)) }
     world.run(until: game.ledger.isCalmFrom)
     for step in steps where world.violation == nil { world.play(step, game) }
-    world.finishBriefly(game)
+    if steps.contains(where: { if case .leave = $0 { true } else { false } }) {
+      world.run(until: world.time + GameSoak.leaving + LinkLimits.limbo) { world.isAtRest(game) }
+      world.expectNobodyLeft(game, isSaved: false)
+    } else {
+      world.finishBriefly(game)
+    }
     return GameSoakResult(of: world, game, seed: seed, faults: [], replay: replay)
   }
 
@@ -137,6 +145,7 @@ extension Simulation {
     switch step {
     case .fault(let fault): apply(fault, game)
     case .wait(let span): run(for: span)
+    case .leave: endPlay(game)
     case .say(let player, let words):
       direct(game.players[player], game) { (client: inout Players, effects) in
         client.say(words, player: 0, into: &effects)
