@@ -209,7 +209,7 @@ struct PastesTests {
   }
 
   @Test func passphrasesAreAskedForTwice() async throws {
-    let hidden = "Passphrase for the operator's key: "
+    let hidden = "Choose a passphrase for the operator key: "
     let again = "The same again: "
     let made = try await Program.runOnTerminal(
       ["network", "create", "izlude"], in: folder.path,
@@ -219,7 +219,8 @@ struct PastesTests {
     #expect(!made.output.contains("correct"))
     let line = try await request("prt-2", in: "two")
     let admitted = try await Program.runOnTerminal(
-      ["admit", line], in: folder.path, answers: [(hidden, "correct horsex\u{7f} battery")])
+      ["admit", line], in: folder.path,
+      answers: [("Passphrase for the operator key: ", "correct horsex\u{7f} battery")])
     #expect(admitted.code == 0 && admitted.output.contains("mesh-welcome"), "\(admitted.output)")
     let other = try await Program.runOnTerminal(
       ["network", "create", "izlude", "--dir", "x"], in: folder.path,

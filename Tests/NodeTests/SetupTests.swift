@@ -72,7 +72,7 @@ extension NodeTests {
         let line: String = words.map { "'\($0)'" }.joined(separator: " ")
         let outcome = try scene.run(["sh", "-c", "echo y | script --quiet --return --command \"$0\" /dev/null", line])
         try #require(outcome.code == 0, outcome.comment)
-        #expect(outcome.output.contains("Publish a world with one shard"), outcome.comment)
+        #expect(outcome.output.contains("Put all maps into one shard"), outcome.comment)
         let status: StatusReply? = scene.ask(0, .status)
         #expect(status?.own.name == "host1")
       }

@@ -18,8 +18,8 @@ struct LabRunCommand: ParsableCommand {
         mesh-ctl lab run --once        kill an owner, check the data, exit
         mesh-ctl lab run --rathena /srv/rathena --shards per-map
 
-      By default, simulated players walk through a few towns on fake rAthena servers (mesh-standin, built from \
-      source). With --players 0 the world has a few dozen small maps and no game.
+      By default, simulated players walk through a few towns on fake rAthena servers (mesh-standin). \
+      With --players 0 the world has a few dozen small maps and no game.
 
       Uses a temporary folder and ports 7000 to 7999 and 17000 to 17999 on 127.0.0.1.
 

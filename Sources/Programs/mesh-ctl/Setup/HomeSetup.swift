@@ -106,7 +106,7 @@ struct HomeSetup: SetupPlan {
     steps.append(node.startStep(as: account))
     let count: Int = try ThisMachine.measured.shardCount(of: root, settings)
     steps.append(
-      fields.oneShardCause.map { "Publish a world with one shard, because \($0)" }
+      fields.oneShardCause.map { "Put all maps into one shard, because \($0)" }
         ?? HomeSetup.worldStep(wishes.shards, count: count, isFirst: !tree.usesMesh))
     steps += edits.steps
     if !tree.usesMesh { steps.append("Give the server account in the login database the new password") }
@@ -133,11 +133,11 @@ struct HomeSetup: SetupPlan {
   }
 
   private static func worldStep(_ shards: String?, count: Int, isFirst: Bool) -> String {
-    if let shards { return "Publish a world with the shards `\(shards)`" }
-    guard isFirst else { return "Publish a new world if the tree has changed" }
+    if let shards { return "Group the maps into the shards `\(shards)`" }
+    guard isFirst else { return "Deploy the tree if it has changed" }
     return count == 1
-      ? "Publish a world with one shard"
-      : "Publish a world with up to \(count) shards, which the extension joins into one game"
+      ? "Put all maps into one shard"
+      : "Group the maps into up to \(count) shards, which the extension joins into one game"
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {

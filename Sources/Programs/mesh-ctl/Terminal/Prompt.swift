@@ -73,7 +73,7 @@ enum Passphrase {
       throw Fault(.confirmationMissing, ["flag": "give --passphrase-file FILE", "command": command])
     }
     let first = HiddenLine(capacity: range.upperBound)
-    try first.read("Passphrase for the operator's key: ")
+    try first.read(isNew ? "Choose a passphrase for the operator key: " : "Passphrase for the operator key: ")
     if isNew {
       let second = HiddenLine(capacity: range.upperBound)
       try second.read("The same again: ")
