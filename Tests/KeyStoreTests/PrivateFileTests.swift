@@ -90,6 +90,14 @@ struct PrivateFileTests {
     chmod(folder.path, 0o700)
   }
 
+  @Test func aTrustedUserMayOwnTheFileAndItsFolder() throws {
+    try write("secret")
+    let owner = geteuid() == 0 ? 4711 : geteuid()
+    for path in [file, folder.path] { chown(path, owner, getegid()) }
+    #expect(try PrivateFile.read(file, limit: 100, trusting: owner) { $0.count } == 6)
+    #expect(code { _ = try read(file) } == (owner == geteuid() ? nil : "M050"))
+  }
+
   @Test func onlyRegularFiles() throws {
     try write("secret")
     let link = folder.path + "/link"

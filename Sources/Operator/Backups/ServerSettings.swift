@@ -27,7 +27,10 @@ package struct ServerSettings: Codable, Hashable, Sendable {
   /// other databases too.
   func advice(for other: ServerSettings) -> [String] {
     var lines: [String] = []
-    if sqlMode != other.sqlMode { lines.append("sql_mode=\"\(sqlMode)\"") }
+    // `home enable` has changed the mode of a replicated database.
+    if MovePlan.portable(sqlMode: sqlMode) != MovePlan.portable(sqlMode: other.sqlMode) {
+      lines.append("sql_mode=\"\(sqlMode)\"")
+    }
     if timeZone != other.timeZone { lines.append("default_time_zone=\"\(timeZone)\"") }
     if runsEvents != other.runsEvents { lines.append("event_scheduler=\(runsEvents ? "ON" : "OFF")") }
     var advice = hasTimeZoneTables && !other.hasTimeZoneTables ? [ServerSettings.zoneAdvice] : []

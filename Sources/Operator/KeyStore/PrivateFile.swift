@@ -8,8 +8,10 @@ package enum PrivateFile {
   ///
   /// Refused: symbolic links, whatever is no regular file, another owner than this user or root, any access for group
   /// and others, a folder that others can write to, more than `limit` bytes.
+  ///
+  /// - Parameter user: a further user who may own the file and its folder.
   package static func read<Value>(
-    _ path: String, limit: Int, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value
+    _ path: String, limit: Int, trusting user: UInt32 = 0, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value
   ) throws(Fault) -> Value? {
     // O_NONBLOCK: opening a pipe must not wait for somebody at its other end.
     let file: FileDescriptor
@@ -26,8 +28,8 @@ package enum PrivateFile {
       throw unreadable(path, error)
     }
     defer { try? file.close() }
-    let size = try checkedSize(file.rawValue, path, limit: limit)
-    try checkFolder(of: path)
+    let size = try checkedSize(file.rawValue, path, limit: limit, trusting: user)
+    try checkFolder(of: path, trusting: user)
 
     // One byte more than the size: a file that grows meanwhile is noticed.
     let room = size + 1
@@ -52,13 +54,15 @@ package enum PrivateFile {
     return try body(UnsafeRawBufferPointer(start: bytes, count: count))
   }
 
-  private static func checkedSize(_ descriptor: Int32, _ path: String, limit: Int) throws(Fault) -> Int {
+  private static func checkedSize(_ descriptor: Int32, _ path: String, limit: Int, trusting user: UInt32) throws(Fault)
+    -> Int
+  {
     var status = stat()
     guard fstat(descriptor, &status) == 0 else { throw unreadable(path) }
     guard status.st_mode & S_IFMT == S_IFREG else {
       throw Fault(.fileKind, ["file": path, "kind": kind(status.st_mode)], at: path)
     }
-    guard status.st_uid == geteuid() || status.st_uid == 0 else {
+    guard [geteuid(), 0, user].contains(status.st_uid) else {
       throw Fault(
         .fileMode,
         [
@@ -82,11 +86,11 @@ package enum PrivateFile {
   }
 
   /// Who can write to the folder can put another file in this one's place.
-  private static func checkFolder(of path: String) throws(Fault) {
+  private static func checkFolder(of path: String, trusting user: UInt32) throws(Fault) {
     let folder = folder(of: path)
     var status = stat()
     guard stat(folder, &status) == 0 else { throw unreadable(folder) }
-    guard status.st_uid == geteuid() || status.st_uid == 0 else {
+    guard [geteuid(), 0, user].contains(status.st_uid) else {
       throw Fault(
         .fileMode,
         [

@@ -92,7 +92,7 @@ extension ErrorCode {
     "M050", "unsafe file permissions", "{file} {reason}", help: "{fix}", exit: .notPermitted,
     """
     A secret file must belong to the current user or root, have mode 0600, and be in a folder that other users \
-    cannot write to.
+    cannot write to. A passphrase file may also belong to the user who has run `sudo`.
     """)
 
   package static let fileKind = ErrorCode(

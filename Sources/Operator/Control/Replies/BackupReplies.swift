@@ -68,7 +68,7 @@ package struct BackupStatusReply: Reply, Hashable {
     ]
     lines += (copies ?? []).map { ($0.path == nil ? "copy failed  " : "copy         ") + place($0) }
     if copies == [], schedule != nil {
-      lines.append("copy         none yet; other class 0 hosts fetch each daily backup")
+      lines.append("copy         none yet; other class 0 hosts soon fetch each backup from that folder")
     }
     if let attempt = lastAttempt, let problem = attempt.problem {
       lines.append("problem      \(attempt.at)  \(problem)")

@@ -79,7 +79,7 @@ extension ErrorCode {
 
   package static let homeHostUnfit: ErrorCode = ErrorCode(
     "M453", "a home candidate cannot take over", "the home candidate {host} {problem}",
-    help: "mesh-ctl home status",
+    help: "mesh-ctl home status  # on {host}",
     """
     The game goes on with the other two home candidates, but would stop if one of them failed. A host that returns, or whose \
     database was damaged, copies home's database by itself. `mesh-ctl home status` on that host names a lasting cause. \

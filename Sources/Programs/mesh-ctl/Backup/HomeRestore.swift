@@ -84,7 +84,8 @@ struct HomeRestore: SetupPlan {
       "Unpack rAthena as of \(manifest.at) into \(root)",
       "Create and load \(manifest.databases.map { "the database " + $0.name }.joined(separator: " and "))"
         + (accounts.isEmpty ? "" : ", with the accounts \(accounts)"),
-      "Make this machine the home of \(manifest.network) in \(node.directory). The earlier hosts cannot reach it",
+      "Make this machine the home of \(manifest.network) in \(node.directory), with the name \(manifest.host). "
+        + "The earlier hosts cannot reach it",
     ]
     let start = [
       "Build the extension into the map-server, if that lacks it", self.node.startStep(as: account),

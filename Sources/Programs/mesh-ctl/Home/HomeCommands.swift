@@ -71,7 +71,7 @@ struct HomeEnableCommand: ParsableCommand {
 
   @Option(
     name: .long,
-    help: ArgumentHelp("Where the backup goes (default: backups in the node's folder).", valueName: "folder"))
+    help: ArgumentHelp("Where the backup goes (default: the folder of the daily backups).", valueName: "folder"))
   var backup: String?
 
   func validate() throws { guard hosts.count == 2 else { throw ValidationError("Name two hosts besides this one.") } }

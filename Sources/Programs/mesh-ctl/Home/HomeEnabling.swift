@@ -13,7 +13,7 @@ import Wire
 /// `mesh-ctl home enable`: switches failover on, or changes its hosts or settings.
 struct HomeEnabling: SetupPlan {
   private let options: OperatorOptions
-  private let backupFolder: String
+  private let backupFolder: String?
   private let node: LocalNode
   private let console: Console
   private let peers: HomePeers
@@ -33,7 +33,7 @@ struct HomeEnabling: SetupPlan {
     let node = try home.node()
     let peers = HomePeers(node, console)
     (self.options, self.node, self.console, self.peers, self.home) = (options, node, console, peers, home)
-    backupFolder = backup ?? node.directory + "/backups"
+    backupFolder = backup
     let (own, isFirst) = (try node.keyring.files.certificate(), !node.settings.home.isEnabled)
     let isSource = (try console.connect().ask(.service(GameFilesRequest())) as GameFilesReply).isSource
     guard isSource || isFirst && node.settings.bridge.isEnabled else {
@@ -60,7 +60,7 @@ struct HomeEnabling: SetupPlan {
     charter = try HomeEnabling.charter(for: [own] + others, conversion, home.folder, node.settings)
     voters = try peers.voterChange(to: ([own] + others).map(\.hostID.description))
     let names = others.map(\.name).joined(separator: " and ")
-    var steps = isFirst ? ["Back the game up to \(backupFolder)"] : []
+    var steps = isFirst ? ["Back the game up" + (backup.map { " to " + $0 } ?? "")] : []
     if voters != nil { steps.append("Make \(own.name), \(names) the voters") }
     steps += replaced.map { "Take the roles bridge and home from the host \($0.name)" }
     if try home.folder.charter()?.stamp != charter.stamp {
@@ -172,7 +172,7 @@ struct HomeEnabling: SetupPlan {
 
   /// In a process of its own, because a backup keeps the lock of deploys.
   private func backUp() throws(Fault) {
-    let words = ["backup", "run", backupFolder, "--quiet", "--no-input"]
+    let words: [String] = ["backup", "run", "--quiet", "--no-input"] + (backupFolder.map { [$0] } ?? [])
     console.say("backing up ...")
     try Account.root.run { () throws(Fault) in
       try Subprocess([ProgramFolder.path + "/mesh-ctl"] + words + home.options, output: .standardError)

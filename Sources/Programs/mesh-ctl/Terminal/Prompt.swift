@@ -88,15 +88,16 @@ enum Passphrase {
     [ErrorCode.passphraseWrong, .passphraseUnfit].contains { $0.rawValue == fault.code }
   }
 
-  /// Under sudo the file may be root's, although the command acts as the node's user.
+  /// Under sudo the file may be root's or the caller's, although the command acts as the node's user.
   private static func read<Value>(_ file: String, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value) throws(Fault)
     -> Value?
   {
     let acting = Account.current
     let reader = (try? Account(ownerOf: file))?.user == acting.user ? acting : .root
+    let caller: UInt32? = Account.startedAsRoot ? Environment.variables["SUDO_UID"].flatMap { UInt32($0) } : nil
     return try reader.run { () throws(Fault) in
       // A longest passphrase in UTF-16, with byte order mark and line end.
-      try PrivateFile.read(file, limit: 2 * range.upperBound + 6) { content throws(Fault) in
+      try PrivateFile.read(file, limit: 2 * range.upperBound + 6, trusting: caller ?? 0) { content throws(Fault) in
         try acting.run { () throws(Fault) in try body(content) }
       }
     }
