@@ -66,10 +66,10 @@ final class CrossingScene: ShardScene {
       """,
     ], files: ["conf/motd.txt": "\n\(welcome)\n"])
   static let welcome: String = "Parity welcomes you"
-  /// Packets that a crossing may add, because clients do not announce them: the time, attributes, skills, shortcuts, the
-  /// weight limit, names, and the values of party and guild windows.
+  /// Packets that a crossing may add, because clients do not announce them: the time, attributes, skills and their
+  /// cooldowns, shortcuts, the weight limit, names, and the values of party and guild windows.
   private static let silent: Set<Int> = [
-    0x007f, 0x00b1, 0x00bd, 0x00be, 0x013a, 0x0b32, 0x0b20, 0x0ade, 0x0a30, 0x0adf, 0x0abd, 0x0b7b,
+    0x007f, 0x00b1, 0x00bd, 0x00be, 0x013a, 0x0b32, 0x043d, 0x0b20, 0x0ade, 0x0a30, 0x0adf, 0x0abd, 0x0b7b,
   ]
   /// A client ignores the status change of a unit that it does not see yet.
   private static let statusChange: Int = 0x0983
@@ -117,8 +117,13 @@ final class CrossingScene: ShardScene {
         try cast.ask(ann, "bless")
         try cast.pause(1)
         for player in [ann, bob] { player.discardInbox() }
+        // In pre-renewal, the login has blocked the guild's skills.
+        let cooldowns: [Int: Double] = ann.view.cooldowns
         try cast.stage.warp(ann, to: .geffen)
         try cast.pause(1)
+        for (skill, end) in ann.view.cooldowns where abs(end - (cooldowns[skill] ?? 0)) > 2 {
+          throw LabError("the warp has changed the cooldown of the skill \(skill)")
+        }
         return [(ann, CrossingScene.silent), (bob, CrossingScene.silent.union([CrossingScene.statusChange]))].map {
           player, silent in
           Set(player.takeAll(\.id)).subtracting(silent).sorted().map { String($0, radix: 16) }.joined(separator: " ")
