@@ -56,7 +56,7 @@ extension Shell {
   package func watchSignals(reload: @escaping () -> Void) throws(Fault) {
     do throws(UVError) {
       for signal in [SIGTERM, SIGINT] {
-        ending.signals.append(try loop.watch(signal: signal) { [unowned self] in askedToStop() })
+        ending.signals.append(try loop.watch(signal: signal) { [unowned self] in askedToStop(by: signal) })
       }
       ending.signals.append(try loop.watch(signal: SIGHUP, reload))
     } catch {
@@ -64,9 +64,10 @@ extension Shell {
     }
   }
 
-  /// The first signal leaves, the second ends at once.
-  private func askedToStop() {
-    if ending.phase == .running { leave() } else { end(.left) }
+  /// Only a second Ctrl-C ends at once, without the last saves. A program cannot know whether the node is stopping already.
+  private func askedToStop(by signal: Int32) {
+    if case .restarting = ending.outcome { ending.outcome = .left }
+    if ending.phase == .running { leave() } else if signal == SIGINT { end(.left) }
   }
 
   package func restart() {

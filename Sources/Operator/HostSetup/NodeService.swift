@@ -141,10 +141,9 @@ package struct NodeService {
     try process?.stop(within: NodeService.stopTime)
   }
 
-  /// Also for a node that is stopping already, which a second signal would end without its last saves. Returns when the
-  /// MariaDB servers in the data folder have ended too.
+  /// Also for a node that is stopping already. Returns when the MariaDB servers in the data folder have ended too.
   package func finishStop(dataFolder: String) throws(Fault) {
-    if let status, status.own.state != .leaving { try stop() }
+    if status != nil { try stop() }
     let owner = String(decoding: try TreePath.content("lock", in: dataFolder, limit: 64) ?? [], as: UTF8.self)
     var remaining: RunningProcess?
     _ = Polling.wait(upTo: NodeService.stopTime, every: .milliseconds(100)) {

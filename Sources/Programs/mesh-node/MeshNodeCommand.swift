@@ -100,7 +100,7 @@ extension MeshNodeCommand {
     page.options(help: help)
     page.heading("SIGNALS")
     page.entries([
-      ("SIGTERM, SIGINT", "Say goodbye and end; a second one ends at once."),
+      ("SIGTERM, SIGINT", "Say goodbye and end; a second SIGINT ends at once."),
       ("SIGHUP", "Read the configuration again."),
     ])
     page.heading("ENVIRONMENT")
