@@ -13,6 +13,8 @@ final class RenewalService: Service {
   private let renewalLane: Lane
   private var renewals = PreparedRenewals.Stock()
   private var readmissions = Readmissions()
+  /// A command may have signed that certificate after the stock was read.
+  private var hasDeliveryFailed: Bool = false
 
   init(_ shell: Shell) {
     self.shell = shell
@@ -21,6 +23,7 @@ final class RenewalService: Service {
 
   func follow(_ event: NodeEvent) {
     if case .channel(.expiredHello(let certificate, let endpoint)) = event { readmit(certificate, at: endpoint) }
+    if case .transferEnded(.certificate, _, .some) = event { hasDeliveryFailed = true }
   }
 
   var warnings: [Warning] {
@@ -47,8 +50,9 @@ final class RenewalService: Service {
       starts[host] = identity.roster.certificate(of: host)?.notBefore
     }
     // What was due may not have got through: other transfers go before it.
-    let isCalm = renewals.due.isEmpty && Set(starts.keys) == renewals.hosts
+    let isCalm = renewals.due.isEmpty && Set(starts.keys) == renewals.hosts && !hasDeliveryFailed
     guard tick % RenewalService.renewalTicks == 0 || !isCalm else { return }
+    hasDeliveryFailed = false
     renewalLane.run({ [files = identity.renewals, starts] in
       files.stock(for: starts, at: SystemClock.now.wallSeconds)
     }) { [weak self] stock in
