@@ -54,6 +54,9 @@ package final class GeneratedVisits {
       let command = GeneratedVisits.commands[chance.below(GeneratedVisits.commands.count)]
       // The char-server deletes the earlier cooldowns only when it loads them.
       if command == 0x2b15 { bridge.send(generator.frame(0x2b0a)) }
+      if command == Command.saveGuildStorage {
+        bridge.borrowStorage(ofGuild: UInt32(generator.values["guild_id", default: 0]), for: player)
+      }
       bridge.send(generator.frame(command, oddities: chance.below(4)))
     }
     try settle()

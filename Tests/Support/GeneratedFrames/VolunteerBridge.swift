@@ -58,6 +58,13 @@ package final class VolunteerBridge {
     handle(.host(reign.host, trustClass: 1))
   }
 
+  /// Asks for the loan without which the bridge takes no save of a guild's storage.
+  package func borrowStorage(ofGuild guild: UInt32, for player: PlayerKey) {
+    var request: RelayMessage = StorageMessage(.use, guild: guild).relayed
+    request.actor = player.character
+    handle(.relay(request, StreamID(1)))
+  }
+
   /// A frame of the map-server.
   package func send(_ frame: [UInt8]) {
     sequence += 1
