@@ -124,7 +124,8 @@ enum Program {
       }
       // On a busy machine any command can show its time, which a terminal erases again.
       let shown = seen.replacingOccurrences(
-        of: #"(  [^\r\n]*\d s so far\x1b\[K\r)+\r\x1b\[K"#, with: "", options: .regularExpression)
+        of: #"(  [^\r\n]*\d s so far\x1b\[K\r)+\r\x1b\[K|waiting for the node on [^\r\n]*\r\n"#,
+        with: "", options: .regularExpression)
       return Outcome(code: wait(for: process), output: shown, errors: "")
     }
   }
