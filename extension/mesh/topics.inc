@@ -26,6 +26,8 @@ MESH_TOPIC(answer, 10)
 MESH_TOPIC(variable_pages, 11)
 /// The actor has lost its client and its map-server, and is to enter and log out. The body is its login id and sex.
 MESH_TOPIC(late_logout, 12)
+/// From the bridge. The body is 1 while a class 0 host that owns a shard has no link to it, and 0 when that has ended.
+MESH_TOPIC(owner_cut_off, 13)
 /// From a class 0 extension to the bridge: a restored ground item was picked up. The body is the item.
 MESH_TOPIC(restored_pickup, 15)
 

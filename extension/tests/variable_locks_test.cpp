@@ -253,6 +253,20 @@ TEST(a_new_bridge_grants_no_lock_until_the_last_holder_is_back) {
   }
 }
 
+TEST(a_lock_waits_as_long_as_an_owner_is_cut_off) {
+  World world;
+  Shard& waiter = world.shards[1];
+  const auto tell = [&](char is_cut_off) {
+    waiter.due.push_back({Topic::owner_cut_off, Route::server, 0, 0, 0, 0, 0, 0, {}, {}, {is_cut_off}});
+  };
+  waiter.locks.do_all_serve = [] { return false; };
+  tell(1);
+  CHECK(world.wait(1, writing({"$a"}), 4 * VariableLocks::longest_doubt) < 0);
+  tell(0);
+  const std::int64_t waited = world.wait(1, writing({"$a"}));
+  CHECK(waited > VariableLocks::longest_doubt - 100 && waited <= VariableLocks::longest_doubt);
+}
+
 TEST(the_variables_of_an_ended_map_server_wait_for_its_successor) {
   World world;
   Shard& holder = world.shards[0];

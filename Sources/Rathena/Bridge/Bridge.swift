@@ -124,6 +124,7 @@ package struct Bridge {
       // A read of the register can go to a voter that is cut off.
       replayDeferredMessages(mesh, &effects)
       updateStart(mesh, &effects)
+      updateCutOff(mesh, &effects)
       if isActive, pause == nil { operations.takeovers.advance(multiplexer, at: mesh.now.monotonic, &effects) }
       if isClosedForGood { closeForGood(mesh, &effects) }
       if isActive, freshStart?.advance(multiplexer, mesh, &effects) == true {
@@ -292,6 +293,14 @@ package struct Bridge {
     guard isActive, pause == nil, let secret = multiplexer.settings.startSecret else { return }
     let start = GameStart(mesh, secret: secret, mark: tableMark, number: startNumber)
     if start != multiplexer.scene.relay.start { run(.start(start), mesh, &effects) }
+  }
+
+  private mutating func updateCutOff(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    guard isActive, pause == nil else { return }
+    let isCutOff: Bool = multiplexer.scene.backend.shards.playingHosts.contains {
+      $0 != mesh.ownHost && !mesh.isLinked(to: $0) && mesh.host($0).trustClass == 0
+    }
+    if isCutOff != multiplexer.scene.relay.isOwnerCutOff { run(.ownerCutOff(isCutOff), mesh, &effects) }
   }
 
   private mutating func publishSpares(to hosts: [MeshHost], _ mesh: any MeshView, _ effects: inout RathenaEffects) {

@@ -124,6 +124,7 @@ package struct Multiplexer {
       scene.backend.upstream.checks.postponeDeadlines(by: span)
       hosts.postponeParked(by: span, &step)
     case .start(let start): scene.relay.start = start
+    case .ownerCutOff(let isCutOff): scene.relay.noteOwner(isCutOff: isCutOff, &step)
     case .fence: scene.backend.upstream.fence(&step)
     case .dialect(let dialect): self.dialect = dialect
     case .worldRules(let rules):

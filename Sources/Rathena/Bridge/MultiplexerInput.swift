@@ -86,6 +86,8 @@ package enum MultiplexerInput {
   /// Whether no other host has the role of a bridge.
   case onlyBridge(Bool)
   case start(GameStart)
+  /// Whether a class 0 host that owns a shard has no link to this bridge.
+  case ownerCutOff(Bool)
   /// The replicas have all changes up to this `MultiplexerEffects.commitTicket`, or their log has refused one.
   case committed(ticket: UInt64, isRefused: Bool = false)
 

@@ -266,6 +266,9 @@ struct ShardTable {
     }
   }
 
+  /// The owners that may have a running map-server.
+  var playingHosts: [HostID] { entries.values.compactMap { $0.takesPlayers && !$0.isGone ? $0.owner?.host : nil } }
+
   /// Some owner has yet to hand in the saves of its predecessors.
   var isCatchingUp: Bool { entries.values.contains { $0.takesPlayers && !$0.isCaughtUp } }
 

@@ -34,6 +34,8 @@ struct Relay {
   /// It is settled when the first map-server is admitted, by which time the other nodes have answered.
   var start: GameStart?
   private var settledStart: GameStart?
+  /// Such an owner may play on with its locks, so the members must not take them.
+  private(set) var isOwnerCutOff: Bool = false
   private var policy: RelayPolicy = RelayPolicy()
   private var gate: ScriptGate = ScriptGate()
   /// The class of the host whose map-server was last admitted for each shard.
@@ -138,6 +140,7 @@ struct Relay {
       nextPages[id] = 0
       sendPages(to: id, &step)
       tellRole(id, &step)
+      if isOwnerCutOff { tellCutOff([id], &step) }
       step.relay(RelayMessage(.ready), to: [id])
     }
     members = serving
@@ -151,6 +154,15 @@ struct Relay {
 
   private func tellRole(_ id: StreamID, _ step: inout Step) {
     step.relay(RelayMessage(.leader, body: [id == leader ? 1 : 0]), to: [id])
+  }
+
+  mutating func noteOwner(isCutOff: Bool, _ step: inout Step) {
+    isOwnerCutOff = isCutOff
+    tellCutOff(members, &step)
+  }
+
+  private func tellCutOff(_ receivers: [StreamID], _ step: inout Step) {
+    step.relay(RelayMessage(.ownerCutOff, body: [isOwnerCutOff ? 1 : 0]), to: receivers)
   }
 
   mutating func playerLeft(account: UInt32, _ step: inout Step) {

@@ -14,6 +14,7 @@ package enum RelayTopic: UInt8, Sendable {
   case answer = 10
   case variablePages = 11
   case lateLogout = 12
+  case ownerCutOff = 13
   case restoredPickup = 15
   case presence = 16
   case session = 17

@@ -21,7 +21,8 @@ class VariableLocks {
   /// A volunteer's process that has stood still for longer cannot know whether its claims have expired.
   static constexpr std::int64_t longest_stall = 2000;
   static constexpr std::size_t most_claims = 1024;
-  /// How long a lock waits for the last writes of a shard that has lost its claims.
+  /// How long a lock waits for the last writes of a shard that has lost its claims. The time does not run while an owner
+  /// is cut off from the bridge, because its map-server may still use the locks.
   static constexpr std::int64_t longest_doubt = 15000;
 
   /// Whether a map-server other than `source` serves the map.
@@ -38,10 +39,12 @@ class VariableLocks {
       excesses_.clear();
       unanswered_since_.reset();
       has_lost_claims_ = true;
+      is_owner_cut_off_ = false;
       VariableSet all;
       for (const char* pattern : {"$*", ".*"}) all.add(pattern, true);
       doubt(all);
     });
+    relay_.on(Topic::owner_cut_off, [this](const RelayMessage& message) { is_owner_cut_off_ = message.body == "\1"; });
     relay_.on(Topic::lock, [this](const RelayMessage& message) { receive(message); });
     relay_.on(Topic::receipt, [this](const RelayMessage& message) { confirm(message); });
   }
@@ -136,7 +139,7 @@ class VariableLocks {
     notice_stall(now);
     const std::int64_t elapsed = std::min(now - maintained_at_.value_or(now), longest_step);
     maintained_at_ = now;
-    if (!doubted_since_) doubted_since_ = now;
+    if (!doubted_since_ || is_owner_cut_off_) doubted_since_ = now;
     if (!doubted_.empty() && now - *doubted_since_ >= longest_doubt) doubted_ = {};
     bool has_granted = false;
     bool needs_probe = unanswered_since_.has_value();
@@ -492,6 +495,7 @@ class VariableLocks {
   std::int64_t reached_at_ = -1;
   std::int64_t next_probe_ = 0;
   bool has_lost_claims_ = false;
+  bool is_owner_cut_off_ = false;
 };
 
 }  // namespace mesh
