@@ -10,6 +10,7 @@ struct LostShardTests {
 
   func play() {
     test("warp", warpToLostShard)
+    test("relink", warpWithoutLink)
     test("link", expecting: [.finalStateUnsent], stopWithoutLink)
   }
 
@@ -54,6 +55,31 @@ struct LostShardTests {
     guard place.hasPrefix("geffen ") else { throw LabError("the player is at \(place)") }
   }
 
+  /// rAthena forgets the other shards' maps until it has a link again, a second later.
+  private func warpWithoutLink(_ player: GameClient) throws {
+    try game.meshed.warp(player, to: .geffen)
+    guard let owner = mesh.serving(LostShardTests.shard) else { throw LabError("geffen has no owner") }
+    let process = try mesh.mapServer(of: LostShardTests.shard)
+    // The char-link is the first of its two connections to the node.
+    let charLink = #"grep -F "$(ss -Htnp | awk '/"mesh-node"/ { print $4 }')" | head -n 1"#
+    try player.awaitMap {
+      try closeConnections(of: process, on: owner, only: charLink)
+      player.say("@parity none warp \(Stage.Place.prontera.words)")
+    }
+    let place = try player.insist("place")
+    guard place.hasPrefix("prontera ") else { throw LabError("the player is at \(place)") }
+  }
+
+  /// - Parameter filter: a command that chooses among the lines "local peer", which are in the order of the descriptors.
+  private func closeConnections(of process: pid_t, on host: Host, only filter: String = "cat") throws {
+    let script = #"""
+      ss -Htnp | grep -F "pid=$1," | sort -t= -k3n | awk '{ print $4, $5 }' | \#(filter) |
+        while read -r a b; do ss -Kt src "$a" dst "$b"; done
+      """#
+    try Command.demand(
+      host.machine.command(["sh", "-c", script, "sh", "\(process)"], in: host.directory), folder: host.machine.folder)
+  }
+
   /// A host that was cut off closes the link of a map-server and stops it. The line needs the map-server to notice the
   /// closed link first.
   private func stopWithoutLink(_ player: GameClient) throws {
@@ -67,11 +93,7 @@ struct LostShardTests {
     guard let node = owner.node else { throw LabError("\(owner.name) has no node") }
     defer { for stopped in [process, node] { kill(stopped, SIGCONT) } }
     for stopped in [node, process] { kill(stopped, SIGSTOP) }
-    let script =
-      #"ss -Htnp | awk -v own="pid=$1," 'index($0, own) { print $4, $5 }' | while read -r a b; do ss -Kt src "$a" dst "$b"; done"#
-    try Command.demand(
-      owner.machine.command(["sh", "-c", script, "sh", "\(process)"], in: owner.directory), folder: owner.machine.folder
-    )
+    try closeConnections(of: process, on: owner)
     for signal in [SIGTERM, SIGCONT] { kill(process, signal) }
     try game.loop.wait(for: "the end of the map-server", every: 0.1) {
       owner.mapServer(of: LostShardTests.shard) == nil

@@ -77,8 +77,7 @@ class CallDelivery : public Module {
     }
     if (find_map(to.target) != nullptr) return only(0);
     if (const std::uint32_t server = RemoteMaps::server_of(to.target)) return only(server);
-    const uint16 index = mapindex_name2idx(to.target.c_str(), nullptr);
-    return {{}, std::count(context.other_maps.begin(), context.other_maps.end(), index) == 0};
+    return {{}, !is_listed_elsewhere(mapindex_name2idx(to.target.c_str(), nullptr))};
   }
 
   const ScriptParts& scripts_;

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "../../pure/commands/command_table.hpp"
-#include "../travel/databases_with_maps.hpp"
+#include "../travel/remote_maps.hpp"
 #include "map_copy.hpp"
 #include "unit_ids.hpp"
 
@@ -21,7 +21,7 @@ class StartUpAnswers {
   }
 
   /// False for a map that no shard loads, about which rAthena is right to complain.
-  static bool is_elsewhere(const std::string& map) { return DatabasesWithMaps::is_elsewhere(index_of(map)); }
+  static bool is_elsewhere(const std::string& map) { return is_listed_elsewhere(index_of(map)); }
 
   /// The id of the unit that the running command names, if that id names a map.
   static std::optional<std::int64_t> unit_of(const Rows& rows, script_state* st) {

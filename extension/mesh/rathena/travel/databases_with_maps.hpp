@@ -17,11 +17,6 @@ class DatabasesWithMaps : public Module {
     extend(quest_db);
   }
 
-  /// Whether the world has the map on another shard. This is known before any shard runs.
-  static bool is_elsewhere(uint16 index) {
-    return std::count(context.other_maps.begin(), context.other_maps.end(), index) > 0;
-  }
-
  private:
   /// rAthena calls these two functions before and after each load.
   template <typename Database>

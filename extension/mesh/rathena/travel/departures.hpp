@@ -273,6 +273,7 @@ class Departures : public Module {
     if (!is_pending(*sd) || is_logging_out || context.suspended_runs.holds(block(*sd).id)) return;
     const Warp warp = warps_.at(account);
     const bool is_reachable = address_of_map(warp.to.map).has_value();
+    if (!is_reachable && awaits_addresses()) return;
     const bool may_wait = gettick() - warp.ordered_at < deadline;
     if (may_wait && (awaits_answer(*sd) || !is_reachable)) return;
     // A warp ends any dialogue.

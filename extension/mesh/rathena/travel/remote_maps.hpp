@@ -5,11 +5,20 @@
 
 namespace mesh {
 
+/// Whether the world has the map on another shard. This is known before any shard runs.
+inline bool is_listed_elsewhere(uint16 index) {
+  return std::count(context.other_maps.begin(), context.other_maps.end(), index) > 0;
+}
+
+/// rAthena forgets where other maps are when it loses its link, and learns it again from the bridge.
+inline bool awaits_addresses() { return playing() && !(chrif_isconnected() && context.relay.is_ready()); }
+
 /// The index of a map that another shard serves, or 0.
 inline uint16 remote_map_index(const std::string& name) {
   if (name.empty() || name.size() >= MAP_NAME_LENGTH_EXT) return 0;
   const uint16 index = mapindex_name2idx(name.c_str(), nullptr);
-  return index != 0 && map_mapindex2mapid(index) < 0 && address_of_map(index) ? index : 0;
+  if (index == 0 || map_mapindex2mapid(index) >= 0) return 0;
+  return address_of_map(index) || (awaits_addresses() && is_listed_elsewhere(index)) ? index : 0;
 }
 
 struct MapRules {
