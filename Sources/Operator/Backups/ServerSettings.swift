@@ -17,7 +17,7 @@ package struct ServerSettings: Codable, Hashable, Sendable {
   private let hasTimeZoneTables: Bool
 
   /// - Parameter row: the answer to `query`.
-  init?(_ row: [String]) {
+  package init?(_ row: [String]) {
     guard row.count == 5 else { return nil }
     (sqlMode, timeZone, systemTimeZone) = (row[0], row[1], row[2])
     (runsEvents, hasTimeZoneTables) = (row[3] == "ON", row[4] == "1")
@@ -25,7 +25,7 @@ package struct ServerSettings: Codable, Hashable, Sendable {
 
   /// What the operator must do to give `other` these settings. Only a file makes them last, and they concern that server's
   /// other databases too.
-  func advice(for other: ServerSettings) -> [String] {
+  package func advice(for other: ServerSettings) -> [String] {
     var lines: [String] = []
     // `home enable` has changed the mode of a replicated database.
     if MovePlan.portable(sqlMode: sqlMode) != MovePlan.portable(sqlMode: other.sqlMode) {

@@ -62,14 +62,7 @@ package enum PrivateFile {
     guard status.st_mode & S_IFMT == S_IFREG else {
       throw Fault(.fileKind, ["file": path, "kind": kind(status.st_mode)], at: path)
     }
-    guard [geteuid(), 0, user].contains(status.st_uid) else {
-      throw Fault(
-        .fileMode,
-        [
-          "file": path, "reason": "belongs to user \(status.st_uid), not to this user (\(geteuid())) or root",
-          "fix": "chown \(geteuid()) \(path)",
-        ], at: path)
-    }
+    try checkOwner(status.st_uid, of: path, trusting: user)
     guard status.st_mode & 0o077 == 0 else {
       throw Fault(
         .fileMode,
@@ -85,19 +78,22 @@ package enum PrivateFile {
     return Int(status.st_size)
   }
 
+  private static func checkOwner(_ owner: UInt32, of path: String, trusting user: UInt32) throws(Fault) {
+    guard ![geteuid(), 0, user].contains(owner) else { return }
+    throw Fault(
+      .fileMode,
+      [
+        "file": path, "reason": "belongs to user \(owner), not to this user (\(geteuid())) or root",
+        "fix": "run the command as that user, or use a copy in a folder of your own",
+      ], at: path)
+  }
+
   /// Who can write to the folder can put another file in this one's place.
   private static func checkFolder(of path: String, trusting user: UInt32) throws(Fault) {
     let folder = folder(of: path)
     var status = stat()
     guard stat(folder, &status) == 0 else { throw unreadable(folder) }
-    guard [geteuid(), 0, user].contains(status.st_uid) else {
-      throw Fault(
-        .fileMode,
-        [
-          "file": folder, "reason": "belongs to user \(status.st_uid), not to this user (\(geteuid())) or root",
-          "fix": "chown \(geteuid()) \(folder)",
-        ], at: folder)
-    }
+    try checkOwner(status.st_uid, of: folder, trusting: user)
     guard status.st_mode & 0o022 == 0 || status.st_mode & S_ISVTX != 0 else {
       throw Fault(
         .fileMode,

@@ -13,8 +13,8 @@ final class RenewalService: Service {
   private let renewalLane: Lane
   private var renewals = PreparedRenewals.Stock()
   private var readmissions = Readmissions()
-  /// A command may have signed that certificate after the stock was read.
-  private var hasDeliveryFailed: Bool = false
+  /// A certificate may not have reached its host.
+  private var needsReading: Bool = false
 
   init(_ shell: Shell) {
     self.shell = shell
@@ -23,7 +23,7 @@ final class RenewalService: Service {
 
   func follow(_ event: NodeEvent) {
     if case .channel(.expiredHello(let certificate, let endpoint)) = event { readmit(certificate, at: endpoint) }
-    if case .transferEnded(.certificate, _, .some) = event { hasDeliveryFailed = true }
+    if case .transferEnded(.certificate, _, .some) = event { needsReading = true }
   }
 
   var warnings: [Warning] {
@@ -49,15 +49,14 @@ final class RenewalService: Service {
     for host in identity.roster.hosts where host != identity.host && isWanted.contains(memberState(of: host)) {
       starts[host] = identity.roster.certificate(of: host)?.notBefore
     }
-    // What was due may not have got through: other transfers go before it.
-    let isCalm = renewals.due.isEmpty && Set(starts.keys) == renewals.hosts && !hasDeliveryFailed
-    guard tick % RenewalService.renewalTicks == 0 || !isCalm else { return }
-    hasDeliveryFailed = false
-    renewalLane.run({ [files = identity.renewals, starts] in
+    guard needsReading || tick % RenewalService.renewalTicks == 0 || Set(starts.keys) != renewals.hosts else { return }
+    needsReading = !renewalLane.run({ [files = identity.renewals, starts] in
       files.stock(for: starts, at: SystemClock.now.wallSeconds)
     }) { [weak self] stock in
       guard let self, let stock, !shell.ending.hasBegun else { return }
       renewals = stock
+      // What is due may not get through: other transfers go before it.
+      if !stock.due.isEmpty { needsReading = true }
       // Only so many go at once: not always the same.
       for certificate in stock.due.shuffled() { command(.renew(certificate.bytes)) }
     }

@@ -129,10 +129,10 @@ extension ErrorCode {
     """)
 
   package static let confirmationMissing = ErrorCode(
-    "M056", "confirmation missing", "confirmation is required but prompting is not possible: {flag}",
+    "M056", "confirmation missing", "this command needs an answer, but cannot ask for it: {flag}",
     help: "mesh-ctl {command} --help", exit: .usage,
     """
-    This command asks for confirmation on a terminal. In a script, pass the flag shown in the message.
+    This command asks for confirmation or a passphrase on a terminal. In a script, pass the flag shown in the message.
     """)
 
   package static let confirmationWrong = ErrorCode(
