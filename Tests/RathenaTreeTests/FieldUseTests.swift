@@ -39,6 +39,7 @@ struct FieldUseTests {
     ("int32", "sd->x = 7; md->x = gettick(); battle_config.x = bl->id;"),
     ("uint32", "item_data* item = find(); sd->x = item->id;"), ("uint32", "sd->x = session[fd]->client_addr;"),
     ("int32", "int32 n; switch (a) { case 1: n = bl->m; break; case 2: sd->x = n; }"),
+    ("uint32", "sd->x = sd->status.account_id;"),
   ])
   func aPlainValueIsKept(type: String, code: String) throws { #expect(try outcome(type, code) == .keep) }
 
@@ -57,7 +58,7 @@ struct FieldUseTests {
 
   @Test(arguments: [
     "sd->x = bl->id;", "sd->x = md->bl.id;", "sd->x = atoi(message); map_id2bl(sd->x);",
-    "if (sd->x == bl->id) return 0;",
+    "if (sd->x == bl->id) return 0;", "sd->x = sd->status.account_id; map_id2sd(sd->x);",
     "sd->x = mob_once_spawn(sd, 0, 0, 0, name, 1002, 1);", "mob_data* prey = find(); sd->x = prey->id;",
   ])
   func aUnitsIdIsRecognised(code: String) throws { #expect(try outcome("int32", code) == .unit) }

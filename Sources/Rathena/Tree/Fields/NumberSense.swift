@@ -171,6 +171,8 @@ struct ExpressionReader {
       let all = Set(source.items(at: last).flatMap { senses(of: $0, depth: depth + 1) })
       return all.contains(.tick) ? [.tick] : all
     }
+    // An account's id is also the id of its player's unit, and is the same in every process.
+    if word == "account_id", field(last) == nil { return [] }
     if code.isMember(last) { return [sense(ofMember: last)] }
     if word == "INVALID_TIMER" { return [.timer] }
     if ["0", "1", "false", "nullptr", "NULL", "INFINITE_TICK"].contains(word) || source.text(range) == "{ }" {
