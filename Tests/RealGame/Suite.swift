@@ -410,6 +410,11 @@ struct Suite {
         // The death of an ordinary monster is recorded within about 3 s.
         try ParityRun.play([MonsterScene.self], through: Disturbance.ofShards, in: game, quietTime: 4)
       },
+      Suite("cut-off-holder", .full) { _ in
+        CutOffHolderScene.plan
+      } play: { game in
+        try ShardRun(game).play([CutOffHolderScene.self])
+      },
       Suite("fixed-doors", .full) { _ in
         var plan = NetworkScenes.plan
         plan.settings = ["bridge.door_choice=fixed"]

@@ -9,19 +9,16 @@ final class EventLockScene: ShardScene {
   private static let table: String = "lock_gate"
   /// Seconds, longer than a volunteer may keep a lock and than a map-server may be silent.
   private static let holdingTime: Double = 12
-  /// Seconds. A silent link closes after 30, a lock without a holder waits 15, and a sole voter waits 60.
-  private static let cutTime: Double = 54
 
   static let name: String = "locks"
   static let content: SceneContent = SceneContent(
-    script: (1...2 * perShard).map(herald).joined() + winner(in: "geffen", after: 5, first: "$lock_prizes = 1;")
-      + winner(in: "prontera", after: 8) + """
-        -\tscript\tFarewell\t-1,{
-        OnPCLogoutEvent:
-          if (compare(strcharinfo(0), "Leaver")) { \(append("getcharid(0) % 1000", to: "$lock_leavers")) }
-          end;
-        }
-        """,
+    script: (1...2 * perShard).map(herald).joined() + """
+      -\tscript\tFarewell\t-1,{
+      OnPCLogoutEvent:
+        if (compare(strcharinfo(0), "Leaver")) { \(append("getcharid(0) % 1000", to: "$lock_leavers")) }
+        end;
+      }
+      """,
     verbs: [
       "lock_leavers": census(of: "$lock_leavers"),
       "lock_start": "agitstart3;",
@@ -30,9 +27,6 @@ final class EventLockScene: ShardScene {
       "lock_ended": census(of: "$lock_ended"),
       "lock_slow": TicketRace.draw("$lock_held", between: #"query_sql "SELECT n FROM \#(table)", .@one;"#),
       "lock_quick": TicketRace.draw("$lock_held"),
-      "lock_prize": #"donpcevent "Winner-prontera::OnStart"; donpcevent "Winner-geffen::OnStart";"#,
-      "lock_tries": "return $lock_tried_geffen + $lock_tried_prontera;",
-      "lock_won": "return $lock_won_geffen + $lock_won_prontera;",
     ],
     files: ["sql-files/real-game.sql": "CREATE TABLE \(table) ENGINE=MyISAM SELECT 1 n;\n"])
 
@@ -60,21 +54,6 @@ final class EventLockScene: ShardScene {
       end;
     OnAgitEnd3:
       \(append("\(number)", to: "$lock_ended"))
-      end;
-    }
-
-    """
-  }
-
-  private static func winner(in town: String, after seconds: Int, first: String = "") -> String {
-    """
-    \(town),0,0,0\tscript\tWinner-\(town)\t-1,{
-    OnStart:
-      \(first)
-      $lock_tried_\(town) = $lock_won_\(town) = 0;
-      sleep \(seconds)000;
-      if ($lock_prizes > 0) { $lock_prizes--; $lock_won_\(town) = 1; }
-      $lock_tried_\(town) = 1;
       end;
     }
 
@@ -109,26 +88,7 @@ final class EventLockScene: ShardScene {
         leavers.forEach(cast.stage.dismiss)
         return try EventLockScene.entries("lock_leavers", seenBy: witness, cast)
       },
-      ShardRow(
-        "cut-off", "the holder is cut off from the bridge, and no replica takes over", gives: "1 prize",
-        tolerating: [.finalStateUnsent], play: EventLockScene.cutOff),
     ]
-  }
-
-  /// Geffen has the lock on the last prize. During the cut, first its script and then Prontera's tries to win it.
-  private static func cutOff(_ cast: ShardCast) throws -> String {
-    try cast.ask(cast.player("Ann", at: .prontera), "lock_prize")
-    cast.dismiss()
-    try cast.pause(2)
-    if let mesh = cast.mesh {
-      try mesh.home.machine.cut()
-      LabClock.pause(cutTime)
-      try mesh.home.machine.reconnect()
-      try mesh.settle()
-    }
-    let bob: GameClient = try cast.player("Bob", at: .prontera)
-    try cast.stage.awaitText("2") { try cast.ask(bob, "lock_tries") }
-    return "\(try cast.ask(bob, "lock_won")) prize"
   }
 
   /// Reads once more, because an event that runs twice would add to a complete array.
