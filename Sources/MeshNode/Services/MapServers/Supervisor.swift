@@ -399,7 +399,9 @@ package final class Supervisor {
     MapServerStart(
       server: server, wish: wish, login: MapServerLogin(entropy), place: place, tree: tree, sandbox: sandbox,
       wantedTree: wantedTree, nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone,
-      consoleLog: consoleLog, proxy: sql?.ports, hasPredecessor: awaitsPredecessor(server))
+      consoleLog: consoleLog, proxy: sql?.ports,
+      // A template runs until the next one has been prepared.
+      hasPredecessor: awaitsPredecessor(server) || server.shard == MapServerTemplate.shard)
   }
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
