@@ -199,6 +199,15 @@ private func id(_ number: UInt32) -> [UInt8] { written(4) { $0.u32(number) } }
     #expect(rig.relays[StreamID(1)]?.map { [Int($0.topic), $0.body.count] } == [[16, 0], [120, 0]])
   }
 
+  @Test func aShardsLocksAreWithdrawnAfterItsMaps() {
+    var rig = Rig.relayStage()
+    let keys = ["lock\t1", "lock\tuse", "map rules"].map { Array($0.utf8) }
+    for key in keys { rig.relay(message(120, .shard, to: key), from: 3) }
+    rig.forget()
+    _ = rig.failOver()
+    #expect(rig.relays[StreamID(1)]?.map(\.target) == keys.reversed())
+  }
+
   @Test(arguments: [true, false]) func aSessionFollowsOnlyACrossing(isCrossing: Bool) throws {
     var rig = Rig.relayStage()
     rig.login(visitor)

@@ -279,7 +279,13 @@ TEST(the_variables_of_an_ended_map_server_wait_for_its_successor) {
   for (auto [key, withdrawal] : world.kept) {
     withdrawal.body.clear();
     withdrawal.request = 0;
-    if (key.first == 0) holder.sent.push_back(withdrawal);
+    if (key.first == 0) holder.sent.push_front(withdrawal);
+  }
+  // The waiting script gets a round after each message.
+  while (!holder.sent.empty()) {
+    const auto later = std::exchange(holder.sent, {holder.sent.front()});
+    CHECK(world.wait(1, writing({"$a"}), 100) < 0);
+    holder.sent.assign(later.begin() + 1, later.end());
   }
   CHECK(world.wait(1, writing({"$a"}), 5000) < 0 && world.wait(1, writing({"$other"}), 100) > 0);
   holder.is_frozen = false;

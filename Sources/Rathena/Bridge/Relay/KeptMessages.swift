@@ -70,9 +70,11 @@ struct KeptMessages {
   }
 
   /// The map-server has stopped serving. Returns the withdrawals for the others.
+  ///
+  /// They are in reverse order, so that a shard knows of the end before a lock becomes free.
   mutating func remove(stream: StreamID) -> [RelayMessage] {
     defer { shards[stream] = nil }
-    return messages(of: stream).map(\.withdrawal)
+    return messages(of: stream).reversed().map(\.withdrawal)
   }
 
   private func messages(of stream: StreamID) -> [RelayMessage] {

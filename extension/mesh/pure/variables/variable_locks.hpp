@@ -40,6 +40,7 @@ class VariableLocks {
       unanswered_since_.reset();
       has_lost_claims_ = true;
       is_owner_cut_off_ = false;
+      ended_source_ = 0;
       VariableSet all;
       for (const char* pattern : {"$*", ".*"}) all.add(pattern, true);
       doubt(all);
@@ -255,15 +256,12 @@ class VariableLocks {
     doubted_since_.reset();
   }
 
-  /// At the end of a map-server, the bridge withdraws its claims and then its use. A shard never withdraws the latter.
-  void follow_withdrawals(const RelayMessage& message) {
-    if (!message.body.empty() || message.source != withdrawer_) withdrawn_ = {};
-    withdrawer_ = message.source;
-    if (!message.body.empty() || message.trust_class != 0) return;
-    if (message.target == use_key && !withdrawn_.empty()) doubt(std::exchange(withdrawn_, {}));
-    if (const Foreign* known = find_value(foreign_, ForeignClaims::key_type{message.source, message.target})) {
-      withdrawn_.add(known->names);
-    }
+  /// At the end of a map-server, the bridge withdraws its maps, its use and then its claims. A shard never withdraws
+  /// its use.
+  void follow_withdrawal(const RelayMessage& message) {
+    if (message.target == use_key) ended_source_ = message.source;
+    const Foreign* known = find_value(foreign_, ForeignClaims::key_type{message.source, message.target});
+    if (known != nullptr && message.source == ended_source_) doubt(known->names);
   }
 
   void claim(const VariableSet& names, std::int64_t now) {
@@ -442,7 +440,7 @@ class VariableLocks {
     require(message.route == Route::shard && begins_with(message.target, key_prefix), "it is no claim");
     VariableSet names = VariableSet::decode(Reader(message.body));
     if (relay_.is_ready() && !message.body.empty()) reach_others();
-    follow_withdrawals(message);
+    if (message.body.empty() && message.trust_class == 0) follow_withdrawal(message);
     if (message.target == use_key) return note_use(message, std::move(names));
     const ForeignClaims::key_type key{message.source, message.target};
     const auto known = foreign_.find(key);
@@ -476,9 +474,8 @@ class VariableLocks {
   std::optional<Use> announced_;
   /// At the last `yield`.
   VariableSet in_use_;
-  /// Of the claims that the latest messages have withdrawn, all of which had this source.
-  VariableSet withdrawn_;
-  std::uint32_t withdrawer_ = 0;
+  /// The last map-server that has ended.
+  std::uint32_t ended_source_ = 0;
   VariableSet doubted_;
   std::optional<std::int64_t> doubted_since_;
   /// By source: when its probation ends.
