@@ -374,6 +374,21 @@ private struct DoorsRig {
     #expect(doors.second(.stopping) == ([], [.leave(atOnce: true)]))
   }
 
+  @Test func aDrainWaitsWhileHomeMoves() {
+    var doors = DoorsRig.playing()
+    doors.rig.handle(.homeMoves(within: Nanoseconds.seconds(2)))
+    #expect(doors.second(.draining).requests.isEmpty)
+    #expect(doors.second(.draining).requests == [false])
+  }
+
+  @Test(arguments: [DoorOffer.State.draining, .stopping])
+  func onlyAStopSendsAPlayerAwayWhileHomeMoves(state: DoorOffer.State) {
+    var doors = DoorsRig.playing()
+    _ = doors.second(state)
+    doors.rig.handle(.homeMoves(within: Nanoseconds.seconds(2)))
+    #expect(doors.reenter(.crossing).isEmpty == (state == .draining))
+  }
+
   @Test func aCancelledDrainDoesNotHurryTheNextOne() {
     var doors = DoorsRig.playing()
     #expect(doors.second(.draining) == ([false], []))

@@ -88,6 +88,8 @@ package enum RathenaInput {
   case beginCut(UInt64)
   case endCut(UInt64)
   case checkDatabase
+  /// See `BridgeInput.homeMoves`.
+  case homeMoves(within: UInt64)
   case database(DatabaseState)
   /// See `MultiplexerInput.storedMail`.
   case storedMail([MailStamp]?)

@@ -197,6 +197,7 @@ package struct RathenaRoles {
     case .endCut(let id): tellBridge(.endCut(id), mesh, &effects)
     case .keptSaves(let order): tellBridge(.keptSaves(order), mesh, &effects)
     case .checkDatabase: tellBridge(.checkDatabase, mesh, &effects)
+    case .homeMoves(let span): tellBridge(.homeMoves(within: span), mesh, &effects)
     case .database(let state): tellBridge(.database(state), mesh, &effects)
     case .storedMail(let stamps): tellBridge(.storedMail(stamps), mesh, &effects)
     case .toHome(let host, let body):

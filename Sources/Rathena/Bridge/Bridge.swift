@@ -19,6 +19,8 @@ package struct Bridge {
   private var outgoing: BridgeOutput = BridgeOutput()
   private var doors: BridgeDoors = BridgeDoors()
   private var isEnding: Bool = false
+  /// The monotonic time until which another bridge may take over at any moment.
+  private var movesUntil: UInt64 = 0
   private var operations: Operations = Operations()
   private var freshStart: FreshStart?
   private var pause: BridgePause?
@@ -144,6 +146,7 @@ package struct Bridge {
     case .ending:
       isEnding = true
       run(.stopMerging, mesh, &effects)
+    case .homeMoves(let span): movesUntil = mesh.now.monotonic &+ span
     case .probed(let address, let isOpen): doors.directory.note(address, isOpen: isOpen)
     case .drill(let reign): if isActive { operations.beginDrill(reign, multiplexer, now: mesh.now, &effects) }
     case .firewall(let input): run(.firewall(input), mesh, &effects)
@@ -554,7 +557,7 @@ package struct Bridge {
     for event in output.events { events.append(.multiplexer(event)) }
     if !output.doors.isEmpty { doors.note(output.doors, multiplexer, at: mesh.now.monotonic) }
     let nextDoors = output.doorQuestions.map {
-      MultiplexerInput.nextDoor($0.door, doors.choice(multiplexer, mesh).atReEntry($0, isEnding: isEnding))
+      MultiplexerInput.nextDoor($0.door, doors.choice(multiplexer, mesh).atReEntry($0, isEnding: endsSoon(mesh)))
     }
     output.removeAll()
     for input in exposed + nextDoors { run(input, mesh, &effects) }
@@ -577,12 +580,16 @@ package struct Bridge {
     DoorCensus(of: host, doors.choice(multiplexer, mesh), movingShards: operations.moves.shards)
   }
 
+  private func endsSoon(_ mesh: any MeshView) -> Bool { isEnding || mesh.now.monotonic < movesUntil }
+
   /// Moves the players of a door that is draining or stopping.
   private mutating func vacate(_ host: MeshHost, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
     let state = doors.directory.state(of: host.id)
     guard isActive, state.isClosing, mesh.reaches(host.id) else { return }
     let census = census(of: host.id, mesh)
-    for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
+    if doors.directory.mustLeave(host.id, isEnding: endsSoon(mesh)) {
+      for door in census.leaving { run(.vacate(door, atOnce: state == .stopping), mesh, &effects) }
+    }
     effects.send(.order(.clearance(census.clearance)), to: host.id)
   }
 }

@@ -23,6 +23,8 @@ package enum BridgeInput {
   case site(DoorSite)
   /// This node is about to stop.
   case ending
+  /// Another bridge is to take over within so many nanoseconds. It would not know the players who are between doors.
+  case homeMoves(within: UInt64)
   /// The operator returns to plain rAthena. See `GameClosure`.
   case close
   /// `isClosed`: the operator has stopped the game. `start` differs after each such stop. See `GameStart`.

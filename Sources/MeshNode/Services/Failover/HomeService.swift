@@ -172,6 +172,7 @@ final class HomeService: Service {
   func prepareMove(within seconds: Int = HomeService.doorChangeLimit, then release: @escaping () -> Void) {
     // Also without a successor: the other hosts then keep their scripts until this node is back.
     guard ownsBridge else { return release() }
+    gather(.rathena(.homeMoves(within: Nanoseconds.seconds(SQLService.drainLimit + 2))))
     // The drain comes last, because it holds up the game. A node that stops has waited for its players already.
     guard seconds > 0, !shell.ending.hasBegun, shell.roles.pendingTransfers > 0 else {
       return sql.drain(then: release)

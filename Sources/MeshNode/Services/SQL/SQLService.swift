@@ -24,7 +24,7 @@ final class SQLService: Service {
   /// Seconds for which `status` shows a failed statement.
   private static let troubleMemory: UInt64 = 60
   /// Seconds. Only a proxy that has died or hangs takes so long.
-  private static let drainLimit: UInt64 = 14
+  static let drainLimit: UInt64 = 14
 
   unowned let shell: Shell
   var becameReady: () -> Void = {}

@@ -49,7 +49,7 @@ struct DoorChoice {
       }
       return best(of: doors, for: question.account, owner: owner)
     }
-    if directory.state(of: current).isClosing { return next() }
+    if directory.mustLeave(current, isEnding: isEnding) { return next() }
     guard !isEnding, followsOwner(question.account),
       let before = directory.roundTrip(from: current, to: owner), before > DoorChoice.allowance, let door = next(),
       let after = directory.roundTrip(from: door.host, to: owner)

@@ -63,6 +63,11 @@ struct DoorDirectory {
     return offered != .stopping && site.drained.contains(host) ? .draining : offered
   }
 
+  /// Whether the door's players are to change doors now. A drain waits for the next bridge if this one is about to end.
+  func mustLeave(_ host: HostID, isEnding: Bool) -> Bool {
+    state(of: host) == .stopping || state(of: host) == .draining && !isEnding
+  }
+
   /// Whether a living door has room and has not been found closed. Probes do not cover rAthena's map port or a proxy.
   func hasOpenDoor(_ mesh: any MeshView) -> Bool {
     mesh.hosts(withRole: .door).contains { host in
