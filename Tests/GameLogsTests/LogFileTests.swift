@@ -90,6 +90,15 @@ struct LogFileTests {
     #expect(texts == ["atcommandlog\n", "picklog\n", "console\n"])
   }
 
+  @Test func aLinkToAnotherSpoolIsReplaced() throws {
+    let bench = try FileBench()
+    try FileManager.default.createSymbolicLink(atPath: bench.folder + "/view/.spool", withDestinationPath: bench.folder)
+    _ = try bench.spool.attach(bench.folder + "/view", consoleLog: 0)
+    try bench.append("pick\n", to: "view/.spool/picklog")
+    try bench.drain()
+    #expect(bench.text("home/picklog") == "pick\n")
+  }
+
   @Test func aTreeWithSQLLogsIsLeftAlone() throws {
     let bench = try FileBench("log_gm_db: atcommandlog\nsql_logs: yes\n")
     #expect(try bench.spool.attach(bench.folder + "/view", consoleLog: 0) == ([], ""))

@@ -136,4 +136,26 @@ struct RulesTests {
     }
     #expect(try TreeFiles.listing(of: home.root) == before)
   }
+
+  @Test func aRefreshedViewFollowsTheTreeAndKeepsTheLinksInUse() throws {
+    let (files, folder) = (FileManager.default, host.root + "/view")
+    try home.write("old.txt", "old")
+    let view = try TreeView.make(of: home.root, in: folder, scripts: [])
+    // The second name shows whether the link is still the same one.
+    try #require(link(view + "/conf", host.root + "/conf-link") == 0)
+    try files.removeItem(atPath: home.root + "/old.txt")
+    try home.write("new.txt", "new")
+    _ = try TreeView.make(of: home.root, in: folder, scripts: [])
+    #expect(try files.attributesOfItem(atPath: view + "/conf")[.referenceCount] as? Int == 2)
+    #expect(
+      try files.contentsOfDirectory(atPath: view).sorted() == files.contentsOfDirectory(atPath: home.root).sorted())
+  }
+
+  @Test func aFolderOfAnEarlierViewGetsTheTreesNewFiles() throws {
+    let folder = host.root + "/view"
+    _ = try TreeView.make(of: home.root, in: folder, without: ["own/list.conf"], interConfiguration: "")
+    try home.write("own/new.txt", "new")
+    let view = try TreeView.make(of: home.root, in: folder, scripts: [])
+    #expect(try FileManager.default.contentsOfDirectory(atPath: view + "/own").sorted() == ["list.conf", "new.txt"])
+  }
 }

@@ -11,16 +11,15 @@ package enum TreeView {
   /// Creates or refreshes the view in `folder`. Returns the root from which to run the map-server, which is `root`
   /// itself for a tree without script lists. All paths are absolute.
   ///
-  /// - Parameter isInUse: a map-server runs in the view, so its folders and links stay.
-  package static func make(
-    of root: String, in folder: String, scripts: [String], interConfiguration: String = "", isInUse: Bool = false
-  ) throws(Fault) -> String {
+  /// A map-server may be running in the view, so only stale links are removed.
+  package static func make(of root: String, in folder: String, scripts: [String], interConfiguration: String = "")
+    throws(Fault) -> String
+  {
     let lists = try FileManifest(of: root).allScriptLists.filter {
       TreePath.isInside($0) && PrivateFile.exists("\(root)/\($0)")
     }
     guard !lists.isEmpty else { return root }
     let rules = try RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true)
-    if !isInUse { try removeLinks(in: folder) }
     let view = try make(of: rules, in: folder, without: lists)
     let added = (scripts + (rules.map.configuration?.managedScripts ?? [])).map { "npc: \($0)\n" }.joined()
     for list in lists {
@@ -34,8 +33,7 @@ package enum TreeView {
   package static func make(of root: String, in folder: String, without files: [String], interConfiguration: String)
     throws(Fault) -> String
   {
-    try removeLinks(in: folder)
-    return try make(
+    try make(
       of: RuleSet(of: root, interConfiguration: interConfiguration, referencesOnly: true), in: folder, without: files)
   }
 
@@ -43,6 +41,7 @@ package enum TreeView {
     let root = rules.root
     // Repeating the tree's path gives `../` in a configuration a place inside `folder`.
     let view = folder + root
+    try removeStaleLinks(in: folder, for: view)
     try link(root, as: view, except: files)
     for path in rules.referencedPaths.sorted() where path.hasPrefix("../") {
       let target = TreePath.normalized("\(root)/\(path)")
@@ -58,13 +57,15 @@ package enum TreeView {
     // A link that an earlier view has left would lead writes into the original.
     unlink(view)
     try PrivateFile.makeFolder(view)
-    for path in replaced.map({ "\(view)/\($0)" }) where isLink(path) && PrivateFile.folder(of: path) == view {
+    for path in replaced.map({ "\(view)/\($0)" })
+    where kind(of: path) == S_IFLNK && PrivateFile.folder(of: path) == view {
       unlink(path)
     }
     for name in try FolderWalk.names(in: original) where !replaced.contains(name) {
       let (target, path) = ("\(original)/\(name)", "\(view)/\(name)")
       let below = replaced.filter { $0.hasPrefix(name + "/") }.map { String($0.dropFirst(name.count + 1)) }
-      if !below.isEmpty {
+      // An earlier view may have needed a real folder here.
+      if !below.isEmpty || kind(of: path) == S_IFDIR && kind(of: target + "/") == S_IFDIR {
         try link(target, as: path, except: below)
       } else if symlink(target, path) != 0, errno != EEXIST {
         throw Fault.unwritable(path)
@@ -72,20 +73,20 @@ package enum TreeView {
     }
   }
 
-  private static func isLink(_ path: String) -> Bool {
+  /// Nil if nothing is there.
+  private static func kind(of path: String) -> mode_t? {
     var status = stat()
-    return lstat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
+    return lstat(path, &status) == 0 ? status.st_mode & S_IFMT : nil
   }
 
-  /// Keeps the files that a map-server has created, such as core dumps.
-  private static func removeLinks(in path: String) throws(Fault) {
-    var status = stat()
-    guard lstat(path, &status) == 0 else { return }
-    switch status.st_mode & S_IFMT {
-    case S_IFLNK:
+  /// A stale link leads nowhere, or lies above the view and would lead its writes into the original.
+  /// The files that a map-server has created, such as core dumps, stay.
+  private static func removeStaleLinks(in path: String, for view: String) throws(Fault) {
+    switch kind(of: path) {
+    case S_IFLNK where access(path, F_OK) != 0 || view.hasPrefix(path + "/"):
       guard unlink(path) == 0 else { throw Fault.unwritable(path) }
     case S_IFDIR:
-      for name in try FolderWalk.names(in: path) { try removeLinks(in: "\(path)/\(name)") }
+      for name in try FolderWalk.names(in: path) { try removeStaleLinks(in: "\(path)/\(name)", for: view) }
       rmdir(path)
     default: break
     }

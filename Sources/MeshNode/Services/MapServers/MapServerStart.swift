@@ -39,8 +39,6 @@ struct MapServerStart: Sendable {
   let consoleLog: UInt8
   /// Nil: the map-server connects to the tree's database itself.
   let proxy: Result<ProxyPorts, Fault>?
-  /// Another map-server runs in the shard's folder.
-  let hasPredecessor: Bool
 
   func prepare(forks: Bool) -> Outcome {
     do throws(Fault) {
@@ -99,8 +97,7 @@ struct MapServerStart: Sendable {
     try PrivateFile.makeFolder(folder)
     let view = try TreeView.make(
       of: rathena.root, in: folder + "/tree", scripts: [MapServerConfiguration.startFile(in: folder)],
-      interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "",
-      isInUse: hasPredecessor)
+      interConfiguration: rathena.interConfiguration.hasPrefix("/") ? rathena.interConfiguration : "")
     let logs = view == rathena.root ? nil : try place.spool.attach(view, consoleLog: consoleLog)
     let configuration = try write(rathena, stock, access, logs: logs?.mapText ?? "", to: folder)
     var (plan, status) = try sandbox.plan(

@@ -399,9 +399,7 @@ package final class Supervisor {
     MapServerStart(
       server: server, wish: wish, login: MapServerLogin(entropy), place: place, tree: tree, sandbox: sandbox,
       wantedTree: wantedTree, nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone,
-      consoleLog: consoleLog, proxy: sql?.ports,
-      // A template runs until the next one has been prepared.
-      hasPredecessor: awaitsPredecessor(server) || server.shard == MapServerTemplate.shard)
+      consoleLog: consoleLog, proxy: sql?.ports)
   }
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {

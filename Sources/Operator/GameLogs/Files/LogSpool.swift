@@ -25,6 +25,8 @@ package struct LogSpool: Sendable {
   package func attach(_ view: String, consoleLog: UInt8) throws(Fault) -> (arguments: [String], mapText: String) {
     try PrivateFile.makeFolder(folder)
     let link: String = "\(view)/\(LogSpool.link)"
+    // In a copy of the node's folder, the link still leads to the original.
+    if (try? Paths.resolved(link)) != (try? Paths.resolved(folder)) { unlink(link) }
     guard symlink(folder, link) == 0 || errno == EEXIST else { throw Fault.unwritable(link) }
     let mapText: String =
       consoleLog == 0
