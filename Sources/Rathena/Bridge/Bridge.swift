@@ -301,7 +301,7 @@ package struct Bridge {
   private mutating func updateCutOff(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     guard isActive, pause == nil else { return }
     let isCutOff: Bool = multiplexer.scene.backend.shards.playingHosts.contains {
-      $0 != mesh.ownHost && !mesh.isLinked(to: $0) && mesh.host($0).trustClass == 0
+      !mesh.reaches($0) && mesh.host($0).trustClass == 0
     }
     if isCutOff != multiplexer.scene.relay.isOwnerCutOff { run(.ownerCutOff(isCutOff), mesh, &effects) }
   }
