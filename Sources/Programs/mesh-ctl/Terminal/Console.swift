@@ -91,7 +91,8 @@ final class Console {
     let isClosed: Bool = game.isPackaged && access(nodeDirectory, X_OK) != 0 && errno == EACCES
     return LocalAdvice(
       startCommand: NodeService.startCommand(for: game, directoryOption: options.dir),
-      hasFailover: loadedSetup?.settings.home.isEnabled ?? false, needsRoot: isClosed)
+      hasFailover: loadedSetup?.settings.home.isEnabled ?? false, needsRoot: isClosed,
+      isUnused: game.isPackaged && (try? FolderWalk.names(in: nodeDirectory)) == [])
   }
 
   func report(_ fault: Fault) {
