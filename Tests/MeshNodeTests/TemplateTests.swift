@@ -8,6 +8,7 @@ import KeyStore
 import MeshLab
 import MeshNode
 import RathenaMapHost
+import RathenaProtocol
 import RathenaTree
 import Testing
 import WorldData
@@ -206,6 +207,13 @@ import WorldData
       let found = try BuiltProgram(folder.write("program", content)).templateObstacle
       #expect(obstacle.map { found?.contains($0) == true } ?? (found == nil), "\(content)")
     }
+  }
+
+  @Test func aProgramThatHasNotArrivedDoesNotLackTheExtension() throws {
+    let built = BuiltExtension()
+    #expect(try built.read(in: folder.path) == nil)
+    folder.write("map-server", "\u{7f}ELF")
+    #expect(try built.read(in: folder.path) == .absent)
   }
 
   @Test func aTemplateFollowsScriptsAndPlannedReloadsOnly() throws {

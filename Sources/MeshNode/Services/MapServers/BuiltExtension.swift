@@ -1,19 +1,23 @@
-import Control
+package import Control
 import Glibc
-import RathenaProtocol
+package import RathenaProtocol
 import RathenaTree
 import Synchronization
 
 /// Whether this host's map-server program contains the extension. The program is read again only after it has changed.
-final class BuiltExtension: Sendable {
+package final class BuiltExtension: Sendable {
   private let known: Mutex<(stamp: [Int], program: BuiltProgram)?> = Mutex(nil)
 
-  /// `nil` before the first reading, and for a wrapper script.
+  package init() {}
+
+  /// `nil` before the first reading, for a wrapper script, and while a new host has no program yet.
   var latest: ExtensionState? { known.withLock { $0?.program }.flatMap(BuiltExtension.state) }
 
   /// Runs on the pool.
   @discardableResult
-  func read(in root: String) throws(Fault) -> ExtensionState? { BuiltExtension.state(of: try program(in: root)) }
+  package func read(in root: String) throws(Fault) -> ExtensionState? {
+    BuiltExtension.state(of: try program(in: root))
+  }
 
   /// Runs on the pool.
   func program(in root: String) throws(Fault) -> BuiltProgram {
@@ -32,7 +36,7 @@ final class BuiltExtension: Sendable {
 
   private static func state(of program: BuiltProgram) -> ExtensionState? {
     switch program.version {
-    case nil: program.isWrapper ? nil : .absent
+    case nil: program.flaw == nil ? nil : .absent
     case Int(ExtensionState.version)?: .active
     case let version?: .mismatch(version: UInt8(clamping: version))
     }
