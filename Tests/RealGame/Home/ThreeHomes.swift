@@ -32,10 +32,13 @@ final class ThreeHomes {
   var enabling: [String] { ["home", "enable", "--yes"] + replicas.map(\.name) + key + administrator }
   var undoing: [String] { ["home", "undo", "--yes"] + key + administrator }
 
-  func enable() throws {
+  /// Returns the command's output.
+  @discardableResult
+  func enable() throws -> String {
     mesh.hasFailover = true
-    try mesh.home.control(enabling)
+    let output: String = try mesh.home.control(enabling)
     try adopt()
+    return output
   }
 
   /// The game has three homes now.

@@ -63,7 +63,10 @@ struct QuickstartBooks {
 
   private func playFailover(from first: Host) throws {
     let homes: ThreeHomes = try ThreeHomes(game)
-    try step("home-enable", tolerating: KnownLine.lostLinks) { try homes.enable() }
+    try step("home-enable", tolerating: KnownLine.lostLinks) {
+      let ports: String = "ports \(Rathena.loginPort), \(Rathena.charPort), \(Rathena.mapPort)"
+      guard try homes.enable().contains(ports) else { throw LabError("`home enable` does not name the \(ports)") }
+    }
     try step("home-restart", tolerating: KnownLine.lostLinks) { try first.control(["rathena", "start", "--restart"]) }
     try step("home-lost", tolerating: KnownLine.lostLinks) {
       try pauseForCrash()

@@ -193,7 +193,8 @@ struct HomeEnabling: SetupPlan {
   private func notes() throws(Fault) -> [String] {
     let settings = try console.setup().settings
     let game = try HomeGame(root: settings.operatorTree, ports: settings.home.ports)
-    let ports = [game.login.port, game.charServer.port] + (game.web.map { [$0.port] } ?? [])
+    let ports: [UInt16] = [game.login.port, game.charServer.port, settings.bridge.mapDoor?.port, game.web?.port]
+      .compactMap { $0 }
     return [
       "Websites and tools: use the database at 127.0.0.1:\(settings.home.ports.sqlDoor), on any of the three hosts. "
         + "Your own account is in \(home.folder.adminOptionsFile).",
