@@ -61,8 +61,8 @@ extension ErrorCode {
     """)
 
   package static let noHome: ErrorCode = ErrorCode(
-    "M451", "no host is home", "no host is home at present, so logins and saves wait", help: "mesh-ctl home status",
-    severity: .unhealthy,
+    "M451", "no host is home", "this host sees no home, and logins and saves wait without one",
+    help: "mesh-ctl home status", severity: .unhealthy,
     """
     A failover of home takes some seconds. It needs two of the three home candidates, each with a running database, \
     and a majority of the voters. If only one of them has a database, all three must run. Start the missing hosts. \
