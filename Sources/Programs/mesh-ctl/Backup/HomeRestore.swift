@@ -125,7 +125,7 @@ struct HomeRestore: SetupPlan {
     let (result, setupNotes) = try HomeSetup(wishes, LocalNode(command: "restore", console), console).apply()
     unlink(HomeRestore.progressFile(node))
     notes += backup.reply.problem.map { ["warning: the backup \($0); those maps begin as after a restart"] } ?? []
-    notes.append("On each earlier host, stop the node and rename its whole folder before it joins again.")
+    notes.append("On each earlier host, stop the node if it runs, and rename the node's folder before it joins again.")
     if !node.keyring.files.hasOperatorKey, let key = command.operatorOptions.operatorKey {
       let words: [String] = [account.name, key, node.keyring.files.folder.operatorKey].map { Quoting.shell($0) }
       let install: String = "\(Account.startedAsRoot ? "sudo " : "")install -m 600 -o \(words.joined(separator: " "))"
