@@ -12,6 +12,8 @@ package struct ProtocolLevel: Hashable, Comparable, Sendable {
   package static let hostTroubles: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
   /// The bridge tells the voters which volunteers are near a limit.
   package static let recalls: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
+  /// Shards' values are encrypted with a key that only their possible owners have.
+  package static let sealedShards: ProtocolLevel = ProtocolLevel(major: 0, minor: 6)
 
   private let major: UInt8
   private let minor: UInt8
