@@ -80,9 +80,7 @@ final class MaintenanceService: Service {
     switch request {
     case let request as StopGameRequest:
       try requireOperatorsHost()
-      guard shell.rathena != nil, shell.protocolLevel >= .sharedBook else {
-        throw Fault(.badRequest, ["reason": "this host has no game, or another host still runs 0.4.0"])
-      }
+      guard shell.rathena != nil else { throw Fault(.badRequest, ["reason": "this host has no game"]) }
       let delay: UInt64 = sessions == 0 ? 0 : request.seconds
       shared.change { Maintenance.stop(in: &$0, after: delay, message: request.message, at: milliseconds) }
     case is StartGameRequest:

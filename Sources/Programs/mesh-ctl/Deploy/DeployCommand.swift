@@ -45,9 +45,6 @@ struct DeployCommand: ParsableCommand {
   var accept: [String] = []
 
   func validate() throws {
-    guard !accept.contains(ErrorCode.extensionLost.rawValue) else {
-      throw ValidationError("M525 cannot be accepted: the mesh runs no map-server without the extension.")
-    }
     guard accept.allSatisfy(GameGuarantees.codes.contains) else {
       throw ValidationError("--accept takes one of \(GameGuarantees.codes.joined(separator: ", ")).")
     }

@@ -94,7 +94,7 @@ struct Keyring {
     into renewals: PreparedRenewals? = nil
   ) throws(Fault) -> Certificate {
     var draft: CertificateDraft = draft
-    if !limited, draft.trustClass == 0, try acceptsEndless() { draft.lifetime = nil }
+    if !limited, draft.trustClass == 0 { draft.lifetime = nil }
     let certificate = try draft.certificate(of: network, by: signer, self, from: now.seconds)
     var ahead: [Certificate] = limited ? [] : [certificate]
     if !limited, let lifetime = draft.lifetime {
