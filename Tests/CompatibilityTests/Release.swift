@@ -10,9 +10,10 @@ enum Release: String, CaseIterable, Comparable {
   case third = "12a24ce8"
   case fourth = "d03167f9"
   case fifth = "8f9959b1"
-  case sixth = "441637d4"
+  /// Commit 441637d4 wrote its stored data, in the same formats.
+  case sixth = "23c3139a"
 
-  static let previous: Release = .fifth
+  static let previous: Release = .sixth
 
   /// Those with backups and failover of home.
   static let withHomeFailover: [Release] = allCases.filter { $0 >= .third }

@@ -6,18 +6,14 @@ struct Removal {
 
   static let all: [Removal] = [
     Removal(
-      starts: ["command mesh-ctl world build: option --world-format", "json mesh.world/1 $.outdated_hosts"],
-      reason: "it served only nodes older than 0.4.0"),
-    Removal(
-      starts: ["command mesh-logs: flag --operators"],
-      reason: "only a node passed it, for the `$` variables of map-servers without the extension"),
+      starts: [
+        "json mesh.world/1 $.newest_format", "json mesh.world/1 $.reads_large_maps",
+        "json mesh.home-survey/1 $.has_database_only_mode", "json mesh.certificates/1 $.allows_endless",
+        "json mesh.deploy-cost/1 $.hosts_without_extension is always present",
+      ], reason: "each has only one value among the releases that can run side by side"),
     Removal(
       starts: [
-        "command mesh-ctl backup key-saved", "json mesh.backup-status/1 is printed by backup key-saved",
-        "json mesh.backup-status/1 $.is_operator_key_saved",
-      ], reason: "every class 0 host and every backup has the operator key"),
-    Removal(starts: ["setting p2p_settings.bridge.player_groups"], reason: "the groups come from conf/groups.yml"),
-    Removal(starts: ["command mesh-ctl world sign: option --days"], reason: "a world does not expire"),
-    Removal(starts: ["command mesh-ctl dashboard: flag --token"], reason: "the token is always required"),
+        "command mesh-standin install: flag --with-extension", "command mesh-standin map-server: flag --with-extension",
+      ], reason: "the fake map-server always has the extension"),
   ]
 }

@@ -93,30 +93,17 @@ struct RollingUpgradeTests {
     }
   }
 
-  @Test("a pin outlives the upgrade, and the next use of the key after it ends the expiry of the operator's hosts")
-  func pinsAndCertificates() async throws {
+  @Test("a pin outlives the upgrade")
+  func pins() async throws {
     try await onOwnThread {
       let bin = try Lab.scratchFolder()
       defer { Lab.removeScratch(bin) }
-      let lab = try start(in: bin, seed: "pins and certificates").lab
+      let lab = try start(in: bin, seed: "pins").lab
       defer { lab.stop() }
       let (home, town) = (lab.members[0], LabPlay.maps[0])
-      func useKey() throws -> Bool {
-        let words = [
-          "renew", lab.members[1].name, "--passphrase-file", lab.folder + "/passphrase", "--dir", home.folder,
-        ]
-        try lab.control(words)
-        return LabClock.wait(upTo: 1) { lab.status(of: home)?.own.certificateNotAfter == .never }
-      }
       try lab.pin(town, to: lab.members[2], within: 60)
-      try install(nodePrograms + ["mesh-ctl"], from: Release.currentPrograms, into: bin)
-      for member in lab.members.dropLast() { try restart(member, in: lab) }
-      let hasSettled = LabClock.wait(upTo: 60) { lab.status(of: home)?.own.uptimeSeconds ?? 0 > 15 }
-      try #require(hasSettled)
-      #expect(try !useKey(), "the last host would refuse that certificate")
-      try restart(lab.members[2], in: lab)
-      let isReplaced = LabClock.wait(upTo: 30) { (try? useKey()) == true }
-      #expect(isReplaced && lab.agree(on: 3, among: lab.members, within: 60).agreed)
+      try installCurrentNode(into: bin)
+      for member in lab.members { try restart(member, in: lab) }
       let isPinned = LabClock.wait(upTo: 60) {
         (lab.ask(home, .shards(.explain(map: town)), within: 5) as PlacementReply?)?.shard.pinned?.name
           == lab.members[2].name

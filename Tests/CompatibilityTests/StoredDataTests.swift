@@ -16,7 +16,8 @@ struct StoredDataTests {
         try data.record(with: programs)
         try release.record(data.open(with: programs), as: "data.txt")
       }
-      #expect(try release.lines(of: "data.txt", missingFrom: data.open(with: Release.currentPrograms)) == [])
+      let facts: Set<String> = try data.open(with: Release.currentPrograms).union(StoredData.factsOfPrograms)
+      #expect(try release.lines(of: "data.txt", missingFrom: facts) == [])
     }
   }
 }
@@ -24,6 +25,9 @@ struct StoredDataTests {
 /// A release's `data.tar.gz` holds the folder of a one-node test network, its signed world and a toy rAthena tree. The
 /// released programs wrote it in `record`; `data.txt` is what they read back from it.
 private struct StoredData {
+  /// Removed fields that described the recording node, and not its data.
+  static let factsOfPrograms: [String] = ["world show: $.newest_format = 2", "world show: $.reads_large_maps = 1"]
+
   let release: Release
   private var archive: String { release.fixtures + "/data.tar.gz" }
   /// The first release had no map state and no histories of characters.
@@ -76,6 +80,7 @@ private struct StoredData {
     try space.run("mesh-ctl world build --rathena rathena --previous 1.world --output 2.world")
     try space.run("mesh-ctl world sign 2.world --passphrase-file passphrase")
     try space.run("mesh-ctl world publish 2.world")
+    try expectEndlessCertificate(space)
     #expect(try !space.errors(of: node).contains("damaged"))
     // A bridge reports the entries of `@bridge` that it cannot read with this event.
     #expect(try !space.errors(of: node).contains("bridge.limit"))
@@ -94,9 +99,21 @@ private struct StoredData {
     try space.waitFor("char history \(character) --json", printing: "zeny", at: node)
   }
 
+  private func connect(_ space: Workspace) throws -> ControlClient {
+    try ControlClient(socket: space.folder + "/mesh/data/control.sock", timeout: .seconds(10))
+  }
+
+  /// The first use of the operator's key replaces the expiring certificate of a release up to 0.4.0.
+  private func expectEndlessCertificate(_ space: Workspace) throws {
+    let isEndless: Bool = LabClock.wait(upTo: 30) {
+      let status: StatusReply? = try? connect(space).ask(.status)
+      return status?.own.certificateNotAfter == .never
+    }
+    #expect(isEndless)
+  }
+
   private func mapState(_ space: Workspace) throws -> [String] {
-    let client = try ControlClient(socket: space.folder + "/mesh/data/control.sock", timeout: .seconds(10))
-    let state: MapStateReply = try client.ask(.shards(.mapState(map: "prontera")))
+    let state: MapStateReply = try connect(space).ask(.shards(.mapState(map: "prontera")))
     #expect(state.bosses.count == 1)
     return state.counts.map { "map state: \($0.records) of type \($0.type)" }
       + state.bosses.map { "map state: the boss of \($0.map) has \($0.hp) HP" }
@@ -159,8 +176,7 @@ private struct StoredData {
     try space.run("mesh-standin install rathena", shards.flatMap { ["--map", $0] })
     // The installed scripts contain an absolute path.
     try space.write("#!/bin/sh\nexec mesh-standin char-server \"$@\"\n", to: "rathena/char-server")
-    try space.write(
-      "#!/bin/sh\nexec \"${0%/*}/../fake\" map-server --with-extension \"$@\"\n", to: "rathena/map-server")
+    try space.write("#!/bin/sh\nexec \"${0%/*}/../fake\" map-server \"$@\"\n", to: "rathena/map-server")
     try space.write("prontera,5,5,0\twarp\tgate\t1,1,geffen,5,5\n", to: "rathena/npc/gate.txt")
     try space.write("base_exp_rate: 200\n", to: "rathena/conf/import/battle_conf.txt")
 

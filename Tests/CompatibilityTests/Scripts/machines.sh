@@ -150,21 +150,19 @@ END
   chmod 755 tree/{login,char}-server
 }
 
-# make_map_server TREE MARKER [OPTION]: the mesh looks for the extension's marker in the program, and cannot do so in a script.
-make_map_server() {
+# add_extension TREE: the mesh looks for the extension's marker in the program, and cannot do so in a script.
+add_extension() {
   rm -f "$1/map-server"
-  gcc -s -o "$1/map-server" -xc - <<END
+  gcc -s -o "$1/map-server" -xc - <<'END'
 #include <unistd.h>
-const char marker[] = "$2";
+const char marker[] = "athena-mesh-extension/1\0template";
 int main(int count, char **given) {
-  char *words[64] = {"/run/fixture/map-server", "map-server", ${3:+\"$3\"}};
-  for (int index = 1, next = words[2] ? 3 : 2; index < count && next < 63; index++) words[next++] = given[index];
+  char *words[64] = {"/run/fixture/map-server", "map-server"};
+  for (int index = 1; index < count && index < 62; index++) words[index + 1] = given[index];
   return execv(words[0], words);
 }
 END
 }
-
-add_extension() { make_map_server "$1" 'athena-mesh-extension/1\0template' --with-extension; }
 
 # set_up HOST...: host1 becomes home, with the tree's tables in its own database, and these hosts join it.
 set_up() {

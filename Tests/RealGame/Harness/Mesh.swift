@@ -55,8 +55,6 @@ final class Mesh {
       try Files.replace(home.directory + "/shards.txt", with: rules)
       options += ["--shards", home.directory + "/shards.txt"]
     }
-    // The previous release installs the extension only on request.
-    if plan.startsReleased { options.append("--extension") }
     try home.control(["setup", rathena.tree.root, "--yes"] + options + passphrase + settings)
   }
 

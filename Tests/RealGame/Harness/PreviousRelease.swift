@@ -1,4 +1,4 @@
-/// The only release from which a running mesh can be upgraded: 0.4.0.
+/// The only release from which a running mesh can be upgraded: 0.5.0.
 enum PreviousRelease {
-  static let commit: String = "8f9959b1"
+  static let commit: String = "23c3139a"
 }

@@ -8,8 +8,6 @@ import MeshLab
 struct MixedSmokeGame {
   static var plan: GamePlan {
     var plan: GamePlan = SmokeGame.plan
-    // The previous release loses logout events.
-    plan.contents.removeAll { $0.script == SmokeRounds.content.script }
     (plan.startsReleased, plan.buildsExtension) = (true, true)
     return plan
   }
