@@ -20,9 +20,6 @@ package struct LoadRecord: Hashable, Sendable {
     package static let impaired = Flags(rawValue: 2)
     package static let bridge = Flags(rawValue: 4)
     package static let full = Flags(rawValue: 8)
-    /// Every host sets these two, because a node of 0.4.0 may refuse to publish a world while a host lacks one.
-    package static let readsWorldFormat2: Flags = Flags(rawValue: 16)
-    package static let readsLargeMaps: Flags = Flags(rawValue: 32)
   }
 
   package init(

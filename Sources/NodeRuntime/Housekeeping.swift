@@ -52,7 +52,7 @@ extension Shell {
     host.noteLateness(loop.takeWorstLateness(), at: now.monotonic)
     host.note(longestTurn: loop.takeLongestTurn())
     host.sample(at: now.monotonic)
-    var flags: LoadRecord.Flags = [.readsWorldFormat2, .readsLargeMaps]
+    var flags: LoadRecord.Flags = []
     if identity.certificate.roles.contains(.bridge) { flags.insert(.bridge) }
     if joining.state == .leaving { flags.insert(.draining) }
     if isImpaired { flags.insert(.impaired) }

@@ -47,8 +47,8 @@ struct ErrorCodesTests {
   }
 
   @Test func placeholdersAreFilled() {
-    let fault = Fault(.foreignNetwork, ["theirs": "a", "ours": "{theirs}"])
-    #expect(fault.sentence == "this line is for the mesh `a`, but this host is in `{theirs}`")
+    let fault = Fault(.welcomeForAnother, ["theirs": "a", "ours": "{theirs}"])
+    #expect(fault.sentence == "this welcome line is for a, not for this host ({theirs})")
     #expect(fault.exitCode == .badInput)
     // A missing value is seen, not hidden.
     #expect(Fault(.hostUnknown).sentence == "no host is called `{name}`")

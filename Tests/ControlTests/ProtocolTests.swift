@@ -149,7 +149,7 @@ struct RepliesTests {
 
   @Test func arraysAreSorted() {
     #expect(Samples.members.members.map(\.id) == Samples.members.members.map(\.id).sorted())
-    #expect(Samples.degraded.warnings.map(\.code) == ["M012", "M018"])
+    #expect(Samples.degraded.warnings.map(\.code) == ["M012", "M027"])
     #expect(DoctorReply(at: Samples.now, checks: Samples.doctor.checks.reversed()) == Samples.doctor)
   }
 

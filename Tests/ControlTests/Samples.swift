@@ -19,7 +19,7 @@ enum Samples {
     view: ViewAgreement(digest: "7c1e55aa00112233", agreeing: 5, heard: 5),
     own: own,
     warnings: [
-      Warning(.settingsDiffer, ["count": "2"]),
+      Warning(.renewalsEnding, ["time": "20 days"]),
       Warning(
         .hostDead, ["host": "gef-2", "address": "203.0.113.9:7001"], subject: gef2,
         since: Timestamp("2026-05-04T20:14:03Z")!),
@@ -110,7 +110,7 @@ enum Samples {
     ])
 
   static let fault = Fault(
-    .foreignNetwork, ["theirs": "payon-test", "ours": "izlude"], at: "/var/lib/mesh/keys/network",
+    .wrongOperator, ["file": "operator.key", "network": "izlude"], at: "/var/lib/mesh/keys/network",
     evidence: ["there: key 9f2c…", "here: key 41aa…"], notes: ["Nothing was changed."])
 
   static let audit = AuditReply(

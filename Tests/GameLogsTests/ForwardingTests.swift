@@ -213,14 +213,4 @@ struct LogMessageTests {
     #expect(throws: WireError.invalid) { try LogUpload(LogMessageTests.upload(ids: [2, 2])) }
     #expect(throws: WireError.invalid) { try LogUpload([3] + LogMessageTests.upload(ids: [1]).dropFirst()) }
   }
-
-  @Test("the short messages of 0.4.0 are read, but none with rows or positions")
-  func shortMessages() throws {
-    let (reason, session): ([UInt8], [UInt8]) = ([10] + "all tables".utf8, [UInt8](repeating: 0, count: 8))
-    let upload: [UInt8] = [1, 0] + reason + session + [0, 0]
-    #expect(try LogUpload(upload + [0, 0, 0]) == LogUpload(.forwarding, reason: "all tables"))
-    #expect(throws: WireError.invalid) { try LogUpload(upload + [0, 1, 0]) }
-    #expect(try LogReceipt([1, 2] + reason + session) == LogReceipt(.failed, reason: "all tables"))
-    #expect(throws: WireError.invalid) { try LogReceipt([1, 0] + reason + session) }
-  }
 }

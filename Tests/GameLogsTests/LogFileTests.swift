@@ -103,7 +103,7 @@ struct LogFileTests {
     let bench = try FileBench("log_gm_db: atcommandlog\nsql_logs: yes\n")
     #expect(try bench.spool.attach(bench.folder + "/view", consoleLog: 0) == ([], ""))
     #expect(try bench.upload() == LogUpload(.off))
-    #expect(try bench.store(bench.upload()).files == nil, "a host of 0.4.0 would refuse the receipt")
+    #expect(try bench.store(bench.upload()).files == nil)
     try bench.log("from before the change\n")
     try bench.drain()
     #expect(bench.text("home/log/atcommandlog.log") == "from before the change\n")

@@ -28,13 +28,4 @@ import Wire
     stage.channelSays(.linkUp(owner))
     #expect(sent() == [report])
   }
-
-  @Test func theShardsInAReportOf040AreSkipped() throws {
-    let bytes: [UInt8] = [135, 1, 1, 1, 0] + [UInt8](repeating: 7, count: 8)
-    guard case .games(let report) = try bytes.withUnsafeBytes({ try StewardMessage($0) }) else {
-      Issue.record("another kind")
-      return
-    }
-    #expect(report.extensionState == .active)
-  }
 }

@@ -67,12 +67,11 @@ import Wire
     }
   }
 
-  /// The voter is told by a bridge, by a volunteer, or shows its sight to the previous release.
-  @Test(arguments: [(Roles.all, "0.5.0"), ([.host, .door], "0.5.0"), (.all, "0.4.0")] as [(Roles, String)])
-  func onlyABridgeIsHeardAndOnlyANewHostIsTold(roles: Roles, version: String) throws {
+  @Test(arguments: [Roles.all, [.host, .door]])
+  func onlyABridgeIsHeard(roles: Roles) throws {
     let network = try TestNetwork()
-    let voter = try Stage(network, number: 7_001, roles: .all, version: "0.5.0")
-    let peer = try Stage(network, number: 7_002, roles: roles, version: version)
+    let voter = try Stage(network, number: 7_001, roles: .all)
+    let peer = try Stage(network, number: 7_002, roles: roles)
     voter.start()
     peer.start(through: [voter.known])
     Stage.exchange(peer, voter)
@@ -100,6 +99,6 @@ import Wire
       }
       return sight
     }
-    #expect(sights.map { $0.shards.map(\.pings) } == [[roles == .all && version == "0.5.0" ? [voter.host: 0] : [:]]])
+    #expect(sights.map { $0.shards.map(\.pings) } == [[roles == .all ? [voter.host: 0] : [:]]])
   }
 }

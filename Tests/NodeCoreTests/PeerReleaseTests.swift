@@ -13,12 +13,12 @@ import Wire
     return peer
   }
 
-  @Test(arguments: ["0.1.0", "0.2.0", "0.3.9", "0.4.0", "0.5.0", "1.0.0"])
+  @Test(arguments: ["0.1.0", "0.2.0", "0.4.0", "0.4.9", "0.5.0", "0.6.0", "1.0.0"])
   func onlyThePreviousReleaseAndLaterOnesGetALink(version: String) throws {
     let own = try Stage(TestNetwork(), number: 7_001)
     own.start()
     let peer = try meet(own, version: version, number: 7_002)
-    let isRefused = version < "0.4.0"
+    let isRefused = version < "0.5.0"
     #expect(own.node.refusedHosts == (isRefused ? [peer.host] : []))
     #expect(
       own.script.takeCommands().contains { if case .breakLink(peer.host) = $0 { true } else { false } } == isRefused)
@@ -31,7 +31,7 @@ import Wire
     let own = try Stage(TestNetwork(), number: 7_001, version: "0.6.1")
     own.start()
     var levels = [own.node.protocolLevel.release]
-    for (index, version) in ["0.7.0", "0.3.0", "0.5.2"].enumerated() {
+    for (index, version) in ["0.7.0", "0.4.0", "0.5.2"].enumerated() {
       _ = try meet(own, version: version, number: 7_002 + UInt16(index))
       levels.append(own.node.protocolLevel.release)
     }

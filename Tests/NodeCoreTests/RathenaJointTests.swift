@@ -50,11 +50,10 @@ import WorldData
     own.channelSays(.linkFrame(bridge.host, .register, body))
   }
 
-  /// First bytes of what the bridge is told, besides the hello that opens each link.
+  /// First bytes of what the bridge is told.
   private func said() -> [UInt8] {
-    let hello = CharLinkMessage.FromHost.hello.encoded()
-    return own.script.takeCommands().compactMap { command in
-      if case .linkFrame(.charLink, let body, bridge.host, _) = command, body != hello { body.first } else { nil }
+    own.script.takeCommands().compactMap { command in
+      if case .linkFrame(.charLink, let body, bridge.host, _) = command { body.first } else { nil }
     }
   }
 
@@ -84,19 +83,12 @@ import WorldData
 
   @Test func bridgeShardIsTheReservedOne() { #expect(ShardID.bridge == ShardID(reserved: "@bridge")) }
 
-  /// A node of 0.4.0 holds most messages back until it has the hello. Its own probe and hello change nothing.
-  @Test func eachLinkBeginsWithAHello() throws {
+  @Test func theHelloOfThePreviousReleaseChangesNothing() throws {
     try nameBridge()
     playerComes()
-    own.script.commands = []
     own.channelSays(.linkUp(bridge.host))
-    let sent = own.script.takeCommands().compactMap {
-      if case .linkFrame(.charLink, let body, bridge.host, _) = $0 { body } else { nil }
-    }
-    #expect(sent.first == [13, 16, 0] && sent.count > 1)
-    for message: [UInt8] in [[0x43, 0xff, 0xff, 0xff, 0xff, 0], [13, 16, 0]] {
-      own.channelSays(.linkFrame(bridge.host, .charLink, message))
-    }
+    own.script.commands = []
+    own.channelSays(.linkFrame(bridge.host, .charLink, [13, 16, 0]))
     #expect(own.script.takeCommands().allSatisfy { if case .linkCredit = $0 { true } else { false } })
   }
 

@@ -102,7 +102,7 @@ extension NodeTests {
         defer { admin.lab.stop() }
         let lines: [String] = ["@item 501 100", "@save", "@item 501 -100", "@zeny 600000000", "@save"]
         try play.startPlayers(1, saying: lines, interval: 200, repeats: false)
-        try #require(LabClock.wait(upTo: 90) { admin.status?.recalled?.map(\.name) == [volunteer.name] })
+        try #require(LabClock.wait(upTo: 90) { admin.status?.recalled.map(\.name) == [volunteer.name] })
         try #require(
           LabClock.wait(upTo: 90) { play.serving(LabPlay.maps[0]) === admin.lab.members[0] }, "\(admin.lab.shards())")
         #expect(admin.status?.held == 0 && admin.quarantined(volunteer) == nil && play.report.disconnected == 0)

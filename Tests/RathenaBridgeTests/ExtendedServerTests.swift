@@ -36,7 +36,6 @@ import Wire
     rig.up(stream, second, Made.mapList(Rig.shardMaps(1)))
   }
 
-  /// A host of 0.4.0 can still have a map-server without the extension.
   @Test func aMapServerIsAdmittedOnlyAfterItsHostHasDescribedItsLog() {
     var rig = Rig.stage(serving: 0)
     rig.describesLogs = false

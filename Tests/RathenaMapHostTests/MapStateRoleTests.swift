@@ -744,14 +744,13 @@ private struct HostRig {
     let withDatabases = RelayMessage(topic: 8, .server, body: Array("17 messages motd\n".utf8))
     #expect(rig.written.last == ExtensionMessage.relay(withDatabases).encoded())
 
-    for flag: UInt8 in [0, 1, 2] {
+    for flag: UInt8 in [0, 1] {
       rig.say(ExtensionMessage.relay(RelayMessage(topic: 8, .server, body: [flag] + Array("17".utf8))).encoded())
     }
     let answers = rig.host.events.compactMap {
       if case .reloaded(HostRig.shard, let answer) = $0 { answer } else { nil }
     }
-    let states: [ReloadAnswer.State] = [.declined, .done, .begun]
-    #expect(answers == states.map { ReloadAnswer(number: 17, state: $0) })
+    #expect(answers == [false, true].map { ReloadAnswer(number: 17, isDone: $0) })
   }
 
   @Test func theExtensionLearnsAPlayersAddress() {

@@ -80,7 +80,7 @@ struct HomeSettingsTests {
     let list = (0..<UInt32(AddressRules.limit)).map { AddressRules.Range(address: $0, mask: .max) }
     (settings.rules.allowed, settings.rules.denied, settings.rules.monitors) = (list, list, list)
     settings.proxy = LinkAddress(ipv4: 0, port: 5_121)
-    #expect(Array(settings.bytes.dropLast()).withUnsafeBytes { try? HomeSettings($0) } == settings, "from 0.4.0")
+    #expect(Array(settings.bytes.dropLast()).withUnsafeBytes { try? HomeSettings($0) } == settings, "stored by 0.4.0")
     settings.consoleLog = 7
     #expect(settings.bytes.count + GameTimeZone.sizeLimit < CharLinkMessage.requestLimit)
     #expect((settings.bytes + [1, 2, 3]).withUnsafeBytes { try? HomeSettings($0) } == settings)

@@ -32,7 +32,7 @@ extension Node {
 
   /// For the steward. While it hears no bridge itself, the fault may be the bridge's.
   func markLackOfBridge(in hosts: inout [PlacementHost], now: Now) {
-    guard hearsBridge(now: now), protocolLevel >= .bridgeReach else { return }
+    guard hearsBridge(now: now) else { return }
     for index in hosts.indices where hosts[index].id != membership.host {
       let host: HostID = hosts[index].id
       hosts[index].lacksBridge =
@@ -40,10 +40,8 @@ extension Node {
     }
   }
 
-  /// Hosts of 0.4.0 report an open link, which a bridge without power leaves too.
   private func hostsWithBridge(now: Now) -> [HostID] {
-    guard protocolLevel >= .bridgeReach else { return [] }
-    return linkQueues.hosts.filter { host in
+    linkQueues.hosts.filter { host in
       host != bridgeHost && channel.pathFault(to: host) != .cut
         && stewardship.play.current(of: host, now: now)?.lacksBridge == false
     }

@@ -262,7 +262,6 @@ extension Node {
     switch event {
     case .linkUp(let host):
       linkQueues.linkUp(host)
-      CharLinkMessage.FromHost.hello.encoded().withUnsafeBytes { send($0, on: .charLink, to: host, now, &effects) }
       run(now, &effects) { $0.linkUp(host, $1, &$2) }
     case .linkDown(let host):
       linkQueues.linkDown(host)
@@ -354,7 +353,6 @@ extension Node {
     stewardship.recalled.note(rathena.recalled, now: now)
     for voter in stewardship.voters where linkQueues.isLinked(to: voter) {
       send(.quarantined(hosts), to: voter, now: now, into: &effects)
-      guard self.hosts?.release(of: voter)?.level ?? .oldest >= .recalls else { continue }
       send(.recalled(rathena.recalled), to: voter, now: now, into: &effects)
     }
   }

@@ -1,17 +1,7 @@
 /// The messages that a release understands. A mesh has the lowest level of its members.
 package struct ProtocolLevel: Hashable, Comparable, Sendable {
   /// The previous release. A node refuses older peers.
-  package static let oldest: ProtocolLevel = ProtocolLevel(major: 0, minor: 4)
-  /// Has the shared book, forwarded commands, copies of backups, and certificates without an end.
-  package static let sharedBook: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
-  /// Hosts report whether they hear the bridge.
-  package static let bridgeReach: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
-  /// The bridge stores hosts' log files.
-  package static let logFiles: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
-  /// Hosts tell each other their troubles.
-  package static let hostTroubles: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
-  /// The bridge tells the voters which volunteers are near a limit.
-  package static let recalls: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
+  package static let oldest: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
   /// Shards' values are encrypted with a key that only their possible owners have.
   package static let sealedShards: ProtocolLevel = ProtocolLevel(major: 0, minor: 6)
 

@@ -114,7 +114,7 @@ package struct World: Hashable, Sendable {
   package var version: UInt64
   /// Unix seconds: not active before.
   package var notBefore: UInt64
-  /// Only a host of 0.4.0 looks at it. A world lasts until a higher version replaces it.
+  /// Part of the signed format, but ignored: a world lasts until a higher version replaces it.
   package var expiry: UInt64
   /// Of placement's hash: 16 random bytes.
   package var salt: [UInt8]

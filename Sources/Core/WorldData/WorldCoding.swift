@@ -25,7 +25,6 @@ extension World {
   private static let magic: UInt32 = 0x0031_574d
   /// "MW2\0"
   private static let magicOfFormat2: UInt32 = 0x0032_574d
-  package static let newestFormat: Int = 2
 
   /// The oldest format that holds this world.
   package var format: Int {

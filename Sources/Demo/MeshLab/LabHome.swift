@@ -44,8 +44,7 @@ package final class StandInHome: LabHome {
     root = folder + "/rathena"
     self.port = port
     doorPort = port + 1
-    // A test of an upgrade starts with the programs of 0.4.0, whose fake has the extension only on request.
-    let options = LabPlay.maps.flatMap { ["--map", $0] } + ["--with-extension"]
+    let options = LabPlay.maps.flatMap { ["--map", $0] }
     try LabCommand.demand([program, "install", root] + options, folder: folder)
     try startCharServer()
   }

@@ -211,17 +211,13 @@ final class ControlDesk: Service, ControlAnswering {
     let hosts = identity.roster.hosts.filter { host in
       wanted.isEmpty || wanted.contains(host.description) || wanted.contains(name(of: host))
     }
-    var reply = CertificatesReply(
+    return CertificatesReply(
       at: now,
       certificates: hosts.compactMap { host in
         identity.roster.certificate(of: host).map {
           CertificatesReply.Entry(host: hostName(host), state: memberState(of: host), certificate: $0.bytes)
         }
       })
-    // A node that has just started knows no other host, and so no older one.
-    let isSettled: Bool = loop.now.monotonic &- (shell.life.liveAt ?? loop.now.monotonic) >= Nanoseconds.seconds(10)
-    reply.allowsEndless = isSettled && [.member, .alone].contains(shell.joining.state) && shell.protocolLevel >= .sharedBook
-    return reply
   }
 
   /// Renewed certificates go to their hosts; our own is taken at once, and in use when it is durable.

@@ -36,7 +36,6 @@ extension Service {
   /// Whether this host and that one have the same book, and answer each other's commands.
   func sharesBook(_ host: HostID) -> Bool {
     isOperators && identity.roster.certificate(of: host)?.trustClass == 0
-      && shell.signer.release(of: host)?.level ?? .oldest >= .sharedBook
   }
 
   /// By the newest world, because a host needs that world's files before it can activate it.

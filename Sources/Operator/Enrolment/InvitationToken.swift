@@ -43,8 +43,8 @@ package struct InvitationToken: Hashable, Sendable {
       writer.append(secret)
       writer.u64(network.rawValue)
       writer.varint(expiry)
-      // Tells the `join` of 0.4.0 to build the extension.
-      writer.u8(1)
+      // Flags, of which none is in use.
+      writer.u8(0)
       for name in [networkName, profile.rawValue] {
         writer.u8(UInt8(name.utf8.count))
         writer.append(Array(name.utf8))

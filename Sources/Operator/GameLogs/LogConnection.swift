@@ -14,7 +14,7 @@ package final class LogConnection {
   let game: LogConnection?
   private let tableName: (_ setting: String) -> String?
   private var layouts: [LogTable: LogLayout?] = [:]
-  /// MySQL 9.6 has no MD5(). Other servers must use it, because hosts of 0.4.0 look for the same locks.
+  /// MySQL 9.6 has no MD5(). Other servers must use it, because hosts of 0.5.0 look for the same locks.
   private lazy var nameDigest: String =
     (try? database.execute("DO MD5('')")) != nil ? "MD5(DATABASE())" : "LEFT(SHA2(DATABASE(), 256), 32)"
 

@@ -66,7 +66,7 @@ package struct LogUpload: Hashable, Sendable {
   package var codePage: CodePage = .utf8mb4
   /// In ascending order of id.
   package var rows: [LogTable: [LogRow]] = [:]
-  /// `nil` if the host writes no log files. A bridge of 0.4.0 refuses any other value.
+  /// `nil` if the host writes no log files.
   package var chunks: [LogFile: LogChunk]?
   /// With `chunks`: one of the other bridges for which lines wait.
   package var awaited: HostID?
@@ -76,15 +76,10 @@ package struct LogUpload: Hashable, Sendable {
   /// - Parameter readsRows: false leaves the rows unread and unchecked.
   package init(_ bytes: [UInt8], readsRows: Bool = true) throws(WireError) {
     guard bytes.count <= LogUpload.sizeLimit else { throw .tooLarge }
-    self = try decode(bytes) { isShort, reader throws(WireError) in
+    self = try decode(bytes) { reader throws(WireError) in
       guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
       var upload = LogUpload(state, reason: try reader.text(atMost: reasonLimit))
       (upload.session, upload.waitingRows, upload.lagSeconds) = try (reader.u64(), reader.varint(), reader.varint())
-      if isShort {
-        // The row counts of three tables.
-        guard try reader.take(3).allSatisfy({ $0 == 0 }) else { throw .invalid }
-        return upload
-      }
       upload.codePage = try reader.codePage()
       if !readsRows { _ = try reader.take(reader.remaining) }
       for table in LogTable.allCases where readsRows {
@@ -175,8 +170,8 @@ package struct LogReceipt: Hashable, Sendable {
   package init(_ state: State, reason: String = "") { (self.state, self.reason) = (state, reason) }
 
   package init(_ bytes: [UInt8]) throws(WireError) {
-    self = try decode(bytes) { isShort, reader throws(WireError) in
-      guard let state = State(rawValue: try reader.u8()), !isShort || state != .collecting else { throw .invalid }
+    self = try decode(bytes) { reader throws(WireError) in
+      guard let state = State(rawValue: try reader.u8()) else { throw .invalid }
       var receipt = LogReceipt(state, reason: try reader.text(atMost: reasonLimit))
       receipt.session = try reader.u64()
       for table in LogTable.allCases where state == .collecting {
@@ -214,16 +209,13 @@ package struct LogReceipt: Hashable, Sendable {
 /// In bytes.
 private let reasonLimit: Int = 1_200
 private let format: UInt8 = 2
-/// A node of 0.4.0 uses it for messages without rows or positions, such as its first upload.
-private let shortFormat: UInt8 = 1
 
 private func decode<Message>(
-  _ bytes: [UInt8], _ body: (_ isShort: Bool, inout Reader) throws(WireError) -> Message
+  _ bytes: [UInt8], _ body: (inout Reader) throws(WireError) -> Message
 ) throws(WireError) -> Message {
   try readAll(bytes) { reader throws(WireError) in
-    let found: UInt8 = try reader.u8()
-    guard found == format || found == shortFormat else { throw .invalid }
-    return try body(found == shortFormat, &reader)
+    guard try reader.u8() == format else { throw .invalid }
+    return try body(&reader)
   }
 }
 

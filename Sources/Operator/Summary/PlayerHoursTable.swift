@@ -1,7 +1,7 @@
 package import Control
 package import Database
 
-/// `p2p_player_hours`. It stands outside the versioned tables: a bridge of 0.4.0 refuses a newer version of those, and an
+/// `p2p_player_hours`. It stands outside the versioned tables: an older bridge refuses a newer version of those, and an
 /// account with rights to only those must go on writing them.
 package struct PlayerHoursTable {
   static let definition: String = """

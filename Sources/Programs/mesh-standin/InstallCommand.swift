@@ -10,9 +10,6 @@ struct InstallCommand: ParsableCommand {
   @Option(name: .customLong("map"), help: "A map that it has; may be repeated. Without any, some towns.") var maps:
     [String] = []
 
-  /// Without effect. Scripts that were written for 0.4.0 pass it.
-  @Flag(help: .hidden) var withExtension: Bool = false
-
   func run() throws {
     guard maps.allSatisfy({ (1...11).contains($0.utf8.count) }) else {
       throw ValidationError("a map's name has 1 to 11 characters")

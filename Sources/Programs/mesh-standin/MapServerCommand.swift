@@ -16,8 +16,6 @@ struct MapServerCommand: ParsableCommand {
   @Option(help: "Keys and imports as in conf/map_athena.conf.") var mapConfig = "conf/map_athena.conf"
   @Option(help: "Read for prevent_logout.") var battleConfig: String?
   @Flag(help: "Print what happens as JSON lines.") var json = false
-  /// Without effect. The trees that earlier releases have installed pass it.
-  @Flag(help: .hidden) var withExtension: Bool = false
   @Argument(parsing: .allUnrecognized, help: .hidden) var others: [String] = []
 
   func run() throws {

@@ -587,7 +587,7 @@ package struct MapServerLinks {
       write(.relay(message), to: id, &effects)
     case .distrust(let stream): if let id = connection(stream) { entries[id]?.isDistrusted = true }
     case .endCut(let cut): endCut(cut, mesh, &effects)
-    case .verdict, .order, .blocks, .reign, .leave, .empty, .kill, .stop, .serving, .successor, .reply, .mark:
+    case .verdict, .order, .blocks, .reign, .empty, .kill, .stop, .serving, .successor, .reply, .mark:
       break  // of doors and moves
     }
   }

@@ -111,7 +111,7 @@ enum FuzzPlayers {
         .verdict(door: 1, .resume(from: home, place, isDead: true)),
         .order(.check([.virtual])), .order(.clearance(DoorClearance(moving: 1))),
         .verdict(door: 1, .redirect(.virtual, place)), .verdict(door: 1, .leave(atOnce: true)),
-        .order(.spares(spares)), .verdict(door: 1, .granted), .verdict(door: 1, .outage), .leave(home),
+        .order(.spares(spares)), .verdict(door: 1, .granted), .verdict(door: 1, .outage),
         .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
         .empty(home.shard, home.epoch), .successor(home.shard, home.epoch, stranger.host), .reign(home), .serving,
         .blocks(BlockList(acknowledged: 1, blocks: ClientsFuzz.report.blocks)),

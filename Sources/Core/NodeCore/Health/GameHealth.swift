@@ -53,9 +53,7 @@ package struct GameHealth: Hashable, Sendable {
     troubles = []
     (online, waiting) = try (Int(reader.u32()), Int(reader.u32()))
     (frozen, unreportedDoors) = try (Int(reader.u32()), Int(reader.u32()))
-    for _ in try GameHealth.indices(&reader) {
-      if let trouble = try Trouble(&reader) { troubles.append(trouble) }
-    }
+    for _ in try GameHealth.indices(&reader) { troubles.append(try Trouble(&reader)) }
     for _ in try GameHealth.indices(&reader) {
       let host = try reader.hostID()
       doors[host] = Int(try reader.u32())
@@ -87,8 +85,7 @@ extension GameHealth.Trouble {
     writer.u16(detail)
   }
 
-  /// Nil for kind 8, a host's warning from a bridge of 0.4.0.
-  fileprivate init?(_ reader: inout Reader) throws(WireError) {
+  fileprivate init(_ reader: inout Reader) throws(WireError) {
     let (kind, subject, detail) = try (reader.u8(), reader.u64(), reader.u16())
     switch kind {
     case 0: self = .noBridge
@@ -101,7 +98,6 @@ extension GameHealth.Trouble {
     case 5: self = .stalled(players: detail)
     case 6: self = .shard(ShardID(rawValue: subject))
     case 7: self = .silentDoor(HostID(rawValue: subject))
-    case 8: return nil
     default: throw .invalid
     }
   }

@@ -86,8 +86,6 @@ extension Node {
   mutating func announce(troubles codes: [UInt16], now: Now, into effects: inout NodeEffects) {
     let isVoter: Bool = stewardship.voters.contains(membership.host)
     guard let report = health.troubles.report(codes, of: membership.host, isVoter: isVoter, now: now) else { return }
-    for host in linkQueues.hosts where hosts?.release(of: host)?.level ?? .oldest >= .hostTroubles {
-      send(.troubles(report), to: host, now: now, into: &effects)
-    }
+    for host in linkQueues.hosts { send(.troubles(report), to: host, now: now, into: &effects) }
   }
 }

@@ -4,8 +4,7 @@ package import Wire
 /// Whether a host's map-server can be used, for `status`. Sent with each `HostReport` to the voters and to the hosts that
 /// share a shard with the sender.
 ///
-/// Layout: {kind 135, extension 1 (0 absent, 1 active, 2 mismatch), its version 1, count 2, shards 8 each}. Only 0.4.0
-/// lists shards.
+/// Layout: {kind 135, extension 1 (0 absent, 1 active, 2 mismatch), its version 1, reserved 2}.
 package struct GameReport: Hashable, Sendable {
   package let extensionState: ExtensionState
 
@@ -34,7 +33,7 @@ package struct GameReport: Hashable, Sendable {
     case (2, let version): extensionState = .mismatch(version: version)
     default: throw .invalid
     }
-    _ = try reader.take(8 * Int(reader.u16()))
+    _ = try reader.u16()
   }
 }
 

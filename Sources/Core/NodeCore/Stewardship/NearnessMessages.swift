@@ -2,11 +2,6 @@ package import MapShard
 package import RathenaProtocol
 import Wire
 
-extension ProtocolLevel {
-  /// Hosts report their players' round trips.
-  static let nearness: ProtocolLevel = ProtocolLevel(major: 0, minor: 5)
-}
-
 /// What a class 0 host has measured in the last minute. Sent to the serving bridge.
 ///
 /// Layout: {kind 164, table of round trips, count 2, per player: alias 4, ms 2}. A table is {count 1, per host: id 8, value 2}.

@@ -20,11 +20,11 @@ extension Node {
     }
     stewardship.nearness.isFarSite = report.hosts.values.contains { $0 >= NearnessRules.leastGain }
     guard stewardship.nearness.isFarSite, let bridge = bridgeHost else { return }
-    guard bridge == membership.host else { return sendIfUnderstood(.site(report), to: bridge, now, &effects) }
+    guard bridge == membership.host else { return sendIfLinked(.site(report), to: bridge, now, &effects) }
     note(report, from: bridge)
     let count = stewardship.nearness.locator.whereabouts(of: playerOrigins(now: now))
     note(count, from: bridge, now: now)
-    for voter in stewardship.voters { sendIfUnderstood(.whereabouts(count), to: voter, now, &effects) }
+    for voter in stewardship.voters { sendIfLinked(.whereabouts(count), to: voter, now, &effects) }
   }
 
   mutating func note(_ report: SiteReport, from host: HostID) {
@@ -36,15 +36,13 @@ extension Node {
     stewardship.nearness.audiences.note(count, now: now)
   }
 
-  func understandsNearness(_ host: HostID) -> Bool { hosts?.release(of: host)?.level ?? .oldest >= .nearness }
-
   private var sites: [HostID] {
     Array((hosts?.admitted ?? []).filter { hosts?.certified($0)?.trustClass == 0 }.prefix(Sites.limit))
   }
 
-  private mutating func sendIfUnderstood(
+  private mutating func sendIfLinked(
     _ message: StewardMessage, to host: HostID, _ now: Now, _ effects: inout NodeEffects
   ) {
-    if linkQueues.isLinked(to: host), understandsNearness(host) { send(message, to: host, now: now, into: &effects) }
+    if linkQueues.isLinked(to: host) { send(message, to: host, now: now, into: &effects) }
   }
 }

@@ -187,8 +187,7 @@ extension Node {
       stewardship.counters.looksRefused &+= 1
       return
     }
-    var sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
-    if !understandsNearness(host) { for index in sight.shards.indices { sight.shards[index].pings = [:] } }
+    let sight = StewardSight(world: world.version, hosts: view.hosts, shards: view.shards)
     guard sight.size <= StewardSight.sizeLimit else {
       stewardship.counters.looksRefused &+= 1
       return

@@ -5,7 +5,7 @@ import Wire
 // {file (text), line (varint), flags 1 (1 approved, 2 runs on a standby, 4 has a template), template or reason (text),
 //  shards: count (varint), ids 8 each, ascending}
 //
-// The cause of a site that is no query is written as a reason after "class 0: ", so hosts of 0.4.0 obey it too.
+// The cause of a site that is no query is written as a reason after "class 0: ".
 
 extension CallSite {
   /// Of all sites of a world together, in bytes.

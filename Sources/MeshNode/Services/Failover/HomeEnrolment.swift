@@ -138,7 +138,7 @@ final class HomeEnrolment: Service {
       return reply
     }) { [weak self] (reply: HomeSurveyReply?) in
       guard let self, var reply, !shell.ending.hasBegun else { return }
-      (reply.charter, reply.hasDatabaseOnlyMode) = (settings.home.isEnabled ? home.charter?.stamp : nil, true)
+      reply.charter = settings.home.isEnabled ? home.charter?.stamp : nil
       if isNewcomer, settings.supervisor.databasePort == 0, !settings.supervisor.rathenaDirectory.isEmpty {
         reply.problems.append("has map-servers without a private database; set the host up with `mesh-ctl join`")
       }

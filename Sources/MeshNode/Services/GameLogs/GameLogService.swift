@@ -62,10 +62,6 @@ final class GameLogService: Service {
 extension GameLogService: LogForwardingNode {
   var servingBridge: HostID? { shell.roles.bridge }
 
-  func takesLogFiles(_ bridge: HostID) -> Bool {
-    bridge == identity.host || shell.signer.release(of: bridge)?.level ?? .oldest >= .logFiles
-  }
-
   func isRetired(_ bridge: HostID) -> Bool {
     identity.roster.isRevoked(bridge) || identity.roster.certificate(of: bridge)?.roles.contains(.bridge) == false
   }

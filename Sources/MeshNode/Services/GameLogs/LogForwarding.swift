@@ -9,7 +9,6 @@ import Wire
 /// What log forwarding needs from its node.
 protocol LogForwardingNode: AnyObject {
   var servingBridge: HostID? { get }
-  func takesLogFiles(_ bridge: HostID) -> Bool
   /// Whether the host is revoked, or no longer has the role `bridge`.
   func isRetired(_ bridge: HostID) -> Bool
   /// Returns false unless that bridge serves and is connected.

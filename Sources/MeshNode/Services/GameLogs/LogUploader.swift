@@ -79,9 +79,7 @@ final class LogUploader {
 
   private func send(_ upload: LogUpload) -> Bool {
     guard let bridge else { return false }
-    var known: LogUpload = upload
-    if !node.takesLogFiles(bridge) { known.chunks = nil }
-    return node.sendLogUpload(known.bytes, to: bridge)
+    return node.sendLogUpload(upload.bytes, to: bridge)
   }
 
   /// Nothing waits for a standby's answer. The lines are offered again after each upload until it comes.

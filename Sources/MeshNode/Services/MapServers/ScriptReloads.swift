@@ -52,8 +52,7 @@ struct ScriptReloads {
 
   /// Returns whether the answer ends a reload.
   mutating func take(_ answer: ReloadAnswer, of shard: ShardID) -> Bool {
-    guard let first = pending.first, first.shard == shard, first.request.number == answer.number, answer.state != .begun
-    else { return false }
+    guard let first = pending.first, first.shard == shard, first.request.number == answer.number else { return false }
     if answer.isDone { remove(shard) } else { giveUp(shard) }
     return true
   }

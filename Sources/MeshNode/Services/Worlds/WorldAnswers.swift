@@ -32,8 +32,6 @@ final class WorldService: Service {
     case .show:
       let voter = WorldVoter(host: identity.host, store: shell.shards.store)
       var reply = WorldReply(shell.worlds, voter: voter, now: loop.now)
-      reply.newestFormat = World.newestFormat
-      reply.readsLargeMaps = true
       // `deploy` gives up on a world that waits, but this one's files are on their way.
       if deploy.isCopying, !reply.versions.isEmpty { reply.versions[0].waits = nil }
       if reply.active == nil { reply.suggestedVoters = voters.suggestedVoters }

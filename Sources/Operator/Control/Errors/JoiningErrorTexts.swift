@@ -1,7 +1,7 @@
 /// Joining.
 extension ErrorCode {
   static let joiningErrors: [ErrorCode] = [
-    .noPeerAnswers, .foreignNetwork, .bootstrapLine, .nameNotResolved, .portInUse, .configurationBroken,
+    .noPeerAnswers, .bootstrapLine, .nameNotResolved, .portInUse, .configurationBroken,
   ]
 
   package static let noPeerAnswers = ErrorCode(
@@ -9,14 +9,6 @@ extension ErrorCode {
     """
     With --join-timeout, the node exits if it reaches no peer. Check that the mesh port is open for UDP and TCP, \
     that the peers belong to this mesh, and that clocks agree within 120 seconds.
-    """)
-
-  package static let foreignNetwork = ErrorCode(
-    "M031", "wrong mesh", "this line is for the mesh `{theirs}`, but this host is in `{ours}`",
-    help: "mesh-ctl status",
-    exit: .badInput,
-    """
-    A node's folder belongs to one mesh. Use a separate --dir for each mesh.
     """)
 
   package static let bootstrapLine = ErrorCode(

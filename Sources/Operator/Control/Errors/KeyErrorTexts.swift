@@ -4,7 +4,7 @@ extension ErrorCode {
     .requestDamaged, .welcomeDamaged, .welcomeForAnother, .otherNetworkHere, .passphraseWrong, .passphraseUnfit,
     .networkExists, .noIdentity, .noNetwork, .noOperatorKey, .fileMode, .fileKind, .fileDamaged, .cannotWrite,
     .cannotRead, .hostUnknown, .confirmationMissing, .confirmationWrong, .badName, .wrongOperator, .badOption,
-    .actionGoesOn, .hostUnreachable, .unknownTopic, .timeOut, .labFailed,
+    .actionGoesOn, .unknownTopic, .timeOut, .labFailed,
   ]
 
   package static let requestDamaged = ErrorCode(
@@ -167,14 +167,6 @@ extension ErrorCode {
     exit: .timedOut,
     """
     The command stopped waiting, but the action continues. Check its result with the command shown.
-    """)
-
-  package static let hostUnreachable = ErrorCode(
-    "M062", "host unreachable", "{host} could not be reached: {reason}", help: "mesh-ctl members",
-    exit: .failed,
-    """
-    Try again when `mesh-ctl members` shows the host as alive. To deliver a certificate by hand, admit the host \
-    again and send it the new welcome line.
     """)
 
   package static let unknownTopic = ErrorCode(

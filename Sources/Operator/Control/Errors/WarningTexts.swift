@@ -2,8 +2,8 @@
 extension ErrorCode {
   static let warningErrors: [ErrorCode] = [
     .notJoined, .hostSuspect, .hostDead, .viewsDiffer, .impaired, .identityConflict, .folderCopied,
-    .certificateExpiring, .renewalsEnding, .untrustedDoor, .certificateExpired, .settingsDiffer, .alone, .revokedHere,
-    .stateNotWritten, .memoryNotLocked, .limitHit, .selfTestFailed, .unsafeEnvironment, .auditBroken,
+    .certificateExpiring, .renewalsEnding, .untrustedDoor, .certificateExpired, .alone, .revokedHere,
+    .stateNotWritten, .memoryNotLocked, .limitHit, .selfTestFailed, .unsafeEnvironment,
     .hostTooOld, .secondBridge, .pathRelayed, .pathCut,
   ]
 
@@ -141,14 +141,6 @@ extension ErrorCode {
     at the operator's, and `mesh-ctl accept` on the host.
     """)
 
-  package static let settingsDiffer = ErrorCode(
-    "M018", "settings differ", "{count} hosts have different settings from this one", help: "mesh-ctl config show",
-    severity: .notice,
-    """
-    Hosts compare a digest of their settings. Ports and folders may differ, but check for unintended differences \
-    such as security_level.
-    """)
-
   package static let alone = ErrorCode(
     "M019", "alone", "this host knows no other host yet",
     help: "mesh-ctl invite --class 0  # for a machine of your own", severity: .notice,
@@ -204,14 +196,5 @@ extension ErrorCode {
     """
     SWIFT_DETERMINISTIC_HASHING is a debugging option that lets an attacker choose colliding hash keys. Unset it and \
     restart.
-    """)
-
-  package static let auditBroken = ErrorCode(
-    "M026", "audit log broken", "the chain of {file} is broken: {reason}", help: "mesh-ctl audit --limit 50",
-    exit: .unhealthy, severity: .unhealthy,
-    """
-    Each audit line contains the hash of the previous line. A line was changed, moved or removed, by a person or by \
-    disk damage. Copy the file before investigating. `audit verify --head` with an earlier hash also detects \
-    truncation.
     """)
 }

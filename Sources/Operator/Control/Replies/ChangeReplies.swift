@@ -42,8 +42,6 @@ package struct CertificatesReply: Reply, Hashable {
   package var at: Timestamp
   /// By host id. Hosts that were asked for and are not known are missing.
   package var certificates: [Entry]
-  /// All hosts accept a certificate without an end.
-  package var allowsEndless: Bool?
 
   package struct Entry: Codable, Hashable, Sendable {
     package var host: HostName

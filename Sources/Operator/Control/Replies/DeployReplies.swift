@@ -35,8 +35,8 @@ package struct DeployCostReply: Reply, Hashable {
   package static let schemaName: String = "mesh.deploy-cost/1"
   package var schema: String = DeployCostReply.schemaName
   package var isAtWar: Bool?
-  /// Always empty. The `mesh-ctl` of 0.4.0 needs the field.
-  private var hostsWithoutExtension: [HostName] = []
+  /// Always empty. The `mesh-ctl` of 0.5.0 needs the field, and later ones do not.
+  private var hostsWithoutExtension: [HostName]? = []
 
   package init(isAtWar: Bool) { self.isAtWar = isAtWar }
 }

@@ -64,8 +64,8 @@ package struct FirewallReply: Reply, Hashable {
   package var limits: [FirewallLimit]
   package var onDuplicate: String
   package var hosts: [FirewallHost]
-  /// Volunteers that are near a limit, so that class 0 runs their shards. Absent from a node of 0.4.0.
-  package var recalled: [HostName]?
+  /// Volunteers that are near a limit, so that class 0 runs their shards.
+  package var recalled: [HostName] = []
   package var held: Int
   /// Saves, mails, auctions and bids since this node started.
   package var checked: UInt64 = 0

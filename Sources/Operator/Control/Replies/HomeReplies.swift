@@ -108,8 +108,6 @@ package struct HomeSurveyReply: Reply, Hashable {
   package var freeBytes: UInt64 = 0
   /// The stamp of the charter with which its node runs.
   package var charter: UInt64?
-  /// Always true from a node. Without it, the `mesh-ctl` of 0.4.0 refuses to enable or undo failover.
-  package var hasDatabaseOnlyMode: Bool?
 
   package init() {}
 }

@@ -13,9 +13,6 @@ package struct WorldReply: Reply, Hashable {
   package var versions: [Version]
   /// Of the version whose maps are coming.
   package var download: Download?
-  /// The newest world format that this node reads. The `mesh-ctl` of 0.4.0 needs this and the next field to publish.
-  package var newestFormat: Int?
-  package var readsLargeMaps: Bool?
   /// Three voters for a first world, this host first; `nil` until two more class 0 hosts have reported.
   package var suggestedVoters: [VotersReply.Candidate]?
   /// Of the active version. `mesh-ctl world show` adds it to the node's reply.

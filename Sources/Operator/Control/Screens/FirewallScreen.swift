@@ -35,8 +35,9 @@ package struct FirewallScreen {
         Plural.of(reply.historyCharacters, "character"), Figures.bytes(reply.historyBytes),
         "\(reply.versionsLost) versions lost",
       ])
-    if let recalled = reply.recalled, !recalled.isEmpty {
-      fields += terminal.field("recalled", recalled.map { "\($0.shown) is near a limit; class 0 runs its shards" })
+    if !reply.recalled.isEmpty {
+      fields += terminal.field(
+        "recalled", reply.recalled.map { "\($0.shown) is near a limit; class 0 runs its shards" })
     }
     let assets = ["zeny", "cash", "experience", "levels", "items"]
     let table = Table(

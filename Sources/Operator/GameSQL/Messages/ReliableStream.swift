@@ -37,8 +37,8 @@ package struct StreamPacket: Equatable {
   package var bytes: [UInt8] {
     var bytes: [UInt8] = []
     bytes.put(sender, receiver, offset, acknowledged, stamp)
-    // Without the second flag, a node of 0.4.0 sends no `RunMark` and awaits no answer to `closed`.
-    bytes.put(flags: hasGap, true, admission == .blockingOnly, admission == .closed, wantsCopies)
+    // The second flag is unused.
+    bytes.put(flags: hasGap, false, admission == .blockingOnly, admission == .closed, wantsCopies)
     return bytes + payload
   }
 }

@@ -3,17 +3,11 @@ import KeyStore
 import SecureChannel
 import Wire
 
-/// Class 0 certificates without an end, which a host of 0.4.0 refuses.
 extension Keyring {
-  func acceptsEndless() throws(Fault) -> Bool {
-    guard files.hasNetwork else { return true }
-    return try files.certificate().isEndless || members?.allowsEndless == true
-  }
-
-  /// Replaces the certificates that 0.4.0 has signed ahead for class 0 hosts, as long as they have not run out.
+  /// Replaces the certificates that releases up to 0.4.0 have signed ahead for class 0 hosts, unless they have run out.
   /// A failure does not stop the command for which the key was opened.
   func replaceExpiringCertificates(of network: Network, by signer: OperatorSigner) {
-    guard let members, members.allowsEndless == true else { return }
+    guard let members else { return }
     for held in members.certificates.filter({ $0.state != .revoked }).compactMap(\.parsed) where !held.isEndless {
       do throws(Fault) {
         try replace(held, of: network, by: signer)

@@ -17,25 +17,18 @@ package struct ReloadRequest: Hashable, Sendable {
   }
 }
 
-/// The extension's answer to a `ReloadRequest`: one byte with the state, and the request's number as text.
+/// The extension's answer to a `ReloadRequest`: one byte (0 declined, 1 done), and the request's number as text.
 package struct ReloadAnswer: Hashable, Sendable {
-  package enum State: UInt8, Sendable {
-    case declined, done
-    /// From the extension of 0.4.0. Another answer follows.
-    case begun
-  }
-
   package let number: UInt64
-  package let state: State
+  /// False if the extension has declined.
+  package let isDone: Bool
 
-  package var isDone: Bool { state == .done }
-
-  package init(number: UInt64, state: State) { (self.number, self.state) = (number, state) }
+  package init(number: UInt64, isDone: Bool) { (self.number, self.isDone) = (number, isDone) }
 
   package init?(_ message: RelayMessage) {
-    guard message.topic == RelayTopic.reload.rawValue, let flag = message.body.first, let state = State(rawValue: flag),
+    guard message.topic == RelayTopic.reload.rawValue, let flag = message.body.first, flag <= 1,
       let number = UInt64(String(decoding: message.body.dropFirst(), as: UTF8.self))
     else { return nil }
-    self.init(number: number, state: state)
+    self.init(number: number, isDone: flag == 1)
   }
 }

@@ -11,7 +11,7 @@ package struct HomeSettings: Hashable, Sendable {
   package var rules: AddressRules = AddressRules()
   /// The address that leads to the origin's map door through the operator's proxy.
   package var proxy: LinkAddress?
-  /// The map-servers' `console_msg_log`. Release 0.4.0 leaves it out.
+  /// The map-servers' `console_msg_log`. Settings that 0.4.0 has stored lack it.
   package var consoleLog: UInt8 = 0
 
   package init(origin: HostID, timeZone: GameTimeZone) {

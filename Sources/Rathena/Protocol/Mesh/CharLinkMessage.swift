@@ -32,7 +32,7 @@ package enum CharLinkMessage {
     /// The char door of a bridge, which may be another one than the bridge that serves, has sent a player to a map door: he
     /// will ask for this map. `isExposed`: that door is not of class 0.
     case chosen(PlayerKey, LinkMapName, isExposed: Bool)
-    /// The first message on each link. A node of 0.4.0 sends most other messages only after it.
+    /// Ignored. A node of 0.5.0 begins each link with it.
     case hello
     /// For the bridge's shell.
     case request(topic: UInt8, UnsafeRawBufferPointer)
@@ -61,8 +61,6 @@ package enum CharLinkMessage {
     case verdict(door: UInt64, DoorVerdict)
     case order(DoorOrder)
     case blocks(BlockList)
-    /// Ignored. A bridge of 0.4.0 can send it before it has admitted the map-server, and follows up with `stop`.
-    case leave(Reign)
     /// No player of the reign is on its map-server any more, and all that it saved has come.
     case empty(ShardID, Epoch)
     /// The map-server of the reign has ended, and this host has one that stands by.
@@ -85,13 +83,12 @@ package enum CharLinkMessage {
     case endCut(UInt64)
   }
 
-  /// What `hello` states: all messages of 0.4.0.
-  fileprivate static let revision: UInt16 = 16
   /// The largest body of a request or reply.
   package static let requestLimit: Int = 256 << 10
   /// The only topic of requests that a standby takes and answers: lines of log files from the time when it served.
   package static let standbyTopic: UInt8 = 201
 
+  /// 0x46 and 0x4b are retired.
   fileprivate enum Kind: UInt8 {
     case open = 1
     case frame = 2
@@ -122,12 +119,10 @@ package enum CharLinkMessage {
     case order = 0x58
     case blocks = 0x60
     case reign = 0x45
-    case leave = 0x46
     case empty = 0x47
     case successor = 0x48
     case kill = 0x49
     case serving = 0x4a
-    case leaveAtOnce = 0x4b
     case stop = 0x4c
     case comeAlong = 0x4d
     case reply = 0x4e
@@ -258,7 +253,7 @@ extension CharLinkMessage.FromHost {
       writer.linkMapName(map)
     case .hello:
       writer.start(.hello)
-      writer.u16(CharLinkMessage.revision)
+      writer.u16(0)
     case .request(let topic, let body):
       writer.start(.request)
       writer.u8(topic)
@@ -299,7 +294,6 @@ extension CharLinkMessage.FromBridge {
     case .order: self = try .order(DoorOrder(from: &reader))
     case .blocks: self = try .blocks(BlockList(from: &reader))
     case .reign: self = try .reign(reader.reign())
-    case .leave, .leaveAtOnce: self = try .leave(reader.reign())
     case .empty: self = try .empty(reader.shardID(), reader.epoch())
     case .serving: self = .serving
     case .kill: self = try .kill(reader.shardID(), reader.epoch())
@@ -352,7 +346,6 @@ extension CharLinkMessage.FromBridge {
       writer.start(.blocks)
       list.write(into: &writer)
     case .reign(let reign): writer.start(.reign, reign)
-    case .leave(let reign): writer.start(.leave, reign)
     case .empty(let shard, let epoch): writer.start(.empty, shard, epoch)
     case .kill(let shard, let epoch): writer.start(.kill, shard, epoch)
     case .stop(let shard, let epoch): writer.start(.stop, shard, epoch)

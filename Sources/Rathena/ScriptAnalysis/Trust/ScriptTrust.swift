@@ -27,7 +27,7 @@ package struct ScriptTrust {
     }
   }
 
-  /// Stored worlds are searched for this text. A site cannot have a flag instead: hosts of 0.4.0 would drop all sites.
+  /// Stored worlds are searched for this text. A site cannot have a flag instead: older hosts would drop all sites.
   private static let leaderCause: String = "it runs the NPCs without a map"
   /// How many causes a world keeps for one shard.
   private static let causesOfShard: Int = 3

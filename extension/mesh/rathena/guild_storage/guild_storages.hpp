@@ -71,10 +71,6 @@ class GuildStorages : public Module {
     });
   }
 
-  void restore(Phase phase, Restoration&) override {
-    if (phase == Phase::done) announce();
-  }
-
   void after_timers() override {
     loans_.advance(gettick_nocache(), [this](int32 guild, const StorageLoans::Wish& wish) { ask(guild, wish); });
   }
@@ -122,7 +118,6 @@ class GuildStorages : public Module {
   }
 
   void reconnected() override {
-    announce();
     loans_.link_was_lost();
     for (const int32 guild : loans_.held()) {
       if (s_storage* storage = guild2storage2(guild)) storage->dirty = true;
@@ -185,9 +180,6 @@ class GuildStorages : public Module {
     const ScopedValue sending(is_sending_, true);
     intif_request_guild_storage(account, guild);
   }
-
-  /// A node of 0.4.0 lends storages only after the return of guild 0.
-  void announce() { request(nobody, 0); }
 
   void ask(int32 guild, const StorageLoans::Wish& wish) {
     context.relay.send(Topic::guild_storage, Destination::server(0), StorageMessage{guild, wish.verb}.encoded(),
