@@ -19,7 +19,13 @@ package struct ServerUnits {
   }
 
   private func unit(of server: GameServers.Server) -> String {
-    "\(ServerUnits.prefix)-\(server.rawValue)\(game.name.map { "-" + $0 } ?? "").service"
+    ServiceUnit.name(ofServer: server.rawValue, game: game.name)
+  }
+
+  /// Call this once the servers run. systemd stops them with `mesh-rathena` only while that unit is active.
+  package func activateCommonUnit() throws(Fault) {
+    // The unit runs `mesh-ctl rathena start`, which may be the caller. A stop that is under way must win.
+    try NodeService.systemctl(["start", "--no-block", "--job-mode=fail", game.unit(of: .rathena)])
   }
 
   func start(_ server: GameServers.Server, _ words: [String], in root: String, log: String) throws(Fault) {

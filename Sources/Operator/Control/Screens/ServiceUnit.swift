@@ -70,23 +70,36 @@ package enum ServiceUnit {
       """
   }
 
-  package static func text(of companion: Companion, user: String, folder: String, programs: String)
+  /// The transient unit in which `mesh-ctl rathena start` runs one of rAthena's servers.
+  package static func name(ofServer server: String, game: String?) -> String {
+    "mesh-\(Companion.rathena)-\(server)\(game.map { "-" + $0 } ?? "").service"
+  }
+
+  package static func text(of companion: Companion, user: String, folder: String, programs: String, game: String?)
     -> String
   {
     func command(_ words: String...) -> String {
       ([programs + "/mesh-ctl"] + words + ["--dir", folder]).map(quoted).joined(separator: " ")
     }
+    func unit(_ server: String) -> String { name(ofServer: server + "-server", game: game) }
     let sections: String =
       switch companion {
       case .rathena:
         """
-        Description=Start of rAthena's login-server, char-server and web-server
+        Description=rAthena's login-server, char-server and web-server
         Wants=network-online.target
         After=network-online.target mariadb.service mysql.service
 
         [Service]
         Type=oneshot
+        RemainAfterExit=yes
         ExecStart=\(command("rathena", "start"))
+        # Each running server has a transient unit. A dependency would keep that loaded, and so prevent its next start.
+        # The login-server is last, because it writes the char-server's `##` variables.
+        ExecStop=-systemctl stop \(unit("char")) \(unit("web"))
+        ExecStop=-systemctl stop \(unit("login"))
+        # At a shutdown, the servers first wait up to 120 s for the node's last saves.
+        TimeoutStopSec=240
         """
       case .dashboard:
         """

@@ -30,8 +30,9 @@ struct RathenaStartCommand: ParsableCommand {
       let root = try Account.root.run { () throws(Fault) in try PrivateFile.whole(folder) }
       try RathenaStartCommand.awaitOtherStarts(in: root)
       console.showIfSlow("starting rAthena's servers")
-      let servers = try GameServers(root: root, units: ServerUnits(ifEnabledFor: console.game))
-      let started = try start(servers).map(\.rawValue)
+      let units: ServerUnits? = ServerUnits(ifEnabledFor: console.game)
+      let started = try start(GameServers(root: root, units: units)).map(\.rawValue)
+      try units?.activateCommonUnit()
       let reply = SetupReply(
         applied: !started.isEmpty, plan: started.map { "start the \($0)" },
         result: started.isEmpty

@@ -44,8 +44,9 @@ struct ServiceCommand: ParsableCommand {
       if packaged {
         let folder = SystemInstallation.folder + (template ? "@%i" : "")
         let (user, programs): (String, String) = (SystemInstallation.user, SystemInstallation.programs)
+        let game: String? = template ? "%i" : nil
         print(
-          companion.map { ServiceUnit.text(of: $0, user: user, folder: folder, programs: programs) }
+          companion.map { ServiceUnit.text(of: $0, user: user, folder: folder, programs: programs, game: game) }
             ?? ServiceUnit.text(user: user, folder: folder, programs: programs, options: ["--dir", folder]))
         return .ok
       }
