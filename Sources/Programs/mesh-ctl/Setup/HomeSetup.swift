@@ -249,6 +249,7 @@ struct HomeSetup: SetupPlan {
       guard !wishes.noRestart else { return nil }
       try waitForMaps()
       waitForLogins()
+      if tree.bootEntries != nil { try node.service.serverUnits?.activateCommonUnit() }
       defer { shards.restorePins(pinned) }
       return shards.waitForShops(shops ?? 0)
     } catch {
