@@ -535,6 +535,32 @@ private struct HostRig {
     #expect(rig.effects.takeToBridge().contains { $0.suffix(shop.count) == shop[...] })
   }
 
+  @Test(arguments: [true, false]) func aStoppedGameKeepsAShopButNotItsKeepersCondition(hasEndedBefore: Bool) {
+    var rig = HostRig()
+    let (shop, keeper) = (record(.shop, "150001"), MapRecordChange(MapRecordKey(.player, name: [1]), [1]))
+    rig.start()
+    rig.commit([], [shop, keeper])
+    if !hasEndedBefore { rig.handle(.gameStopped(true)) }
+    #expect(rig.sight?.records.sorted == [shop, keeper])
+    _ = rig.host.handle(.closed, on: rig.link, in: rig.mesh, into: &rig.effects)
+    rig.handle(.mapServerGone(HostRig.shard))
+    if hasEndedBefore { rig.handle(.gameStopped(true)) }
+    var next = HostRig(epoch: 2, inherited: rig.log)
+    #expect(next.start() == [shop])
+  }
+
+  @Test func anOwnerWithoutAMapServerTellsAStoppedGameSoBehindItsSaves() {
+    var old = HostRig()
+    old.start()
+    old.commit([seller])
+    var rig = HostRig(epoch: 2, inherited: old.log, hasSynced: false)
+    let gone: [UInt8] = CharLinkMessage.FromHost.gone(HostRig.shard, rig.epoch).encoded()
+    for _ in 1...2 { rig.handle(.gameStopped(true)) }
+    rig.acknowledge()
+    let sent: [[UInt8]] = rig.effects.takeToBridge()
+    #expect(sent.last == gone && sent.count { $0 == gone } == 1 && rig.host.links.outbox.counters.handedIn == 1)
+  }
+
   @Test func savesWaitUntilTheReplicasHaveTheirBatch() {
     var rig = HostRig()
     rig.start()

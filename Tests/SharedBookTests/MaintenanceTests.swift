@@ -17,10 +17,15 @@ struct MaintenanceTests {
     // Neither a second order nor a slow clock opens the game.
     Maintenance.stop(in: &book, after: 60, message: "", at: 1_080_000)
     #expect(Maintenance(book).isStopped && Maintenance(book).isClosed(at: 0))
+    #expect(!Maintenance(book).isSaved)
+    Maintenance.noteSaved(in: &book, at: 1_085_000)
+    #expect(Maintenance(book).isSaved)
     Maintenance.start(in: &book, at: 1_090_000)
     #expect(!Maintenance(book).isClosed(at: 2_000) && Maintenance(book).start == 1_090_000)
     Maintenance.stop(in: &book, after: 60, message: "Back at 14:00.", at: 3_000_000)
     #expect(!Maintenance(book).isStopped)
+    Maintenance.noteEmptied(in: &book, at: 3_070_000)
+    #expect(!Maintenance(book).isSaved)
   }
 
   @Test func aCancelledStopIsNoStartAndALateAnswerDoesNotRenewIt() {

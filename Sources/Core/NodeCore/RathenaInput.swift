@@ -56,7 +56,7 @@ package enum RathenaInput {
   /// The operator returns to plain rAthena. See `GameClosure`.
   case closeGame
   /// Comes once a second. See `BridgeInput.maintenance`.
-  case maintenance(isClosed: Bool, start: UInt64)
+  case maintenance(StopPhase?, start: UInt64)
   /// The serving bridge shows this text to all players.
   case announce(String)
   /// This node is about to stop its map-servers.

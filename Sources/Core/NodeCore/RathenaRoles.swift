@@ -175,8 +175,9 @@ package struct RathenaRoles {
       }
       door.handle(.tick(canReport: canSendRequest(mesh)), in: mesh, into: &effects)
     case .closeGame: tellBridge(.close, mesh, &effects)
-    case .maintenance(let isClosed, let start):
-      tellBridge(.maintenance(isClosed: isClosed, start: start), mesh, &effects)
+    case .maintenance(let phase, let start):
+      tellBridge(.maintenance(phase, start: start), mesh, &effects)
+      tell(.gameStopped(phase == .endingServers), mesh, &effects)
     case .announce(let text): tellBridge(.announce(Array(text.utf8)), mesh, &effects)
     case .closeDoor:
       isStopping = true

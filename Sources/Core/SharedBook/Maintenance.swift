@@ -1,9 +1,10 @@
 /// Whether the operator has stopped the game, as the book says.
 ///
-/// The operator's order and the bridge's answer have a key each, so a late answer cannot undo a start.
+/// The operator's order and the bridge's answers have a key each, so a late answer cannot undo a start.
 package struct Maintenance: Equatable, Sendable {
   private static let orderKey: String = BookKey.maintenance + "order"
   private static let emptiedKey: String = BookKey.maintenance + "emptied"
+  private static let savedKey: String = BookKey.maintenance + "saved"
   private static let startKey: String = BookKey.maintenance + "start"
 
   /// In Unix seconds: from when on nobody plays. Nil while the game is to run.
@@ -12,6 +13,8 @@ package struct Maintenance: Equatable, Sendable {
   package let message: String
   /// The players have logged out, so no host runs a map-server.
   package let isStopped: Bool
+  /// The database has everything, and the game will not write to it before the next start.
+  package let isSaved: Bool
   /// Changes with each start of a stopped game, and is 0 before the first.
   package let start: UInt64
 
@@ -21,6 +24,7 @@ package struct Maintenance: Equatable, Sendable {
     closingTime = UInt64(String(decoding: time, as: UTF8.self))
     message = String(decoding: order.dropFirst(time.count + 1), as: UTF8.self)
     isStopped = closingTime != nil && book[Maintenance.emptiedKey] == order
+    isSaved = isStopped && book[Maintenance.savedKey] == order
     start = book.entries(under: Maintenance.startKey).first?.stamp ?? 0
   }
 
@@ -34,6 +38,10 @@ package struct Maintenance: Equatable, Sendable {
 
   package static func noteEmptied(in book: inout Book, at milliseconds: UInt64) {
     book.set(emptiedKey, to: book[orderKey] ?? [], at: milliseconds)
+  }
+
+  package static func noteSaved(in book: inout Book, at milliseconds: UInt64) {
+    book.set(savedKey, to: book[orderKey] ?? [], at: milliseconds)
   }
 
   package static func start(in book: inout Book, at milliseconds: UInt64) {

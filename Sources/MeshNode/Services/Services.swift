@@ -58,7 +58,8 @@ final class Services: ShellServices {
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
     let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
     variables = VariableService(shell, mapServers: mapServers)
-    let maintenance = MaintenanceService(shell, shared: shared, mapServers: mapServers, variables: variables)
+    let maintenance = MaintenanceService(
+      shell, shared: shared, mapServers: mapServers, variables: variables, firewall: firewall)
     let aliases = AliasService(shell, shared: shared, entropy: parts.entropy)
     shared.changed = { [unowned orders, unowned reporter, unowned maintenance, unowned aliases] in
       aliases.tellDoor()

@@ -133,10 +133,13 @@ package struct Bridge {
         for host in freshStart.take()?.ignored.sorted() ?? [] { effects.send(.serving, to: host) }
       }
     case .close: closeForGood(mesh, &effects)
-    case .maintenance(let isToBeClosed, let start):
+    case .maintenance(let wanted, let start):
       startNumber = start
-      if isToBeClosed { return close(mesh, &effects) }
-      guard isClosed, !isClosedForGood, !isEnding else { return }
+      // A return to plain rAthena must not wait for a shard that is down.
+      let phase: StopPhase? = isClosedForGood && wanted == .loggingOut ? nil : wanted
+      if wanted != nil { close(mesh, &effects) }
+      if phase != nil || multiplexer.stopPhase != nil { run(.stopPhase(phase), mesh, &effects) }
+      guard wanted == nil, isClosed, !isClosedForGood, !isEnding else { return }
       updateStart(mesh, &effects)
       run(.openGame, mesh, &effects)
     case .announce(let text): if isActive { run(.announce(text), mesh, &effects) }
@@ -504,6 +507,8 @@ package struct Bridge {
     case .gone(let shard, let epoch):
       let (ended, planned) = (reign(shard, epoch), operations.moves.target(of: shard))
       run(.gone(ended), mesh, &effects)
+      // The standbys are ending too.
+      guard multiplexer.stopPhase != .endingServers else { return }
       let input = operations.askForTakeover(of: ended, planned: planned, multiplexer, mesh, &effects)
       if let input { run(input, mesh, &effects) }
     case .moving(let shard, let epoch, let next):

@@ -27,8 +27,8 @@ package enum BridgeInput {
   case homeMoves(within: UInt64)
   /// The operator returns to plain rAthena. See `GameClosure`.
   case close
-  /// `isClosed`: the operator has stopped the game. `start` differs after each such stop. See `GameStart`.
-  case maintenance(isClosed: Bool, start: UInt64)
+  /// The phase is nil unless the operator has stopped the game. `start` differs after each such stop. See `GameStart`.
+  case maintenance(StopPhase?, start: UInt64)
   case announce([UInt8])
   /// The shell has probed one of `addressesToProbe`.
   case probed(LinkAddress, isOpen: Bool)

@@ -200,6 +200,12 @@ extension Multiplexer {
     characters.named(name).flatMap { player(character: $0.player.character) }
   }
 
+  /// Also of a character that only an earlier bridge has seen.
+  package func name(of character: UInt32) -> String? {
+    let recorded: [UInt8] = guards.policy.accounts.record(of: PlayerIDs(character: character))?.name ?? []
+    return characters[character]?.name ?? (recorded.isEmpty ? nil : String(decoding: recorded, as: UTF8.self))
+  }
+
   private func sight(of player: PlayerKey, _ row: PresenceRow?) -> PlayerSight {
     PlayerSight(
       player: player, row: row, door: sessions.door(of: player.account)?.host, character: characters[player.character])

@@ -14,6 +14,7 @@ package struct Multiplexer {
   private var dialect: LinkDialect = .stock
   private var hosts: HostFrames = HostFrames()
   private var charServer: CharServerFrames = CharServerFrames()
+  private var stop: GameStop = GameStop()
 
   package init(settings: MultiplexerSettings) {
     (scene, guards) = (Scene(settings: settings), Safeguards(settings: settings))
@@ -31,9 +32,10 @@ package struct Multiplexer {
     scene.guildStorages.pendingItemReturns + scene.backend.upstream.requests.count(of: .boundItems)
   }
   /// The players who have not logged out. Shops do not count.
-  package var openSessions: Int { scene.sessions.logins.players.count { scene.sessions.hasSession($0) } }
-  /// Whether any map-server serves.
-  package var isServed: Bool { !scene.backend.servers.serving.isEmpty }
+  package var openSessions: Int { scene.openSessions.count }
+  package var stopPhase: StopPhase? { scene.backend.stopPhase }
+  /// Empty only when the game has stopped, and the database has everything.
+  package var stopObstacles: [StopObstacle] { stop.obstacles(keeping: keptSaves, guards, scene) }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }
 
   package func repeatedRefusals(at time: UInt64) -> [RepeatedRefusals.Entry] {
@@ -177,6 +179,7 @@ package struct Multiplexer {
     case .openGame:
       scene.backend.upstream.isGameClosed = false
       guards.handle(input, &scene, &step)
+    case .stopPhase(let phase): stop.advance(to: phase, guards, &scene, &step)
     case .announce(let text):
       step.send(to: scene.backend.servers.serving, upTo: 17 + text.count) { $0.announcementFrame(text) }
     case .doorLost(let door): doorRequests.giveUp(door, &scene.sessions, &scene.backend, &step)
@@ -264,7 +267,7 @@ package struct Multiplexer {
     scene.guildStorages.stopServing(&step)
     let dropsAttachment: Bool = scene.backend.upstream.paid.escrowTicket != nil
     guards.stopServing(scene.backend)
-    scene.relay = Relay()
+    (scene.relay, stop) = (Relay(), GameStop())
     hosts.stopServing()
     scene.backend.cache.forgetAll()
     scene.backend.shards.forgetHandled()

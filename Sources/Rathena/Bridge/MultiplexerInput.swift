@@ -68,6 +68,8 @@ package enum MultiplexerInput {
   case closeGame
   /// Undoes `closeGame` and `stopMerging`.
   case openGame
+  /// Repeated until the game starts, which is nil. See `GameStop`.
+  case stopPhase(StopPhase?)
   /// A text for all players.
   case announce([UInt8])
   /// The client has not reached the map door to which it was sent. It may still come, or log in again.

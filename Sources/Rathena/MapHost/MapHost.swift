@@ -33,6 +33,8 @@ package enum MapHostInput {
   case reload(ShardID, ReloadRequest)
   /// This node is about to stop all its map-servers.
   case ending
+  /// Repeated each second. True while the operator has stopped the game, and no map-server starts.
+  case gameStopped(Bool)
 
   /// This host owns the shard and may act.
   case acting(ShardID, Epoch)
@@ -151,6 +153,7 @@ package struct MapHost {
     case .mapServer(let id, let shard, let process): links.open(id, shard, process, mesh, &effects)
     case .playLink(let id, let shard, let process): players.addPlayLink(id, shard, process, &effects)
     case .mapServerGone(let shard, let hasCrashed): links.mapServerEnded(shard, hasCrashed: hasCrashed, mesh, &effects)
+    case .gameStopped(let isStopped): links.noteGame(isStopped: isStopped, mesh, &effects)
     case .replace(let shard): replace(shard, mesh, &effects)
     case .reload(let shard, let request): links.send(request, to: shard, &effects)
     case .ending:

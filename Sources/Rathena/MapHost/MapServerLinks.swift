@@ -77,6 +77,7 @@ package struct MapServerLinks {
   private var askedJoins: [ShardJoin] = []
   private var lastNumber: UInt32 = 0
   private var isEnding: Bool = false
+  private var isGameStopped: Bool = false
   /// The outbox has more to send than fits into one turn.
   private var hasMoreSaves: Bool = false
   /// A replay or a restore has further slices, and no timer for them yet.
@@ -220,10 +221,21 @@ package struct MapServerLinks {
   ) {
     guard let reign = seats[shard]?.reign else { return }
     states[shard]?.mapServerEnded(hasCrashed: hasCrashed, now: mesh.now, &effects)
+    if isGameStopped { states[shard]?.forgetCharacters(now: mesh.now, &effects) }
     handle(.ended(reign), mesh, &effects)
     seats[shard]?.isGone = true
     unlinked[shard] = nil
     if isBridgeThere, !outbox.handsIn(reign) { send(.gone(shard, reign.epoch), of: shard, &effects) }
+  }
+
+  /// A stop waits until each owner has reported the end of its map-server, so an owner without one reports too.
+  mutating func noteGame(isStopped: Bool, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
+    let hasJustStopped: Bool = isStopped && !isGameStopped
+    isGameStopped = isStopped
+    guard isStopped else { return }
+    for (shard, seat) in seats.sorted(by: { $0.key < $1.key }) where hasJustStopped || !seat.isGone {
+      if links(of: shard).isEmpty, unlinked[shard] == nil { mapServerEnded(shard, hasCrashed: false, mesh, &effects) }
+    }
   }
 
   /// A standby speaks of nobody; who serves does so while its shard may act, and its log keeps up.

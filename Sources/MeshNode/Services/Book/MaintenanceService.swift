@@ -7,57 +7,79 @@ import SharedBook
 import Wire
 
 /// Carries out `mesh-ctl stop` and `start`. The bridge warns the players and logs them out. Then every host ends its
-/// map-servers.
+/// map-servers, and the bridge proves that the database has everything (`GameStop`).
 final class MaintenanceService: Service {
-  /// Seconds for the logouts. A shard that is down must not keep the others running.
-  private static let patience: UInt64 = 60
-
   unowned let shell: Shell
   private let shared: BookService
   private let variables: VariableService
+  private let firewall: FirewallService
   /// The order, and the seconds that were left when the players last heard of it.
   private var announced: (order: Maintenance, left: UInt64)?
-  /// These three count at the serving bridge.
-  private var secondsClosed: UInt64 = 0
+  /// The serving bridge has ended its writes to the `mapreg` table.
   private var isFinishing: Bool = false
-  private var isFinished: Bool = false
 
-  init(_ shell: Shell, shared: BookService, mapServers: MapServerService, variables: VariableService) {
-    (self.shell, self.shared, self.variables) = (shell, shared, variables)
+  init(
+    _ shell: Shell, shared: BookService, mapServers: MapServerService, variables: VariableService,
+    firewall: FirewallService
+  ) {
+    (self.shell, self.shared, self.variables, self.firewall) = (shell, shared, variables, firewall)
     mapServers.isStopped = { [unowned shared] in Maintenance(shared.book).isStopped }
   }
 
   private var order: Maintenance { Maintenance(shared.book) }
   private var milliseconds: UInt64 { loop.now.wall / 1_000_000 }
-  private var sessions: Int? { shell.isActiveBridge ? shell.roles.multiplexer?.openSessions : nil }
+  private var phase: StopPhase? {
+    order.isStopped ? .endingServers : order.isClosed(at: loop.now.wallSeconds) ? .loggingOut : nil
+  }
+
+  /// Nil unless this host is the serving bridge. One that waits for its lease knows nothing for sure.
+  private var bridge: Multiplexer? {
+    shell.isActiveBridge && shell.roles.bridgePausedSince == nil ? shell.roles.multiplexer : nil
+  }
 
   /// Also after each change of the book: the bridge must know of a start before it admits the first map-server.
   func tellBridge() {
     guard shell.rathena != nil, !shell.ending.hasBegun else { return }
-    let order: Maintenance = order
-    gather(.rathena(.maintenance(isClosed: order.isClosed(at: loop.now.wallSeconds), start: order.start)))
+    gather(.rathena(.maintenance(phase, start: order.start)))
   }
 
   /// Before the first tick, a restarted bridge would take the number 0 for a new start.
   func start() { tellBridge() }
 
   func tick(_ count: UInt64) {
+    advance()
+    guard !shell.ending.hasBegun else { return }
+    if phase == nil { announce(order, at: loop.now.wallSeconds) } else { announced = nil }
+  }
+
+  private func advance() {
     tellBridge()
     guard !shell.ending.hasBegun else { return }
-    let (order, now): (Maintenance, UInt64) = (order, loop.now.wallSeconds)
-    guard order.isClosed(at: now), let sessions else {
-      if isFinishing { variables.resume() }
-      (secondsClosed, isFinishing, isFinished) = (0, false, false)
-      return announce(order, at: now)
+    guard let phase, shell.isActiveBridge else { return resumeVariables() }
+    guard bridge?.stopPhase == phase else { return }
+    if phase == .loggingOut {
+      if bridge?.openSessions == 0 { shared.change { Maintenance.noteEmptied(in: &$0, at: milliseconds) } }
+    } else if !isFinishing, order.isSaved || missing.isEmpty {
+      isFinishing = true
+      variables.finish { [unowned self] in
+        guard isFinishing, order.isStopped, !order.isSaved else { return }
+        guard missing.isEmpty else { return resumeVariables() }
+        shared.change { Maintenance.noteSaved(in: &$0, at: milliseconds) }
+      }
     }
-    (secondsClosed, announced) = (secondsClosed + 1, nil)
-    if !order.isStopped, secondsClosed > 1, sessions == 0 || secondsClosed > MaintenanceService.patience {
-      shared.change { Maintenance.noteEmptied(in: &$0, at: milliseconds) }
-    }
-    guard order.isStopped, !isFinishing, shell.roles.multiplexer?.isServed == false, shell.roles.savesToWrite == 0
-    else { return }
-    isFinishing = true
-    variables.finish { [unowned self] in isFinished = isFinishing }
+  }
+
+  private func resumeVariables() {
+    guard isFinishing else { return }
+    isFinishing = false
+    variables.resume()
+  }
+
+  /// Empty only when the database has everything.
+  private var missing: [MaintenanceReply.Missing] {
+    guard let bridge else { return [MaintenanceReply.Missing("no bridge is serving")] }
+    let report = StopReport(bridge: bridge, hostName: { self.name(of: $0) }, shardName: { self.name(of: $0) })
+    return report.missing(heldByFirewall: firewall.heldPlayers, lacksVariables: variables.isTableBehind)
   }
 
   /// At once, then every five minutes, every minute of the last five, and 30 and 10 seconds before the end.
@@ -81,20 +103,21 @@ final class MaintenanceService: Service {
     case let request as StopGameRequest:
       try requireOperatorsHost()
       guard shell.rathena != nil else { throw Fault(.badRequest, ["reason": "this host has no game"]) }
-      let delay: UInt64 = sessions == 0 ? 0 : request.seconds
+      let delay: UInt64 = bridge?.openSessions == 0 ? 0 : request.seconds
       shared.change { Maintenance.stop(in: &$0, after: delay, message: request.message, at: milliseconds) }
     case is StartGameRequest:
       try requireOperatorsHost()
       shared.change { Maintenance.start(in: &$0, at: milliseconds) }
-    case is MaintenanceRequest: break
+    // `stop` asks several times a second, and each step would otherwise wait for a tick.
+    case is MaintenanceRequest: advance()
     default: return nil
     }
-    return .line(MaintenanceReply(state).line())
+    return .line(reply.line())
   }
 
-  private var state: MaintenanceReply.State {
-    guard order.closingTime != nil else { return .running }
-    return !order.isClosed(at: loop.now.wallSeconds) ? .announced : isFinished ? .stopped : .stopping
+  private var reply: MaintenanceReply {
+    guard phase != nil else { return MaintenanceReply(order.closingTime == nil ? .running : .announced) }
+    return order.isSaved ? MaintenanceReply(.stopped) : MaintenanceReply(.stopping, missing: missing)
   }
 
   var warnings: [Warning] { order.isClosed(at: loop.now.wallSeconds) ? [Warning(.gameStopped)] : [] }

@@ -119,6 +119,8 @@ final class FirewallDesk {
 
   // MARK: - Status
 
+  var heldPlayers: [PlayerKey] { book.held.values.flatMap(\.values) }
+
   var warnings: [Warning] {
     guard let client, let firewall = client.firewallSight?.firewall else { return [] }
     var warnings = firewall.quarantined.sorted { $0.key < $1.key }.prefix(8).map { host, since in

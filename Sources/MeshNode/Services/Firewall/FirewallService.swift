@@ -5,6 +5,7 @@ import NodeCore
 import NodeRuntime
 import RathenaBridge
 import RathenaFirewall
+import RathenaProtocol
 import SecureChannel
 import Wire
 
@@ -40,6 +41,9 @@ final class FirewallService: Service {
   }
 
   var warnings: [Warning] { shell.rathena?.homeRole == .replica ? [] : desk?.warnings ?? [] }
+
+  /// Those with a held save that waits for the operator.
+  var heldPlayers: [PlayerKey] { desk?.heldPlayers ?? [] }
 
   /// `ended` gets the fault, if any.
   func answer(_ request: FirewallRequest, for connection: ControlConnection, ended: @escaping (Fault?) -> Void)

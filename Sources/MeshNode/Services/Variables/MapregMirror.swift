@@ -25,6 +25,11 @@ final class MapregMirror {
     (self.table, self.mark, self.node) = (table, mark, node)
   }
 
+  /// The table has answered for all changes of this lineage up to the result.
+  func writtenVersion(of current: UInt64) -> UInt32 {
+    lineage == current ? written : mark?.lineage == current ? mark?.version ?? 0 : 0
+  }
+
   /// Once a second.
   func tick() {
     table.tick()

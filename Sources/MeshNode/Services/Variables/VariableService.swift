@@ -77,6 +77,13 @@ final class VariableService: Service {
     }
   }
 
+  /// Whether the operator's table lacks a change that the serving bridge has.
+  var isTableBehind: Bool {
+    guard let mirror, let lineage, shell.rathena?.hasOperatorDatabase == true else { return false }
+    var sweep = VariableSweep(after: mirror.writtenVersion(of: lineage))
+    return shell.roles.changedVariables(&sweep)?.isEmpty == false
+  }
+
   /// After `finish`, when a stopped game starts again.
   func resume() {
     mirror?.stop()

@@ -55,11 +55,24 @@ package struct MaintenanceReply: Reply, Hashable {
     case stopped
   }
 
+  /// A character, or anything else that the database lacks.
+  package struct Missing: Codable, Hashable, Sendable {
+    package var sentence: String
+    /// Present if waiting may not help.
+    package var command: String?
+
+    package init(_ sentence: String, command: String? = nil) { (self.sentence, self.command) = (sentence, command) }
+  }
+
+  /// Of `missing`. The last entry then counts the rest.
+  package static let missingLimit: Int = 100
   package static let schemaName: String = "mesh.maintenance/1"
   package var schema: String = MaintenanceReply.schemaName
   package var state: State
+  /// Only while the game is stopping.
+  package var missing: [Missing]?
 
-  package init(_ state: State) { self.state = state }
+  package init(_ state: State, missing: [Missing]? = nil) { (self.state, self.missing) = (state, missing) }
 }
 
 extension ErrorCode {
@@ -67,6 +80,7 @@ extension ErrorCode {
     "M421", "game stopped", "the game is stopped for maintenance", help: "mesh-ctl start", severity: .unhealthy,
     """
     After `mesh-ctl stop`, nobody can log in and no map-server runs, also after a reboot. The nodes, the database, the \
-    login-server and the char-server keep running.
+    login-server and the char-server keep running. Edit characters only after `mesh-ctl stop` has succeeded. If it has \
+    failed or was interrupted, repeat it: it names those whom the database still lacks.
     """)
 }

@@ -9,9 +9,15 @@ struct StopCommand: ParsableCommand {
         mesh-ctl stop
         mesh-ctl stop --in 10m --message "Back at 14:00."
 
-      Warns the players, logs them out and ends all map-servers. The command returns when the database has everything. \
-      The game stays stopped, also after a reboot, until `mesh-ctl start`. Ctrl-C ends only the waiting.
+      Warns the players, logs them out and ends all map-servers. The command succeeds when the database has every \
+      character, and otherwise names those who are missing. The game stays stopped, also after a reboot, until \
+      `mesh-ctl start`. Ctrl-C ends only the waiting.
       """)
+
+  /// After the warning. A shard that is down must load a map-server for its players' logouts.
+  private static let patience: Duration = .seconds(180)
+  /// For saves that need the operator. The bridge repeats a rejected one three times meanwhile.
+  private static let retryTime: Duration = .seconds(10)
 
   @OptionGroup var global: GlobalOptions
   @OptionGroup var order: OrderOptions
@@ -30,18 +36,31 @@ struct StopCommand: ParsableCommand {
       var reply: MaintenanceReply = try console.connect().ask(.service(MaintenanceRequest()))
       let plan: String = "Plan: warn the players for \(delay.duration.shown), log them out, and end all map-servers."
       if try order.confirm(plan, command: "stop", console) {
-        reply = try console.connect().ask(.service(request))
-        console.showIfSlow("stopping the game")
-        let limit: Duration = delay.duration + .seconds(180)
-        let hasEnded: Bool = Polling.wait(upTo: limit, every: .milliseconds(200)) {
-          reply = (try? console.connect().ask(.service(MaintenanceRequest()))) ?? reply
-          return reply.state == .stopped || reply.state == .running
-        }
-        guard hasEnded else { throw console.stillWaiting(for: "stopping the game", after: limit) }
+        reply = try awaitEnd(of: console.connect().ask(.service(request)), console)
       }
       console.show(reply)
       return reply.state == .stopped || order.dryRun ? .ok : .failed
     }
+  }
+
+  /// Returns once the game has stopped, or somebody has started it again.
+  private func awaitEnd(of first: MaintenanceReply, _ console: Console) throws(Fault) -> MaintenanceReply {
+    console.showIfSlow("stopping the game")
+    let began: ContinuousClock.Instant = .now
+    var (reply, lastHope): (MaintenanceReply, ContinuousClock.Instant) = (first, began)
+    func hasEnded() -> Bool { reply.state == .stopped || reply.state == .running }
+    _ = Polling.wait(upTo: delay.duration + StopCommand.patience, every: .milliseconds(200)) {
+      reply = (try? console.connect().ask(.service(MaintenanceRequest()))) ?? reply
+      if reply.missing?.allSatisfy({ $0.command != nil }) != true { lastHope = .now }
+      return hasEnded() || .now > lastHope + StopCommand.retryTime
+    }
+    guard !hasEnded() else { return reply }
+    let time: Duration = .seconds((ContinuousClock.now - began).components.seconds)
+    var fault: Fault = console.stillWaiting(for: "stopping the game", after: time)
+    fault.evidence = (reply.missing ?? []).map(\.sentence) + fault.evidence
+    fault.help = reply.missing?.compactMap(\.command).first ?? fault.help
+    fault.notes = ["Do not edit characters yet. Remove the cause, and repeat `mesh-ctl stop`."]
+    throw fault
   }
 }
 

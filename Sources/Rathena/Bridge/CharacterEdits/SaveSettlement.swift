@@ -46,11 +46,26 @@ enum SaveSettlement {
       guard let taken = backend.upstream.acknowledgement(of: reign, backend.shards), taken.sequence >= sequence,
         kept.count <= SaveTarget.listLimit, !kept.contains(where: { $0.owner == character })
       else { return nil }
-      step.effects.taken.append(taken)
-      let isOfOwner: Bool = backend.shards[reign.shard].owner == reign
-      step.effects.entries.append(.acknowledgement(taken, except: kept.sorted(), isOfOwner: isOfOwner))
+      store(taken, except: kept.sorted(), backend.shards, &step)
     }
     return takeTicket(for: character, sessions, &backend, &step)
+  }
+
+  /// The same for each shard's owner and its predecessor, once all their saves are written. Nil if no shard has an owner.
+  static func storeAll(_ backend: inout Backend, _ step: inout Step) -> UInt64? {
+    let shards: [ShardTable.Entry] = backend.shards.entries.sorted { $0.key < $1.key }.map(\.value)
+    let reigns: [Reign] = shards.flatMap { [$0.past.last { $0.handled > 0 }?.reign, $0.owner].compactMap(\.self) }
+    let all: [MultiplexerEffects.Taken] = reigns.compactMap { backend.upstream.acknowledgement(of: $0, backend.shards) }
+    for taken in all { store(taken, except: [], backend.shards, &step) }
+    return all.isEmpty ? nil : backend.tickets.take(&step)
+  }
+
+  private static func store(
+    _ taken: MultiplexerEffects.Taken, except kept: [SaveTarget], _ shards: ShardTable, _ step: inout Step
+  ) {
+    let isOfOwner: Bool = shards[taken.reign.shard].owner == taken.reign
+    step.effects.taken.append(taken)
+    step.effects.entries.append(.acknowledgement(taken, except: kept, isOfOwner: isOfOwner))
   }
 
   private static func mayRepeatSaves(of reign: Reign, _ shards: ShardTable) -> Bool {

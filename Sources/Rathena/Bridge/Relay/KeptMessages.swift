@@ -20,6 +20,8 @@ struct KeptMessages {
     shards.keys.sorted().flatMap(messages) + players.sorted { $0.key < $1.key }.map(\.value)
   }
 
+  func published(about account: UInt32) -> RelayMessage? { players[account] }
+
   /// False when the message is too large.
   mutating func keep(player message: RelayMessage, of account: UInt32) -> Bool {
     guard message.size <= KeptMessages.playerLimit else { return false }

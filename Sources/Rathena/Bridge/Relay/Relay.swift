@@ -18,6 +18,8 @@ struct Relay {
 
   /// Its target is the castle's map.
   private static let castleTopic: UInt8 = RelayTopic.castle.rawValue
+  /// See `RemotePlayer::encoded` in the extension.
+  private static let autotradeField: UInt64 = 17
   private static let invitationTopics: [UInt8: GroupKind] = [20: .party, 21: .guild]
 
   private struct Invitation: Hashable {
@@ -184,6 +186,12 @@ struct Relay {
   /// A map-server's records of a player are in the same batch as its first save, and replace what the player carried.
   mutating func playerSaved(account: UInt32, _ step: inout Step) {
     kept.forgetCarried(by: account, ifDelivered: true, &step)
+  }
+
+  /// Whether the directory says that the player has left the character behind with `@autotrade`. No frame tells that.
+  func isTradingAlone(_ account: UInt32) -> Bool {
+    guard let entry = kept.published(about: account), entry.topic == RelayTopic.presence.rawValue else { return false }
+    return (try? RecordFields(bytes: entry.body))?.numbers[Relay.autotradeField] == 1
   }
 
   func hasCarried(by account: UInt32) -> Bool { kept.hasCarried(by: account) }

@@ -161,8 +161,13 @@ struct Sessions {
   /// False if the session needs no map-server to end, or none is to be waited for any longer.
   private mutating func logOutLate(_ row: PresenceRow, _ backend: inout Backend, _ step: inout Step) -> Bool {
     let account: UInt32 = row.player.account
-    guard let login = logins.withSession(row.player), !settings.breaks(.logoutNotRun) else { return false }
-    guard !late.isExhausted(account, at: step.time) else {
+    guard let login = logins.withSession(row.player), backend.stopPhase != .endingServers,
+      !settings.breaks(.logoutNotRun)
+    else { return false }
+    // The limit keeps nobody out of a closed game, so a stop waits for every shard that still exists.
+    let owing: ShardID = backend.shards.successor(of: late.shard(of: account) ?? row.reign.shard)
+    let isAwaited: Bool = backend.stopPhase == .loggingOut && !backend.shards[owing].maps.isEmpty
+    guard isAwaited || !late.isExhausted(account, at: step.time) else {
       step.report(.logoutLost(account: account))
       return false
     }
@@ -174,7 +179,7 @@ struct Sessions {
     }
     let isLinked: Bool = backend.upstream.isReady && !backend.upstream.hasBacklog
     let successor: ShardID = backend.shards.successor(of: shard)
-    let isGone: Bool = backend.upstream.isGameClosed || backend.shards[successor].maps.isEmpty
+    let isGone: Bool = backend.upstream.isGameClosed && !isAwaited || backend.shards[successor].maps.isEmpty
     let reign: Reign? =
       isLinked ? backend.shards.readyReign(of: successor, at: step.time) : nil
     guard reign != nil || isGone, late.countRequest(for: account, at: step.time), let reign,
@@ -183,11 +188,6 @@ struct Sessions {
     logins.vouched[account] = nil
     step.relay(login.lateLogoutRequest, to: [stream])
     return true
-  }
-
-  /// Until the player's last saves are settled.
-  func hasSession(_ player: PlayerKey) -> Bool {
-    presence.row(account: player.account) != nil && logins[player.account]?.isShop == false
   }
 
   /// A login event must see what the logout event of the last session saves. A shard that stays down keeps nobody out.

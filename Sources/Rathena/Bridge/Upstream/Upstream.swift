@@ -67,6 +67,8 @@ struct Upstream {
   /// The bridge has abandoned the link, but its socket stays open for the answers that carry value.
   var isDraining: Bool { link.connection == nil && paid.hasUnrepeatable }
   var hasBacklog: Bool { !waiting.isEmpty }
+  /// The char-server has proven every save that has left its round.
+  var isIdle: Bool { isReady && waiting.isEmpty && sent.isEmpty }
   var needsFlush: Bool { progress.needsFlush }
   var backlog: (count: Int, bytes: Int, since: UInt64?, byReign: [Reign: Int]) {
     (waiting.count, waiting.bytes, waiting.since, waiting.counts)

@@ -39,6 +39,8 @@ package struct MapRecords: Sendable {
   /// In key order. Many records take too long for the node's loop.
   package var sorted: [MapRecordChange] { inAnyOrder.sorted { $0.key < $1.key } }
 
+  var keys: some Collection<MapRecordKey> { records.keys }
+
   var inAnyOrder: [MapRecordChange] {
     var cursor = Cursor(self)
     return cursor.next(.max)

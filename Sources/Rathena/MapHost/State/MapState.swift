@@ -117,6 +117,14 @@ struct MapState {
   /// A later shard with the same name must not find these records.
   mutating func forgetRecords(_ effects: inout RathenaEffects) { write(journal.clear().map { ($0, nil) }, &effects) }
 
+  /// Removes the records with characters' HP, status changes and cooldowns. When a stopped game reopens a shop, they would
+  /// replace what the operator has edited in the database.
+  mutating func forgetCharacters(now: Now, _ effects: inout RathenaEffects) {
+    let keys: [MapRecordKey] = journal.snapshot.keys.filter { $0.type == .player && $0.map.isEmpty }.sorted()
+    guard !keys.isEmpty else { return }
+    commit(journal.apply(keys.map { MapRecordChange($0, nil) }, replacesAll: false).changes, now: now, &effects)
+  }
+
   /// Writes all records anew, in the same reign or this host's next one.
   mutating func rewrite(in reign: Reign, now: Now, _ effects: inout RathenaEffects) {
     self.reign = reign
