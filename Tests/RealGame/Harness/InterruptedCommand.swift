@@ -16,6 +16,30 @@ final class InterruptedCommand {
   ///
   /// - Parameter interrupt: gets the command's process group.
   func runToNextStep(interrupt: (pid_t) throws -> Void = { kill(-$0, SIGKILL) }) throws -> String? {
+    var step: Substring?
+    let process: LabProcess? = try run { output in
+      // An indented line is a state within a step.
+      step = output.split(separator: "\n").first {
+        $0.hasSuffix(" ...") && $0.first != " " && !interrupted.contains($0) && wants($0)
+      }
+      return step != nil
+    }
+    guard let process, let step else { return nil }
+    interrupted.insert(step)
+    try interrupt(process.identifier)
+    return String(step)
+  }
+
+  /// Kills the command after this time, at whatever step. Returns false if it has succeeded before.
+  func run(for seconds: Double) throws -> Bool {
+    let end: Double = LabClock.now + seconds
+    guard let process = try run(until: { _ in LabClock.now >= end }) else { return false }
+    kill(-process.identifier, SIGKILL)
+    return true
+  }
+
+  /// Returns the running command, or nil if it has succeeded. `isDue` gets the output so far.
+  private func run(until isDue: (String) -> Bool) throws -> LabProcess? {
     let log = host.machine.folder + "/commands.log"
     try Files.append("$ mesh-ctl \(words.joined(separator: " "))\n", to: log)
     let start = Int(Files.status(log)?.st_size ?? 0)
@@ -24,20 +48,11 @@ final class InterruptedCommand {
       name: "mesh-ctl", executable: "/usr/bin/env",
       arguments: host.machine.command(host.meshControl + words, in: host.directory), logPath: log,
       hasOwnSession: true)
-    var step: Substring?
     try loop.wait(for: "the next step after \(output().suffix(300))", upTo: Mesh.loadingLimit, every: 0.1) {
-      // An indented line is a state within a step.
-      step = output().split(separator: "\n").first {
-        $0.hasSuffix(" ...") && $0.first != " " && !interrupted.contains($0) && wants($0)
-      }
-      return step != nil || !process.isRunning
+      isDue(output()) || !process.isRunning
     }
-    guard process.isRunning, let step else {
-      guard process.ending == .exited(0) else { throw LabError("the command has failed: \(output().suffix(1_500))") }
-      return nil
-    }
-    interrupted.insert(step)
-    try interrupt(process.identifier)
-    return String(step)
+    guard !process.isRunning else { return process }
+    guard process.ending == .exited(0) else { throw LabError("the command has failed: \(output().suffix(1_500))") }
+    return nil
   }
 }

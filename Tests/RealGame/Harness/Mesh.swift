@@ -43,7 +43,7 @@ final class Mesh {
 
   var home: Host { activeHome ?? hosts[0] }
   var ownHosts: [Host] { hosts.filter { $0.trustClass == 0 } }
-  private var passphraseFile: String { hosts[0].machine.folder + "/passphrase" }
+  private var passphraseFile: String { rathena.machine.folder + "/passphrase" }
   var passphrase: [String] { ["--passphrase-file", passphraseFile] }
   private var settings: [String] { plan.settings.flatMap { ["--set", $0] } }
 

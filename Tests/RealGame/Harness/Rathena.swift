@@ -177,6 +177,11 @@ final class Rathena {
       .split(separator: "\n")
   }
 
+  func expectNobodyOnline() throws {
+    let names: [Substring] = try query("SELECT name FROM `char` WHERE online")
+    guard names.isEmpty else { throw LabError("these characters are marked as online: \(names)") }
+  }
+
   /// Locks tables as a backup does, until the result is called.
   func lock(_ tables: String) throws -> () -> Void {
     // The number tells several locks apart.

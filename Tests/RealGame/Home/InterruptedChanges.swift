@@ -17,7 +17,7 @@ struct InterruptedChanges {
   let homes: ThreeHomes
 
   private var first: Host { game.mesh.hosts[0] }
-  private var hasFailover: Bool { Files.text(first.nodeFolder + "/setup.conf").contains("home.rathena_dir") }
+  private var hasFailover: Bool { homes.isEnabled(at: first) }
 
   /// Ends when each command has got through all its steps. The other command runs undisturbed.
   ///

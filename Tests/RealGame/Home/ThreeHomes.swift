@@ -41,6 +41,8 @@ final class ThreeHomes {
     return output
   }
 
+  func isEnabled(at host: Host) -> Bool { Files.text(host.nodeFolder + "/setup.conf").contains("home.rathena_dir") }
+
   /// The game has three homes now.
   func adopt() throws {
     game.meshed.loginDoors = doors

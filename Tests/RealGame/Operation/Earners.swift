@@ -60,16 +60,33 @@ final class Earners {
     }
   }
 
+  /// For a stopped game: gives everybody a higher balance in the database, and expects it from now on.
+  func edit() throws {
+    for index in books.indices {
+      let (player, balance): (GameClient, Int) = (books[index].player, books[index].balance + 1_000)
+      try stage.rathena.query(
+        """
+        UPDATE `char` SET zeny = \(balance) WHERE char_id = \(player.character);
+        UPDATE char_reg_num SET value = \(balance) WHERE char_id = \(player.character) AND `key` = 'earned';
+        UPDATE acc_reg_num SET value = \(balance) WHERE account_id = \(player.account) AND `key` = '#earned';
+        UPDATE global_acc_reg_num SET value = \(balance) WHERE account_id = \(player.account) AND `key` = '##earned'
+        """)
+      (books[index].balance, books[index].unanswered) = (balance, 0)
+    }
+  }
+
   /// Logs everybody out, and returns all differences since the last audit.
   func audit() throws -> [String] {
     try pause()
     for book in books { try book.player.logOut() }
     let seen: [String] = problems
+    let characters: String = books.map { "\($0.player.character)" }.joined(separator: ", ")
+    let online: String = "SELECT 1 FROM `char` WHERE online AND char_id IN (\(characters))"
     // The login-server writes after the char-server. The last comparison reports what never arrives.
     try? stage.loop.wait(for: "the last saves", upTo: 120, every: 1) {
       problems = seen
       try compareDatabase()
-      return try problems == seen && stage.rathena.query("SELECT 1 FROM `char` WHERE online").isEmpty
+      return try problems == seen && stage.rathena.query(online).isEmpty
     }
     problems = seen
     try compareDatabase()
