@@ -190,6 +190,9 @@ extension Shell {
   package var protocolLevel: ProtocolLevel { node.protocolLevel }
   package var troublesElsewhere: [HostTrouble] { node.troublesElsewhere }
   package var refusedHosts: Set<HostID> { node.refusedHosts }
+  package func oldestLevel(of host: HostID) -> ProtocolLevel { node.oldestLevel(of: host) }
+  package func gameValues(of shard: ShardID) -> GameValues? { node.gameValues(of: shard) }
+  package func sealed(_ content: ShardContent) -> ShardContent { node.sealed(content) }
   package var stewardship: Stewardship { node.stewardship }
   package var directory: Directory { node.stewardship.directory }
   package var roles: RathenaRoles { node.rathena }

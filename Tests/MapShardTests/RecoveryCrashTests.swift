@@ -67,6 +67,7 @@ struct CrashWorld {
 
   private func step() {
     let shard = shards[host.chance.below(shards.count)]
+    if host.chance.happens(0.02) { host.tell(.erasePast(shard)) }
     switch host.chance.below(100) {
     case 0..<45: host.write(shard, 1 + host.chance.below(4), valueSize: 200, urgency)
     case 45..<52: host.write(shard, 20, valueSize: 100, urgency)

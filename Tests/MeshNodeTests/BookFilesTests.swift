@@ -40,6 +40,16 @@ import Wire
     #expect(try files.exchangeKeys(with: book(key, []), after: book(key, second)) == [] && content(path) == nil)
   }
 
+  @Test func aShardSecretSurvivesTheLossOfTheBookOrOfItsFile() throws {
+    let secret = [UInt8](repeating: 3, count: 32)
+    let key = BookKey.shardSecrets + ShardSecretBook.name(of: secret)
+    let (path, whole) = ("\(folder.keys)/\(key.dropFirst(BookKey.files.count))", book(key, secret))
+    #expect(try files.exchangeKeys(with: whole, after: whole) == [] && content(path) == secret)
+    #expect(try files.exchangeKeys(with: Book(), after: Book()).map(\.value) == [secret])
+    try PrivateFile.replace(path, with: [4] + secret.dropFirst())
+    #expect(try files.exchangeKeys(with: whole, after: whole) == [] && content(path) == secret)
+  }
+
   @Test func anotherNetworksOperatorKeyIsNeitherSpreadNorLost() throws {
     try PrivateFile.replace(folder.operatorKey, with: [9])
     #expect(try files.exchangeKeys(with: Book(), after: Book()) == [] && content(folder.operatorKey) == [9])

@@ -397,6 +397,7 @@ struct Suite {
       } play: { game in
         try JointUpgrade.play(game, withFailover: true)
       },
+      Suite("replica-mixed", .full, plan: { _ in StrangersReplica.plan }, play: { try StrangersReplica($0).play() }),
       Suite("smoke-mixed", .full, plan: { _ in MixedSmokeGame.plan }, play: { try MixedSmokeGame($0).play() }),
       Suite("shops-alone", .full) { _ in
         ShopSurvival.plan(hosts: [], shards: false)

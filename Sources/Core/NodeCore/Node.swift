@@ -24,6 +24,7 @@ package struct Node<Channel: PeerChannel> {
   package internal(set) var refusedHosts: Set<HostID> = []
   var health: HealthExchange = HealthExchange()
   var waitingWrites: WaitingWrites = WaitingWrites()
+  var sealing: ShardSealing = ShardSealing()
   var isBridgeWaiting: Bool = false
   var ownLoad: LoadRecord?
   var linkNeeds = LinkNeeds()
@@ -146,6 +147,7 @@ package struct Node<Channel: PeerChannel> {
     case .readmit(let certificate, let peer):
       introduce([peer], now: now, into: &effects)
       bring(certificate, now: now, into: &effects)
+    case .shardSecrets(let secrets): adopt(secrets, now: now, into: &effects)
     case .steward(let command):
       obey(command, now: now, into: &effects)
     case .shards(let command):

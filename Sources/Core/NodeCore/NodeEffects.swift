@@ -92,6 +92,10 @@ package enum NodeEvent: Sendable {
   case directoryChanged
   /// The steward has told what it sees.
   case stewardSeen
+  /// This host has got the keys of a shard that it owns.
+  case shardUnlocked
+  /// An owner has replaced all plain values of the shard. It belongs into `ShardSecrets.sealedShards`.
+  case shardSealed(ShardID)
   case world(WorldEvent)
   case rathena(RathenaEvent)
   /// A renewed certificate for this host is in use and spread.

@@ -60,6 +60,8 @@ package enum NodeCommand {
   case renew([UInt8])
   /// As `renew`, for a host whose certificate has expired and that gossip may have forgotten.
   case readmit([UInt8], KnownPeer)
+  /// On a class 0 host, at the start and after each change.
+  case shardSecrets(ShardSecrets)
   case shards(ShardCommand)
   case steward(StewardCommand)
 }

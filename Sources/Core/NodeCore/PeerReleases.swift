@@ -18,8 +18,27 @@ extension Node {
 
   mutating func noteRelease(_ event: MembershipEvent, now: Now, into effects: inout NodeEffects) {
     if case .forgotten(let host) = event { refusedHosts.remove(host) }
-    guard case .metadataAdopted(let host, _) = event, let level = hosts?.release(of: host)?.level,
-      (level < .oldest) != refusedHosts.contains(host)
+    if case .metadataAdopted(let host, _) = event { reviewRelease(of: host, now: now, into: &effects) }
+  }
+
+  /// Once shards are sealed, an owner that cannot read them would lose their saves.
+  package func oldestLevel(of host: HostID) -> ProtocolLevel {
+    guard sealing.secrets.isInUse, let certificate = hosts?.certified(host), let rules = stewardship.world?.rules,
+      certificate.mayOwnMaps(under: rules) || certificate.roles.contains(.bridge)
+    else { return .oldest }
+    return .sealedShards
+  }
+
+  /// Once a second, because a new secret, world or certificate can change a host's oldest level.
+  mutating func reviewReleases(now: Now, into effects: inout NodeEffects) {
+    guard sealing.secrets.isInUse else { return }
+    for host in hosts?.admitted ?? [] where host != membership.host {
+      reviewRelease(of: host, now: now, into: &effects)
+    }
+  }
+
+  private mutating func reviewRelease(of host: HostID, now: Now, into effects: inout NodeEffects) {
+    guard let level = hosts?.release(of: host)?.level, (level < oldestLevel(of: host)) != refusedHosts.contains(host)
     else { return }
     refusedHosts.formSymmetricDifference([host])
     // The cores must see each link from its start to its end, or not at all.

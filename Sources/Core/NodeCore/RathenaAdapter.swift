@@ -205,6 +205,7 @@ extension Node {
 
   mutating func directoryChanged(now: Now, into effects: inout NodeEffects) {
     effects.events.append(.directoryChanged)
+    requestKeys(now: now, into: &effects)
     run(now, &effects) { $0.placementChanged($1, &$2) }
   }
 
@@ -233,22 +234,24 @@ extension Node {
   }
 
   mutating func followForRathena(_ event: ShardEvent, now: Now, into effects: inout NodeEffects) {
-    if case .lost(let shard, _, _) = event { waitingWrites.forget(shard) }
+    if case .lost(let shard, _, _) = event {
+      waitingWrites.forget(shard)
+      sealing.owned[shard] = nil
+    }
     if case .lost(.bridge, _, _) = event { isBridgeWaiting = false }
     if case .acting(.bridge, _) = event { isBridgeWaiting = true }
+    if case .acting(let shard, _) = event, hasRole(for: shard) { unlock(shard, now: now, into: &effects) }
     let wasServing = rathena.isActive
     // A bridge that serves again starts from its shard's state, so no older write may follow.
     defer { if wasServing, !rathena.isActive { waitingWrites.forget(.bridge) } }
     run(now, &effects) { roles, mesh, effects in
       switch event {
-      case .acting(.bridge, _): break
       // After a release, player moves would go unrecorded, and the next bridge would refuse their saves.
       case .held(.bridge, _, .released), .lost(.bridge, _, _): roles.serve(false, mesh, &effects)
       // The bridge waits for its lease by itself.
       case .held(.bridge, _, .silent): break
       // No other host can take the place of the only bridge.
       case .held(.bridge, _, _): if !mesh.otherBridges.isEmpty { roles.serve(false, mesh, &effects) }
-      case .acting(let shard, let epoch): roles.tell(.acting(shard, epoch), mesh, &effects)
       case .held(let shard, _, _): roles.tell(.held(shard), mesh, &effects)
       case .lost(let shard, _, _): roles.tell(.lost(shard), mesh, &effects)
       case .recordLearned(let proven): roles.tellBridge(.ownerChanged(proven.record.shard), mesh, &effects)
@@ -256,6 +259,18 @@ extension Node {
       }
     }
   }
+
+  private func hasRole(for shard: ShardID) -> Bool {
+    shard == .bridge ? rathena.duties.bridge != nil : rathena.duties.runsMapServers
+  }
+
+  /// The shard acts, and this host can read it. The bridge has further conditions: see `resumeBridge`.
+  mutating func beginServing(_ shard: ShardID, now: Now, into effects: inout NodeEffects) {
+    guard shard != .bridge, let epoch = shards.ownedEpoch(of: shard) else { return }
+    run(now, &effects) { $0.tell(.acting(shard, epoch), $1, &$2) }
+  }
+
+  mutating func countDroppedValue() { rathena.countLostEntry() }
 
   /// True when the event concerns only the roles.
   mutating func followForRathena(_ event: ChannelEvent, now: Now, into effects: inout NodeEffects) -> Bool {
@@ -444,6 +459,7 @@ extension Node {
   /// releases the shard if its own store fails.
   private mutating func resumeBridge(_ now: Now, _ effects: inout NodeEffects) {
     guard isBridgeWaiting, shards.acts(for: .bridge, at: now), let queues = shards.queues(of: .bridge) else { return }
+    guard isUnlocked(.bridge) || !hasRole(for: .bridge) else { return }
     guard rathena.isActive || queues.unanswered == 0 && queues.queued == 0 && shards.view(of: .bridge)?.planned == nil
     else { return }
     isBridgeWaiting = false
@@ -475,11 +491,12 @@ extension Node {
       guard write.shard != .bridge || rathena.isActive else { continue }
       let isDurable = barrier?.isDurable == true && !(breaks(.savesAheadOfDisks) && write.shard != .bridge)
       waitingWrites.write(
-        write, barrier: barrier?.number, isDurable: isDurable, in: &shards, now: now, into: &effects.shards)
+        write, barrier: barrier?.number, isDurable: isDurable, keys: sealing.owned[write.shard], in: &shards, now: now,
+        into: &effects.shards)
     }
     effects.rathena.writes.clear()
     effects.rathena.barriers.clear()
-    let released = waitingWrites.flush(in: &shards, now: now, into: &effects.shards)
+    let released = waitingWrites.flush(keys: sealing.owned, in: &shards, now: now, into: &effects.shards)
     // Players may have come back in the meantime, so the map host decides again.
     for move in released ?? [] { run(now, &effects) { $0.move(move, $1, &$2) } }
     let outcomes = waitingWrites.takeOutcomes(from: &effects.shards)
@@ -563,10 +580,10 @@ private struct NodeView<Channel: PeerChannel>: MeshView {
   func holdsCopy(of shard: ShardID) -> Bool { node.pointee.shards.holds(shard) }
 
   func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {
-    guard case .success(let found) = node.pointee.shards.list(shard, prefix: prefix, after: nil, limit: .max) else {
-      return []
-    }
-    return found.items.map { ($0.key, $0.value) }
+    guard mayAct(for: shard), let keys = node.pointee.sealing.owned[shard], keys.isUnlocked,
+      let state = borrow(&node.pointee.shards, { $0.committedState(of: shard) })
+    else { return [] }
+    return keys.values(in: state).entries(prefix: prefix)
   }
 
   func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { node.pointee.channel.sealed(bytes, for: host) }

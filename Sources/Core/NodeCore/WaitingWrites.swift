@@ -50,13 +50,13 @@ struct WaitingWrites {
 
   /// The acknowledgement of a write with a barrier becomes an outcome. `flush` must follow.
   mutating func write(
-    _ write: StateWrite, barrier: UInt64?, isDurable: Bool, in shards: inout ShardHost, now: Now,
+    _ write: StateWrite, barrier: UInt64?, isDurable: Bool, keys: OwnerKeys?, in shards: inout ShardHost, now: Now,
     into effects: inout ShardEffects
   ) {
     let (shard, key, value) = write
     var request = WriteRequest(entryClass: .normal, change: value == nil ? .delete : .put, key: key, value: value ?? [])
     if isDurable { (request.entryClass, request.needsMinimum) = (.critical, false) }
-    if queues[shard] == nil, offer(request, barrier, shard, &shards, now, &effects) { return }
+    if queues[shard] == nil, offer(request, barrier, shard, keys, &shards, now, &effects) { return }
     // A bridge that starts from a backup writes its whole state at once.
     let limit: Int = shard == .bridge ? ShardSettings.stateBytesLimit : LinkQueues.bridgeLimit
     guard queues[shard]?.bytes ?? 0 < limit else { return outcomes.append(.failed(shard)) }
@@ -65,13 +65,15 @@ struct WaitingWrites {
   }
 
   /// Writes as much as the logs take. Returns the moves that no longer wait, or nil when nothing was written.
-  mutating func flush(in shards: inout ShardHost, now: Now, into effects: inout ShardEffects) -> [ShardMove]? {
+  mutating func flush(keys: [ShardID: OwnerKeys], in shards: inout ShardHost, now: Now, into effects: inout ShardEffects)
+    -> [ShardMove]?
+  {
     defer { shards.sendStaged(now: now, into: &effects) }
     guard !queues.isEmpty else { return nil }
     var released: [ShardMove]?
     for shard in queues.keys.sorted() {
       while let (request, barrier) = queues[shard]?.requests.first,
-        offer(request, barrier, shard, &shards, now, &effects)
+        offer(request, barrier, shard, keys[shard], &shards, now, &effects)
       {
         queues[shard]?.requests.removeFirst()
         queues[shard]?.bytes -= request.key.count + request.value.count
@@ -102,11 +104,22 @@ struct WaitingWrites {
   }
 
   private mutating func offer(
-    _ request: WriteRequest, _ barrier: UInt64?, _ shard: ShardID, _ shards: inout ShardHost, _ now: Now,
-    _ effects: inout ShardEffects
+    _ request: WriteRequest, _ barrier: UInt64?, _ shard: ShardID, _ keys: OwnerKeys?, _ shards: inout ShardHost,
+    _ now: Now, _ effects: inout ShardEffects
   ) -> Bool {
     // The next owner has read the state already, so a forwarded write would come too late.
     guard shards.owns(shard) else { return true }
+    guard let keys, keys.isUnlocked else { return false }
+    if request.change == .delete, keys.mayLeavePlainValues, shards.latestValue(for: request.key, in: shard) != nil {
+      guard stage(request, nil, shard, &shards, now, &effects) else { return false }
+    }
+    return stage(keys.sealed(request), barrier, shard, &shards, now, &effects)
+  }
+
+  private mutating func stage(
+    _ request: WriteRequest, _ barrier: UInt64?, _ shard: ShardID, _ shards: inout ShardHost, _ now: Now,
+    _ effects: inout ShardEffects
+  ) -> Bool {
     switch shards.refusal(of: request, to: shard) {
     case .busy, .held: return false
     // The shard would queue the write, and drop it if its replicas stay silent.

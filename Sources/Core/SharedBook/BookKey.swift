@@ -19,6 +19,14 @@ package enum BookKey {
   /// Followed by a path in the keys folder.
   package static let files: String = "file/"
   package static let operatorKey: String = files + "operator"
+  /// Followed by the name of a secret that encrypts the shards.
+  package static let shardSecrets: String = files + "shard-secrets/"
+  /// Followed by the id of a host. The value is the name of a secret that it has stored.
+  package static let shardSecretHolders: String = "sealing/stored/"
+  /// A secret's name.
+  package static let shardSecretInUse: String = "sealing/in-use"
+  /// Followed by the id of a shard that has only sealed values.
+  package static let sealedShards: String = "sealing/shard/"
   /// See `Book.aliasSecret`.
   package static let aliasSecret: String = "alias-secret"
   /// See `Maintenance`.

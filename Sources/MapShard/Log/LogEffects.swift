@@ -106,6 +106,8 @@ package enum LogInput: Sendable {
   case space(available: UInt64)
   /// Wants the content of a snapshot in the history; answered in `LogEffects.fetched`.
   case fetch(ShardID, snapshot: UInt64, request: UInt64)
+  /// Nothing of the shard is to stay on the disk but its present state and what follows it.
+  case erasePast(ShardID)
 }
 
 /// What a call into the log wants done, in order. Reused from call to call.

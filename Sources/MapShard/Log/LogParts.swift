@@ -83,6 +83,10 @@ struct LoggedShard: Hashable, Sendable {
   var installing: [Install] = []
   /// The last installed content: older snapshots belong to another line.
   var lineStart: UInt64 = 0
+  /// Snapshots with lower numbers go once a later one is the base, and no later one takes blocks from them.
+  var oldestKept: UInt64 = 0
+
+  var isErasing: Bool { base ?? 0 < oldestKept }
 
   var covers: UInt64 { snapshots.last { $0.number == base }?.covers ?? 0 }
 

@@ -48,9 +48,7 @@ extension LogWriter {
         refuseBatch(for: next.number, LogWriter.tooLarge)
         return false
       }
-      prepared = nil
-      current = next
-      writeCheckpoint()
+      begin(next)
     }
     guard let segment = current else { return false }
     let end = segment.used + size
@@ -58,6 +56,12 @@ extension LogWriter {
     if let zeroing = segment.zeroing, end > segment.zeroed, segment.used < zeroing { return false }
     current?.zeroed = max(segment.zeroed, end)
     return true
+  }
+
+  mutating func begin(_ next: Segment) {
+    prepared = nil
+    current = next
+    writeCheckpoint()
   }
 
   private mutating func writeCheckpoint() {
@@ -81,7 +85,7 @@ extension LogWriter {
   private var wantsSegment: Bool {
     guard prepared == nil, !isPreparing, !isPreparingRefused else { return false }
     guard let current else { return refusedParcel != nil || !queue.isEmpty || open != nil }
-    return current.used > current.size / 2
+    return current.used > current.size / 2 || isErased(current.number)
   }
 
   mutating func prepareSegment(_ now: Now, _ effects: inout LogEffects) {
@@ -133,9 +137,9 @@ extension LogWriter {
   }
 
   private func isFree(_ segment: ClosedSegment, _ now: Now) -> Bool {
-    guard segment.lastSequence < checkpoint.durableFrom, now.wall - segment.lastWall >= settings.logWindow else {
-      return false
-    }
+    guard segment.lastSequence < checkpoint.durableFrom,
+      now.wall - segment.lastWall >= settings.logWindow || isErased(segment.number)
+    else { return false }
     return segment.lastOf.allSatisfy { shard, batch in
       // A forgotten shard has the record of that in front of it: until it is durable the old ones count.
       guard !pendingRemovals.contains(where: { $0.shard == shard }) else { return false }

@@ -84,7 +84,8 @@ extension LogWriter {
     let isCutBack = covered > 0 && (log.spans.first?.last ?? .max) <= covered
     // Nothing new that is committed, or an installation came between: after a while again.
     guard let content, content.shard == shard, log.installing.isEmpty,
-      content.position.sequence > covered || (log.repairs || isCutBack) && content.position.sequence == covered,
+      content.position.sequence > covered
+        || (log.repairs || log.isErasing || isCutBack) && content.position.sequence == covered,
       content.position.sequence <= log.last.sequence
     else {
       log.dirtySince = log.spans.isEmpty ? nil : now.monotonic
@@ -214,6 +215,7 @@ extension LogWriter {
   mutating func prune(_ shard: ShardID, _ now: Now) {
     guard var log = shards[shard] else { return }
     var kept = History.kept(log.snapshots, wall: now.wall)
+    if !log.isErasing { kept.removeAll { $0 < log.oldestKept } }
     if let base = log.base, !kept.contains(base) { kept.append(base) }
     let before = log.snapshots.count
     log.snapshots.removeAll { !kept.contains($0.number) }

@@ -51,6 +51,7 @@ package struct LogWriter {
 
   /// Snapshot files that go when the batch that says so is durable.
   var pendingRemovals: [Removal] = []
+  var erasure: Erasure = Erasure()
 
   // Content.
   var shards: [ShardID: LoggedShard]
@@ -212,6 +213,7 @@ package struct LogWriter {
     case .content(let shard, let content): contentCame(shard, content, now, &effects)
     case .space(let bytes): available = bytes
     case .fetch(let shard, let snapshot, let request): fetch(shard, snapshot, request, &effects)
+    case .erasePast(let shard): erasePast(of: shard)
     }
     goOn(now, &effects)
   }
@@ -255,6 +257,7 @@ package struct LogWriter {
       isBatchRefused = false
       if !undeleted.isEmpty { sideQueue.append(.delete(exchange(&undeleted, with: []))) }
       wantAgedSnapshots(now)
+      goOnErasing()
       freeSegments(now, &effects)
       if now.monotonic >= nextPrune { pruneAll(now) }
       if scrub == nil, now.monotonic >= nextScrub { beginScrub(now, &effects) }

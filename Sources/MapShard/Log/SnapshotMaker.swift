@@ -49,7 +49,7 @@ struct SnapshotMaker {
 
   /// Which blocks need not be written again.
   private mutating func learn(_ log: LoggedShard) {
-    guard let newest = log.snapshots.last else { return }
+    guard let newest = log.snapshots.last, newest.number >= log.oldestKept else { return }
     var live: [UInt64: Int] = [:]
     for block in newest.blocks { live[block.file, default: 0] += block.storedSize }
     for block in newest.blocks where !log.damagedFiles.contains(block.file) {

@@ -93,7 +93,7 @@ extension ShardHost {
   }
 
   /// Behind others that wait, during a move or a restore, and while promises that were there a moment ago are missing.
-  private func mustQueue(_ index: Int) -> Bool {
+  func mustQueue(_ index: Int) -> Bool {
     if replicas[index].move != nil || replicas[index].proposal?.kind == .move {
       return !settings.breaks(.moveWithoutStop)
     }

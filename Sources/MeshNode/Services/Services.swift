@@ -61,7 +61,9 @@ final class Services: ShellServices {
     let maintenance = MaintenanceService(
       shell, shared: shared, mapServers: mapServers, variables: variables, firewall: firewall)
     let aliases = AliasService(shell, shared: shared, entropy: parts.entropy)
-    shared.changed = { [unowned orders, unowned reporter, unowned maintenance, unowned aliases] in
+    let secrets = ShardSecretService(shell, shared: shared, entropy: parts.entropy)
+    shared.changed = { [unowned orders, unowned reporter, unowned maintenance, unowned aliases, unowned secrets] in
+      secrets.tellNode()
       aliases.tellDoor()
       if orders.review() { reporter.reportToSteward() }
       maintenance.tellBridge()
@@ -84,7 +86,7 @@ final class Services: ShellServices {
       hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
-      aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
+      secrets, aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
       HomeEnrolment(shell, home: home),
     ]
     routes = ControlDesk.Routes(

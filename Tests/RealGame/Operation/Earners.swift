@@ -75,6 +75,13 @@ final class Earners {
     }
   }
 
+  /// After `pause`.
+  func isDatabaseBehind() throws -> Bool {
+    let characters: String = books.map { "\($0.player.character)" }.joined(separator: ", ")
+    let stored: [Substring] = try stage.rathena.query("SELECT zeny FROM `char` WHERE char_id IN (\(characters))")
+    return stored.compactMap { Int($0) }.reduce(0, +) < books.map(\.balance).reduce(0, +)
+  }
+
   /// Logs everybody out, and returns all differences since the last audit.
   func audit() throws -> [String] {
     try pause()

@@ -70,6 +70,7 @@ package enum FuzzSeeds {
     case .registerMessage: return FuzzShards.registerMessages
     case .replicaMessage: return FuzzShards.replicaMessages
     case .shardContent: return FuzzShards.content.map { [$0] } ?? []
+    case .sealedValue: return FuzzSealedValues.seeds
     case .stewardMessage: return FuzzShards.stewardMessages
     case .linkMessage: return FuzzPlayers.linkMessages
     case .mapServerFrames: return [0, 1].map { [$0] + led(FuzzPlayers.frames) }

@@ -52,6 +52,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case registerMessage = "register-message"
   case replicaMessage = "replica-message"
   case shardContent = "shard-content"
+  case sealedValue = "sealed-value"
   case stewardMessage = "steward-message"
   case linkMessage = "link-message"
   case mapServerFrames = "map-server-frames"
@@ -118,6 +119,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .registerMessage: fuzzRegisterMessage(bytes)
     case .replicaMessage: fuzzReplicaMessage(bytes)
     case .shardContent: fuzzShardContent(bytes)
+    case .sealedValue: fuzzSealedValue(bytes)
     case .stewardMessage: fuzzStewardMessage(bytes)
     case .linkMessage: fuzzLinkMessage(bytes)
     case .mapServerFrames: fuzzMapServerFrames(bytes)

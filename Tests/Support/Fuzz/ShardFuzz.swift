@@ -92,7 +92,9 @@ enum FuzzShards {
     entry.owner = owner.host
     var count = Whereabouts(sites: Sites([owner.host: [follower.host: 90], follower.host: [owner.host: 90]]))
     for site in [owner.host, owner.host, nil] { count.count(playerOf: shard, at: site) }
+    let request = KeyRequest(shard: shard, epoch: Epoch(3), earlier: [Epoch(1)])
     let messages: [StewardMessage] = [
+      .keyRequest(request), .keyGrant(ShardSecrets(secrets: [[1]]).grant(for: request)),
       .site(SiteReport(hosts: [follower.host: 90], players: [.init(of: Endpoint(ipv4: 1, port: 1), key: []): 25])),
       .whereabouts(count),
       .report(
@@ -168,6 +170,10 @@ func fuzzStewardMessage(_ bytes: UnsafeRawBufferPointer) {
   case .clearance(let clearance)?: keep(clearance.moving + clearance.staying)
   case .quarantined(let hosts)?, .recalled(let hosts)?: keep(hosts.count)
   case .echo?: break
+  case .keyRequest(let request)?:
+    let grant: [UInt8]? = StewardMessage.keyGrant(ShardSecrets(secrets: [[1]]).grant(for: request)).encoded()
+    precondition(grant?.withUnsafeBytes { try? StewardMessage($0) } != nil, "every request has an answer")
+  case .keyGrant(let grant)?: precondition(StewardMessage.keyGrant(grant).encoded()?.count == bytes.count, "one size")
   case .pulse(let pulse)?: precondition(StewardMessage.pulse(pulse).encoded()?.count == bytes.count, "one size")
   case .health(let report)?: precondition(StewardMessage.health(report).encoded() != nil, "it fits its limit")
   case .troubles(let report)?:

@@ -25,6 +25,8 @@ package enum StewardMessage: Sendable {
     case health = 171
     case echo = 172
     case troubles = 180
+    case keyRequest = 190
+    case keyGrant = 191
   }
 
   case report(HostReport)
@@ -54,6 +56,8 @@ package enum StewardMessage: Sendable {
   case troubles(TroubleReport)
   /// {kind 172, is answer 1}: a door tests its link to a host that serves some of its players.
   case echo(isAnswer: Bool)
+  case keyRequest(KeyRequest)
+  case keyGrant(KeyGrant)
 
   /// Shard and host of an unclean order, whether or not it is signed; `nil`: it is none.
   static func target(of order: [UInt8]) -> (ShardID, HostID)? {
@@ -90,6 +94,8 @@ package enum StewardMessage: Sendable {
     case .health: self = .health(try GameHealth(&reader))
     case .troubles: self = .troubles(try TroubleReport(&reader))
     case .echo: self = .echo(isAnswer: try reader.u8() != 0)
+    case .keyRequest: self = .keyRequest(try KeyRequest(&reader))
+    case .keyGrant: self = .keyGrant(try KeyGrant(&reader))
     case .closeDoor: self = .closeDoor
     case .clearance: self = try .clearance(DoorClearance(moving: Int(reader.u16()), staying: Int(reader.u16())))
     case nil: throw .invalid
@@ -130,6 +136,8 @@ package enum StewardMessage: Sendable {
       case .health(let report): report.size
       case .troubles(let report): report.size
       case .echo: 2
+      case .keyRequest(let request): request.size
+      case .keyGrant(let grant): grant.size
       }
     let body = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
       var writer = Writer(UnsafeMutableRawBufferPointer(buffer))
@@ -151,6 +159,8 @@ package enum StewardMessage: Sendable {
       case .health(let report): report.write(into: &writer)
       case .troubles(let report): report.write(into: &writer)
       case .echo(let isAnswer): writer.append([Kind.echo.rawValue, isAnswer ? 1 : 0])
+      case .keyRequest(let request): request.write(into: &writer)
+      case .keyGrant(let grant): grant.write(into: &writer)
       case .closeDoor: writer.u8(Kind.closeDoor.rawValue)
       case .clearance(let clearance):
         writer.u8(Kind.clearance.rawValue)

@@ -296,6 +296,8 @@ extension Node {
       stewardship.stopFollowingTheSilent(now: now.monotonic)
       stewardship.forgetOldSight(now: now.monotonic)
       orderDoorsClosed(now: now, into: &effects)
+      reviewReleases(now: now, into: &effects)
+      advanceSealing(now: now, into: &effects)
       stewardship.isDue = true
       decideIfDue(now: now, into: &effects)
     case nil: break
@@ -445,6 +447,8 @@ extension Node {
       health.troubles.note(report, from: sender.host, isVoter: stewardship.voters.contains(sender.host), now: now)
     case .echo(isAnswer: false): send(.echo(isAnswer: true), to: sender.host, now: now, into: &effects)
     case .echo(isAnswer: true): health.meter.noteEcho(from: sender.host)
+    case .keyRequest(let request): receive(request, from: sender.host, now: now, into: &effects)
+    case .keyGrant(let grant): receive(grant, from: sender.host, now: now, into: &effects)
     case .closeDoor: closeDoor(orderedBy: sender.host, now: now, into: &effects)
     case .clearance(let clearance): note(clearance, ofDoor: sender.host)
     case .look: showSight(to: sender.host, now: now, into: &effects)

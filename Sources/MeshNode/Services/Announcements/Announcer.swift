@@ -39,7 +39,7 @@ struct Announcer {
     case .world(let event): return shardAnnouncer.announcement(of: event)
     case .rathena(let event):
       return RathenaAnnouncer(own: own, names: names, shards: shards).announcement(of: event)
-    case .directoryChanged, .stewardSeen: return nil
+    case .directoryChanged, .stewardSeen, .shardUnlocked, .shardSealed: return nil
     default: return announcementOfHosts(event)
     }
   }
@@ -48,7 +48,7 @@ struct Announcer {
     switch event {
     case .membership(let event): announcement(of: event)
     case .channel(let event): announcement(of: event)
-    case .shard, .log, .world, .rathena, .directoryChanged, .stewardSeen: nil
+    case .shard, .log, .world, .rathena, .directoryChanged, .stewardSeen, .shardUnlocked, .shardSealed: nil
     case .certificateRenewed(let end):
       Announcement(
         name: .nodeCertificateRenewed, level: .notice, subject: own,

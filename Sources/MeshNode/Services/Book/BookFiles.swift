@@ -8,6 +8,8 @@ package import Wire
 
 /// The entries of the book that commands read as files, also while no node runs. All methods block.
 package struct BookFiles: Sendable {
+  private static let renewals: String = BookKey.files + "renewals/"
+
   private let folder: NodeFolder
   private let network: NetworkID
   private let operators: [OperatorKey]
@@ -35,18 +37,18 @@ package struct BookFiles: Sendable {
   ///
   /// - Parameter earlier: the book as it was last written.
   package func exchangeKeys(with book: Book, after earlier: Book) throws(Fault) -> [Book.Entry] {
-    let hosts: [String] = PrivateFile.exists(folder.renewals) ? try FolderWalk.names(in: folder.renewals) : []
-    let keys: Set<String> = Set(hosts.map { BookKey.files + "renewals/" + $0 } + [BookKey.operatorKey])
-      .union(book.entries(under: BookKey.files).map(\.key))
+    var keys: Set<String> = Set(book.entries(under: BookKey.files).map(\.key) + [BookKey.operatorKey])
+    for prefix in [BookFiles.renewals, BookKey.shardSecrets] where PrivateFile.exists(path(of: prefix)) {
+      keys.formUnion(try FolderWalk.names(in: path(of: prefix)).map { prefix + $0 })
+    }
     var changes: [Book.Entry] = []
     for key in keys.sorted() {
-      let name = String(key.dropFirst(BookKey.files.count))
+      guard let isChange = changeTest(for: key, in: book) else { continue }
       let isOperatorKey: Bool = key == BookKey.operatorKey
-      guard isOperatorKey || name.hasPrefix("renewals/") && HostID(String(name.dropFirst(9))) != nil else { continue }
-      let (path, wanted): (String, [UInt8]) = ("\(folder.keys)/\(name)", book[key] ?? [])
+      let (path, wanted): (String, [UInt8]) = (path(of: key), book[key] ?? [])
       let found: [UInt8]? = try BookFiles.read(path)
       guard found ?? [] != wanted else { continue }
-      if let found, book[key] == earlier[key], isOperatorKey ? wanted.isEmpty && isOurKey(found) : areOurs(found) {
+      if let found, book[key] == earlier[key], isChange(found) {
         changes.append(Book.Entry(key: key, stamp: BookFiles.changeTime(of: path), value: found))
       } else if isOperatorKey, let found, found != earlier[key] {
         // It may be another network's only key.
@@ -58,6 +60,19 @@ package struct BookFiles: Sendable {
       }
     }
     return changes
+  }
+
+  private func path(of key: String) -> String { "\(folder.keys)/\(key.dropFirst(BookKey.files.count))" }
+
+  /// Tells whether a file's content may replace the book's. Nil for a key that names no file of ours.
+  private func changeTest(for key: String, in book: Book) -> (([UInt8]) -> Bool)? {
+    if key == BookKey.operatorKey { return { book[key] == nil && isOurKey($0) } }
+    if key.hasPrefix(BookFiles.renewals), HostID(String(key.dropFirst(BookFiles.renewals.count))) != nil {
+      return areOurs
+    }
+    let name: Substring = key.dropFirst(BookKey.shardSecrets.count)
+    guard key.hasPrefix(BookKey.shardSecrets), UInt64(name, radix: 16) != nil else { return nil }
+    return { ShardSecretBook.isSecret($0, named: name) }
   }
 
   private func isOurKey(_ content: [UInt8]) -> Bool {

@@ -43,6 +43,9 @@ final class BookService: Service {
     lane = shell.loop.lane(atOnce: 1, waiting: 0)
   }
 
+  /// The book as the files have it. Nil until they have been read.
+  var filedBook: Book? { hasReadFiles && fault == nil ? filed : nil }
+
   func set(_ key: String, to value: [UInt8]) { change { $0.set(key, to: value, at: loop.now.wall / 1_000_000) } }
 
   func change(_ body: (inout Book) -> Void) {

@@ -31,13 +31,13 @@ final class MapStateService: Service {
       }
     } else {
       // A former replica keeps an outdated copy.
-      guard shell.keepsCopy(of: shard.id), let state = shell.shards.committedState(of: shard.id) else {
+      guard shell.keepsCopy(of: shard.id), let values = shell.gameValues(of: shard.id) else {
         return .line(reply.line())
       }
       reply.source = .replica
       records = {
         var journal = MapJournal()
-        _ = journal.recover(from: state.items(withPrefix: JournalEntry.prefix).map { ($0.key, $0.value) })
+        _ = journal.recover(from: values.entries(prefix: JournalEntry.prefix))
         return journal.all()
       }
     }

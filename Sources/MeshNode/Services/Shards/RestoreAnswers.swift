@@ -60,7 +60,7 @@ final class RestoreService: Service {
     _ request: StateRestore, for connection: ControlConnection
   ) {
     do throws(Fault) {
-      let content = try read(content, shard.name)
+      let content = shell.sealed(try read(content, shard.name))
       let plan = try self.plan(content, snapshot, shard)
       guard let wanted = request.plan else { return connection.send(plan.line()) }
       guard wanted == plan.plan else { throw Fault(.planChanged, ["plan": plan.plan]) }

@@ -210,7 +210,7 @@ final class StatusService: Service {
       guard !identity.roster.isRevoked(host), let facts = identity.roster.facts(of: host) else { return nil }
       let version = ReleaseStamp(in: facts.configuration).version
       return Warning(
-        .hostTooOld, ["host": name(of: host), "version": version, "oldest": ProtocolLevel.oldest.release],
+        .hostTooOld, ["host": name(of: host), "version": version, "oldest": shell.oldestLevel(of: host).release],
         subject: hostName(host))
     }
   }

@@ -1,5 +1,5 @@
 import GameLogs
-import MapShard
+import NodeCore
 import RathenaBridge
 
 /// Hands the shards' `VariableBucket`s to `BucketImport`, until the bridge has variables of its own.

@@ -112,8 +112,8 @@ final class VariableService: Service {
   }
 
   /// Of each shard of which this host has a replica.
-  var heldStates: [MapShard.ShardState] {
-    (activeWorld()?.world.shards ?? []).compactMap { shell.shards.committedState(of: $0.id) }
+  var heldStates: [GameValues] {
+    (activeWorld()?.world.shards ?? []).compactMap { shell.gameValues(of: $0.id) }
   }
 
   /// Nil unless this host is the bridge and has the operator's database.

@@ -84,8 +84,10 @@ final class Game {
   /// Set while no further recovery is allowed.
   var recoveries: Recoveries?
   var cut: StandingCut?
+  var sealing: GameSealing
 
-  init(_ settings: GameSettings) {
+  init(_ settings: GameSettings, seed: UInt64) {
+    sealing = GameSealing(seed: seed)
     self.settings = settings
     ledger = GameLedger(players: settings.players)
   }

@@ -115,6 +115,7 @@ enum GameRule: Int {
   case cutsAreBypassed = 58
   case verdictTrue = 60
   case playersCounted = 61
+  case valuesSealed = 62
 
   var name: String {
     switch self {
@@ -130,6 +131,7 @@ enum GameRule: Int {
     case .protocolKept: "clients and servers receive only what stock rAthena would send"
     case .nothingDuplicated: "no item or zeny is duplicated"
     case .verdictTrue: "the verdict is OK only while players can play"
+    case .valuesSealed: "only a shard's owner and class 0 can read it"
     case .playersCounted: "every host counts all players"
     case .acknowledgedSavesCount: "an acknowledged save is written or superseded"
     case .answersGiven: "a kept answer reaches its player"

@@ -78,6 +78,7 @@ extension Simulation {
       duties.queueLimits.waitingForLog = limits.waitingForLog
       duties.queueLimits.resentAtOnce = limits.resentAtOnce
     }
+    tellSecrets(to: machine, process, game)
     handle(.rathena(.begin(duties)), on: machine, process)
     if game.settings.checksDatabase(on: machine) { beginDatabaseChecks(on: machine, process) }
   }
@@ -111,7 +112,8 @@ extension Simulation {
     var changes = false
     for event in effects.events {
       switch event {
-      case .directoryChanged, .shard(.acting), .shard(.held), .shard(.lost): changes = true
+      case .directoryChanged, .shardUnlocked, .shard(.acting), .shard(.held), .shard(.lost): changes = true
+      case .shardSealed(let shard): game.sealing.sealedShards.insert(shard)
       case .rathena(let event): follow(event, on: machine, process, game)
       case .channel(let event):
         switch event {
@@ -221,6 +223,7 @@ extension Simulation {
     case .empty(let shard): handle(.rathena(.empty(shard)), on: machine, process)
     case .databaseAnswers(let withMail): takeDatabaseAnswer(withMail: withMail, on: machine, process, game)
     case .second:
+      tellSecrets(to: machine, process, game)
       wishMapServers(machine, process, game)
       if game.settings.checksDatabase(on: machine) { handle(.rathena(.checkDatabase), on: machine, process) }
       var site = DoorSite()

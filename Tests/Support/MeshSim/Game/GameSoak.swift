@@ -248,6 +248,7 @@ extension Simulation {
     run(for: GameSoak.leaving)
     expectNobodyLeft(game, isSaved: !game.settings.isEconomy)
     expectStandbys(game)
+    expectSealedShards(game)
     if game.settings.isEconomy { expectTotalsKept(game) }
   }
 

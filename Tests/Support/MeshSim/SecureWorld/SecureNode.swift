@@ -41,7 +41,7 @@ private func secureNode(_ birth: Birth, _ secure: SecureDirectory) -> Node<Secur
   let roster = Roster(network: secure.network, identity: identity)
   guard
     let facts = HostFacts(
-      configuration: ReleaseStamp(version: ProtocolLevel.oldest.release).stamping([UInt8](repeating: 1, count: 16)),
+      configuration: ReleaseStamp(version: ProtocolLevel.sealedShards.release).stamping([UInt8](repeating: 1, count: 16)),
       build: [UInt8](repeating: 2, count: 16)),
     let arena = secure.arenaOfNode(),
     let channel = SecureChannel.Channel(

@@ -47,7 +47,7 @@ final class WholeMesh {
     clients = []
     for number in 0..<settings.clients { clients.append(MeshClient(number: number, shards: shards.count)) }
     ledger = MeshLedger(shards: shards.count, machines: hosts.count)
-    game = settings.game.map { Game($0) }
+    game = settings.game.map { Game($0, seed: seed) }
     guard !settings.isPublished else { return }
     for store in stores {
       store.keep(.objects(objects))
