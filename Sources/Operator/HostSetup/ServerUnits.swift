@@ -1,4 +1,4 @@
-import Control
+package import Control
 package import KeyStore
 import RathenaTree
 

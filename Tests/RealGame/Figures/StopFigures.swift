@@ -2,7 +2,9 @@ import MeshLab
 
 /// Times `mesh-ctl stop` with many `@autotrade` shops on three hosts.
 enum StopFigures {
-  static let plan: GamePlan = GamePlan(shards: ShardLayout.towns, contents: [Vendors.content], hasSingle: false)
+  static var plan: GamePlan {
+    GamePlan(shards: ShardLayout.towns, contents: [Vendors.content], hasSingle: false)
+  }
 
   private static let shopCount: Int = 100
 
