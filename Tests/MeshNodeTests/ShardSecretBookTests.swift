@@ -6,7 +6,8 @@ import Testing
 import Wire
 
 @Suite struct ShardSecretBookTests {
-  private let (home, second) = (HostID(rawValue: 1), HostID(rawValue: 2))
+  private let home = HostID(rawValue: 1)
+  private let second = HostID(rawValue: 2)
   private let secret = [UInt8](repeating: 3, count: ShardSecrets.size)
 
   private func advance(

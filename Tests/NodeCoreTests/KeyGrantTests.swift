@@ -8,7 +8,9 @@ import Wire
 
 /// Whom a class 0 host gives keys, and whom it refuses once shards are sealed.
 @Suite struct KeyGrantTests {
-  private let (open, restricted, foreign) = (ShardID(rawValue: 1), ShardID(rawValue: 2), ShardID(rawValue: 3))
+  private let open = ShardID(rawValue: 1)
+  private let restricted = ShardID(rawValue: 2)
+  private let foreign = ShardID(rawValue: 3)
   private let inUse = ShardSecrets(secrets: [[1]], isInUse: true)
 
   /// The volunteer is of class 1. It owns two shards in epoch 4, and home owns the third.
