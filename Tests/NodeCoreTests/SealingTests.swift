@@ -124,7 +124,8 @@ import Wire
     #expect(log.convert(&keys) == 3 && log.state.count == 2 && log.read(keys) == ["@a": [1]])
   }
 
-  @Test func anOwnerWaitsForTheSecretAndErasesNothing() {
+  @Test(arguments: [false, true])
+  func anOwnerWaitsForTheSecretAndErasesNothing(isInUse: Bool) {
     var log = Log()
     log.put("@a", [1], by: log.nextOwner())
     var keys = log.nextOwner(ShardSecrets())
@@ -132,7 +133,10 @@ import Wire
       log.supply(&keys, from: secrets)
       #expect(!keys.isUnlocked && log.convert(&keys) == 0 && log.state.count == 1)
     }
-    log.supply(&keys, from: ShardSecrets(secrets: [[2], Self.secret]))
+    for _ in 0..<2 {
+      log.supply(&keys, from: ShardSecrets(secrets: [[2], Self.secret], isInUse: isInUse))
+      #expect(log.convert(&keys) == 0)
+    }
     #expect(keys.isUnlocked && log.read(keys) == ["@a": [1]])
   }
 

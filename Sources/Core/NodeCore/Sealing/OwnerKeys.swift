@@ -43,6 +43,12 @@ package struct OwnerKeys {
   package mutating func take(_ grant: KeyGrant, _ state: ShardState, lastSequence: UInt64) {
     isKnownAsSealed = isKnownAsSealed || grant.isSealed
     guard suppliedIn != grant.epoch else { return }
+    // A further secret has come, and the earlier epochs' keys in hand lack it.
+    if !isUnlocked, let held = keys[grant.epoch],
+      grant.keys.contains(where: { $0.epoch == grant.epoch && !held.contains($0) })
+    {
+      keys = [:]
+    }
     for key in grant.keys where keys[key.epoch]?.contains(key) != true { keys[key.epoch, default: []].append(key) }
     if !isUnlocked { trustsPlain = !isKnownAsSealed }
     let sealed: [ShardContent.Item] = state.items(withPrefix: GameValues.sealedPrefix)
