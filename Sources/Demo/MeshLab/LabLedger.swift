@@ -133,7 +133,9 @@ package struct LabLedger {
     for (key, write) in lastOfChain where !openKeys.contains(key) { compare(shard, write, present, &verdict) }
     if isAlone, let least = claimed.keys.min(), let claimedEnd = claimed.keys.max() {
       let end = max(claimedEnd, present.values.map(\.sequence).max() ?? 0)
-      for entry in least...end where claimed[entry] == nil {
+      // The owner writes this one entry itself, when it begins to encrypt the shard.
+      let mark: UInt64? = present["@sealed/"]?.sequence
+      for entry in least...end where claimed[entry] == nil && entry != mark {
         verdict.duplicated.append("\(shard) has an entry \(entry) that no write explains")
       }
     }
