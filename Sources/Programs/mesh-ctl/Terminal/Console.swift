@@ -125,8 +125,21 @@ final class Console {
 
   func socketPath() throws(Fault) -> String {
     if let path = options.socket ?? nonEmpty("MESH_SOCKET") { return path }
-    return try setup().folder.controlSocket
+    do throws(Fault) {
+      return try setup().folder.controlSocket
+    } catch {
+      // A running node keeps its settings when its files get an error. Options could mean another node.
+      let usual: String = NodeFolder(nodeDirectory).controlSocket
+      guard error.code == ErrorCode.configurationBroken.rawValue, options.config == nil, options.settings.isEmpty,
+        (try? ControlClient(socket: usual, timeout: options.timeout.duration)) != nil
+      else { throw error }
+      if !hasToldOfErrors { say("warning: \(error.sentence), so the node cannot restart; run `mesh-ctl config check`") }
+      hasToldOfErrors = true
+      return usual
+    }
   }
+
+  private var hasToldOfErrors: Bool = false
 
   /// The value of an environment variable that is set to something.
   func nonEmpty(_ name: String) -> String? { environment[name].flatMap { $0.isEmpty ? nil : $0 } }
