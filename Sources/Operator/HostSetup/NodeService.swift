@@ -8,6 +8,8 @@ package struct NodeService {
   /// As in the unit: the node first moves its players and shards.
   private static let stopTime: Duration = .seconds(120)
   private static let startTime: Duration = .seconds(90)
+  private static let unitFolder: String = "/etc/systemd/system"
+  private static let portSetting: String = "Environment=PORT="
 
   private let directory: String
   private let socket: String
@@ -66,7 +68,30 @@ package struct NodeService {
 
   private static func setUser(_ account: Account, of unit: String, lines: String = "") throws(Fault) {
     let text: String = "[Service]\nUser=\(account.name.replacing("%", with: "%%"))\n" + lines
-    try TreeWriter.write(Array(text.utf8), to: "/etc/systemd/system/\(unit).d/user.conf", mode: 0o644)
+    try TreeWriter.write(Array(text.utf8), to: userFile(of: unit), mode: 0o644)
+  }
+
+  private static func userFile(of unit: String) -> String { "\(unitFolder)/\(unit).d/user.conf" }
+  private static func isEnabled(_ unit: String) -> Bool {
+    PrivateFile.exists("\(unitFolder)/multi-user.target.wants/\(unit)")
+  }
+
+  package var startsAtBoot: Bool { usesSystemd && NodeService.isEnabled(unit) }
+
+  /// Whether `setup` or `join` has set up the companions' units, which gives the dashboard its port.
+  package func hasCompanions() throws(Fault) -> Bool {
+    let path: String = NodeService.userFile(of: GameFolder(directory).unit(of: .dashboard))
+    let bytes: [UInt8] = try Account.root.run { () throws(Fault) in
+      try TreePath.content(path, in: ".", limit: 1 << 16) ?? []
+    }
+    return String(decoding: bytes, as: UTF8.self).contains(NodeService.portSetting)
+  }
+
+  /// Whether the operator has neither enabled, masked nor replaced that unit.
+  package func isUntouched(_ companion: ServiceUnit.Companion) -> Bool {
+    let game: GameFolder = GameFolder(directory)
+    let names: [String] = [game.unit(of: companion)] + (game.name == nil ? [] : ["mesh-\(companion)@.service"])
+    return !NodeService.isEnabled(names[0]) && !names.contains { PrivateFile.exists("\(NodeService.unitFolder)/\($0)") }
   }
 
   /// Where the dashboard's unit listens, so that each game of a machine has its own port.
@@ -79,7 +104,7 @@ package struct NodeService {
     )
     try Account.root.run { () throws(Fault) in
       let port: UInt16 = NodeService.dashboardPort(beside: meshPort)
-      try NodeService.setUser(owner, of: dashboard, lines: "Environment=PORT=\(port)\n")
+      try NodeService.setUser(owner, of: dashboard, lines: "\(NodeService.portSetting)\(port)\n")
     }
     try systemctl("daemon-reload")
     try systemctl("enable", "--quiet", dashboard)
@@ -90,6 +115,13 @@ package struct NodeService {
 
   package func startServersAtBoot() throws(Fault) {
     try systemctl("enable", "--quiet", GameFolder(directory).unit(of: .rathena))
+  }
+
+  /// Starts the unit of rAthena's servers, if it is enabled and not masked.
+  package func activateServersUnit() throws(Fault) {
+    let servers: String = GameFolder(directory).unit(of: .rathena)
+    let isMasked: Bool = (try? PrivateFile.whole("\(NodeService.unitFolder)/\(servers)")) == "/dev/null"
+    if NodeService.isEnabled(servers), !isMasked { try serverUnits?.activateCommonUnit() }
   }
 
   /// For a single home.

@@ -32,6 +32,10 @@ struct ServiceCommand: ParsableCommand {
   @Option(name: .long, help: .private)
   var companion: ServiceUnit.Companion?
 
+  /// For the package's installation: enables the companions instead of printing a unit.
+  @Flag(name: .long, help: .private)
+  var afterUpgrade: Bool = false
+
   func validate() throws {
     guard !template || global.game == nil && global.config == nil else {
       throw ValidationError("--template takes no --game or --config.")
@@ -40,6 +44,10 @@ struct ServiceCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
+      if afterUpgrade {
+        try UpgradeSteps(console).run()
+        return .ok
+      }
       func print(_ unit: String) { console.print(template ? unit.replacing("@%%i", with: "@%i") : unit) }
       if packaged {
         let folder = SystemInstallation.folder + (template ? "@%i" : "")
