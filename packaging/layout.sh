@@ -25,7 +25,9 @@ link_programs() {
   cc -O2 -fPIE -c -o "$folder/multicall.o" packaging/multicall.c || return
   for program in "${swift_programs[@]}"; do cat "$1/$program.product/Objects.LinkFileList"; done | sort -u >"$folder/objects"
   # The objects were compiled for the shared runtime, so they do not name all of its archives.
+  # shellcheck disable=SC2016  # the loader's variable
   swiftc -static-stdlib -use-ld=lld -Xlinker --gc-sections -Xlinker --strip-all -o "$folder/multicall" \
+    -Xlinker -rpath -Xlinker '$ORIGIN/../lib/mariadb' -Xlinker --wrap=mysql_init \
     "$folder/multicall.o" "@$folder/objects" "${archives[@]/#/-l:}" -lmariadb \
     -l_FoundationCShims -l_FoundationCollections -lswiftSynchronization >&2 || return
   others=$(readelf -d "$folder/multicall" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p' |
@@ -67,6 +69,21 @@ require_programs() {
   done
 }
 
+# copy_connector TO: MariaDB's client library, with the plugins for the logins that MariaDBConnection allows.
+# Debian's package of it would bring mariadb-common, which replaces MySQL's /etc/mysql/my.cnf.
+copy_connector() {
+  mkdir -p "$1/plugin"
+  install -m 644 "$(gcc -print-file-name=libmariadb.so.3)" "$1/"
+  install -m 644 "$(mariadb_config --plugindir)"/{caching_sha2_password,client_ed25519}.so "$1/plugin/"
+  install -m 644 /usr/share/doc/libmariadb3/copyright /usr/share/common-licenses/LGPL-2.1 "$1/"
+  # shellcheck disable=SC2016  # the fields of dpkg-query
+  cat >"$1/README" <<END
+This is MariaDB Connector/C, unchanged from the package libmariadb3, under the GNU LGPL 2.1.
+For its source code, run: apt-get source $(dpkg-query --show --showformat '${source:Package}=${source:Version}' libmariadb3)
+You may replace these files. Without this folder, the programs use the system's libmariadb3.
+END
+}
+
 # copy_release PROGRAMS TO: the programs, and the files that they look for beside bin.
 copy_release() {
   mkdir -p "$2"/{bin,bootstrap,conf,extension}
@@ -74,6 +91,7 @@ copy_release() {
   cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sockets.so" Sources/Programs/mesh-sockets/sockets.c
   cc -O2 -shared -fPIC -s -o "$2/bin/mesh-sql-errors.so" Sources/Programs/mesh-sql-errors/sql_errors.c
   [ ! -f "$1/.commit" ] || cp "$1/.commit" "$2/bin/"
+  copy_connector "$2/lib/mariadb"
   cp -r bootstrap/conf/{p2p_athena.conf,import-tmpl} "$2/conf/"
   cp -r bootstrap/{rathena,npc,sql} "$2/bootstrap/"
   if [ -d bootstrap/monitoring ]; then cp -r bootstrap/monitoring "$2/bootstrap/"; fi
@@ -110,7 +128,7 @@ install_release() {
   copy_release "$1" "$home.new"
   # The folder may also be a node's, as it is with the prefix /var.
   mkdir -p "$home/conf"
-  for part in bin bootstrap extension conf/{p2p_athena.conf,import-tmpl}; do
+  for part in bin lib bootstrap extension conf/{p2p_athena.conf,import-tmpl}; do
     rm -rf "${home:?}/$part"
     mv "$home.new/$part" "$home/$part"
   done

@@ -2,6 +2,7 @@
 // Each program is a hard link to that file, and the link's name selects the program.
 #include <errno.h>
 #include <limits.h>
+#include <mariadb/mysql.h>
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -26,6 +27,18 @@ static const struct {
 // Swift's runtime refers to this function, whose current symbol is the only one that would need glibc 2.35.
 float hypotf(float x, float y) { return (float)hypotl(x, y); }
 
+// Those of the release's own copy of MariaDB's client library. Empty if the operator has removed it.
+static char plugins[PATH_MAX];
+
+MYSQL *__real_mysql_init(MYSQL *session);
+
+// The linker puts this in place of mysql_init. MARIADB_PLUGIN_DIR would also reach the programs that the mesh starts.
+MYSQL *__wrap_mysql_init(MYSQL *session) {
+  session = __real_mysql_init(session);
+  if (session && plugins[0]) mysql_options(session, MYSQL_PLUGIN_DIR, plugins);
+  return session;
+}
+
 int main(int count, char **arguments) {
   // Unlike the first argument, this path does not depend on the name of a symbolic link.
   static char path[PATH_MAX];
@@ -34,6 +47,8 @@ int main(int count, char **arguments) {
     return EX_OSFILE;
   }
   const char *name = strrchr(path, '/') + 1;
+  int length = snprintf(plugins, sizeof plugins, "%.*s../lib/mariadb/plugin", (int)(name - path), path);
+  if (length >= (int)sizeof plugins || access(plugins, F_OK) != 0) plugins[0] = '\0';
   for (size_t index = 0; index < sizeof programs / sizeof *programs; index++) {
     // A copy may be called mesh-node.old, and Linux appends " (deleted)" during an upgrade.
     if (strstr(name, programs[index].name)) return programs[index].run(count, arguments);

@@ -1,56 +1,51 @@
 import Configuration
 import Control
-import GameFiles
 import KeyStore
 import MeshNode
 import NodeRuntime
 import Testing
 
 @Suite struct UpgradeCheckTests {
-  private static let plain: String = "\u{7f}ELF"
-  private static let extended: String = "\u{7f}ELF athena-mesh-extension/1\0template\0"
-  private static let outdated: String = "\u{7f}ELF athena-mesh-extension/1\0"
-
   private let folder: ScratchFolder = ScratchFolder()
-  private var settings: Settings = Settings()
 
-  init() throws {
-    (settings.node.dataDirectory, settings.supervisor.rathenaDirectory) = (folder.path + "/data", folder.path + "/ra")
-    try PrivateFile.makeFolder(folder.path + "/data/map-servers")
-    try build(UpgradeCheckTests.plain)
+  /// The refusal of a host with these lines in its own file and in the shared one.
+  private func refusal(own: String, shared: String? = nil, options assignments: [String] = []) throws -> Fault? {
+    try PrivateFile.makeFolder(folder.path + "/data")
+    try PrivateFile.replace(folder.path + "/p2p_athena.conf", with: Array("p2p_settings.\(own)\n".utf8))
+    if let shared {
+      try PrivateFile.replace(folder.path + "/data/shared.conf", with: Array("p2p_settings.\(shared)\n".utf8))
+    }
+    var options = RunOptions()
+    (options.folder, options.assignments) = (folder.path, assignments)
+    do throws(Fault) {
+      try UpgradeCheck.run(options)
+      return nil
+    } catch {
+      return error
+    }
   }
 
-  private func build(_ program: String, in root: String? = nil) throws {
-    let root: String = root ?? settings.supervisor.rathenaDirectory
-    try PrivateFile.makeFolder(root)
-    try PrivateFile.replace(root + "/map-server", with: Array(program.utf8))
+  @Test func aRefusedLineIsNamed() throws {
+    let fault: Fault = try #require(try refusal(own: "network.max_connections: 2.000"))
+    #expect(fault.evidence.contains { $0.contains("p2p_athena.conf:1") })
   }
 
-  @Test func aGameWithoutTheExtensionIsRefusedWithTheStep() throws {
-    let fault = try #require(throws: Fault.self) { try UpgradeCheck(settings).run() }
-    #expect(fault.nodeExitCode == .configuration && fault.notes[0].contains("sudo mesh-ctl setup --extension"))
+  @Test func aRefusedSharedSettingIsNamed() throws {
+    let fault: Fault = try #require(try refusal(own: "enable: yes", shared: "map_settings.replication_factor: many"))
+    #expect(fault.evidence.contains { $0.contains("shared.conf:1") })
   }
 
-  @Test(arguments: [extended, outdated, "#!/bin/sh\n"]) func anyOtherProgramPasses(program: String) throws {
-    try build(program)
-    #expect(throws: Never.self) { try UpgradeCheck(settings).run() }
+  @Test func theNodesOptionsCount() throws {
+    #expect(try refusal(own: "enable: yes", options: ["network.max_connections=2.000"]) != nil)
   }
 
-  @Test(arguments: [plain, extended], [plain, extended])
-  func homeNeedsItInItsWorkspaceOrItsDeployedFiles(workspace: String, deployed: String) throws {
-    let live: String = DeployedTree.folder(in: settings.node.dataDirectory)
-    try build(workspace)
-    try build(deployed, in: live + PrivateFile.whole(settings.supervisor.rathenaDirectory))
-    try PrivateFile.replace(live + "-version", with: [])
-    let passes: Bool = (try? UpgradeCheck(settings).run()) != nil
-    #expect(passes == [workspace, deployed].contains(UpgradeCheckTests.extended))
+  @Test func aMissingListOfPeersIsRefused() throws {
+    let fault: Fault? = try refusal(own: "network.bootstrap_peers: [\"\(folder.path)/absent\"]")
+    #expect(fault?.code == ErrorCode.cannotRead.rawValue)
   }
 
-  @Test func onlyTheFirstStartOfAHostWithMapServersIsChecked() throws {
-    var (fresh, voter) = (settings, settings)
-    (fresh.node.dataDirectory, voter.supervisor.rathenaDirectory) = (folder.path + "/new", "")
-    #expect(throws: Never.self) { for other in [fresh, voter] { try UpgradeCheck(other).run() } }
-    try UpgradeCheck(settings).notePassed()
-    #expect(throws: Never.self) { try UpgradeCheck(settings).run() }
+  @Test func aWarningDoesNotStopAnUpgrade() throws {
+    let own: String = "map_settings.replication_factor: 5"
+    #expect(try refusal(own: own, shared: "map_settings.replication_factor: 4") == nil)
   }
 }

@@ -63,11 +63,8 @@ package enum Startup {
     for child in InheritedChildren.list() where !InheritedChildren.reap(child) {
       log.warning("cannot wait for the earlier process \(child)", metadata: ["event": "node.unreaped"])
     }
-    let upgrade = UpgradeCheck(settings)
-    try upgrade.run()
     let lock = try DataLock(folder: settings.node.dataDirectory)
     defer { lock.release() }
-    try upgrade.notePassed()
     try HomeChange(HomeFolder(dataFolder: settings.node.dataDirectory)).recoverBeforeStart(
       options: NodeSetup.options(directory: options.folder, configuration: options.configuration, options.assignments))
     let database = try PrivateDatabase(settings, log: log)

@@ -51,6 +51,10 @@ struct MeshNodeCommand: ParsableCommand {
   @Flag(name: .long, help: "Validate the configuration and exit with 0 or 78.")
   var checkConfig = false
 
+  /// For the installers, which give it the options of the running node.
+  @Flag(name: .long, help: .private)
+  var checkUpgrade: Bool = false
+
   @Flag(name: .long, help: "Start, join, leave and exit, as a test.")
   var runOnce = false
 
@@ -80,6 +84,7 @@ struct MeshNodeCommand: ParsableCommand {
     if let logLevel { options.assignments.append("node.log_level=\(logLevel.rawValue)") }
     options.joinTimeout = joinTimeout?.nanoseconds
     options.runsOnce = runOnce
+    if checkUpgrade { throw ArgumentParser.ExitCode(UpgradeCheck.report(options).rawValue) }
     if checkConfig {
       let loaded = Configured(options).loaded
       print(Reports.check(loaded))
