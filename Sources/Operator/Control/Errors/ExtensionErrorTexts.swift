@@ -1,7 +1,7 @@
 /// The map-server extension and the state that it preserves.
 extension ErrorCode {
   static let extensionErrors: [ErrorCode] = [
-    .extensionFiles, .extensionVersion, .extensionMissing, .mapStateLost, .checkTreeExtension, .upgradeBlocked,
+    .extensionFiles, .extensionVersion, .extensionMissing, .mapStateLost, .checkTreeExtension,
   ]
 
   package static let extensionFiles: ErrorCode = ErrorCode(
@@ -29,15 +29,6 @@ extension ErrorCode {
     The mesh needs the extension in every map-server. At home, run `mesh-ctl rathena write DIR --extension`, rebuild \
     rAthena and run `mesh-ctl deploy`. If the host has its own build, do the first two steps there and run \
     `mesh-ctl reload`.
-    """)
-
-  package static let upgradeBlocked: ErrorCode = ErrorCode(
-    "M529", "upgrade needs the extension", "nothing was changed, because this host's map-server {reason}",
-    help: "sudo mesh-ctl setup --extension  # at home, with 0.4.0", exit: .configuration,
-    """
-    Releases up to 0.4.0 could run a map-server without the extension, and this one cannot. The node has not touched \
-    its data folder, so 0.4.0 still runs with it. Add the extension with 0.4.0, wait until `mesh-ctl status` shows it \
-    as active on all hosts, and upgrade then.
     """)
 
   package static let mapStateLost: ErrorCode = ErrorCode(
