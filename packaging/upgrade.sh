@@ -133,9 +133,21 @@ take_turn() {
     await_turn "$1" "$2" "$own" || return
   done
   echo "athena-mesh: moving the players and shards of $own to other hosts" >&2
-  # The last part of a single home cannot move (3).
-  timeout --foreground 900 "$1" drain --yes --dir "$2" >/dev/null 2>&1 || [ $? -eq 3 ] ||
-    echo "athena-mesh: warning: $own is not empty, so some players must wait for a map-server" >&2
+  await_drain "$1" "$2" || echo "athena-mesh: warning: $own is not empty, so some players must wait for a map-server" >&2
+}
+
+# await_drain MESH_CTL FOLDER: returns when all has moved that can. Fails after fifteen minutes.
+await_drain() {
+  deadline=$(($(date +%s) + 900))
+  while [ "$(date +%s)" -lt $deadline ]; do
+    progress=$(timeout --foreground 15 "$1" drain --yes --json --dir "$2" 2>/dev/null) && return 0
+    # The last part of a single home cannot move (3).
+    case $? in 3) return 0 ;; 124) ;; *) return 1 ;; esac
+    # 0.5.0 waits for ever for a replica that only class 2 hosts are left to take, although they may not.
+    printf '%s\n' "$progress" | tail -n 1 | grep -E '"shards": ?0\b' | grep -qvE '"(players|waits_for)"' && return 0
+    sleep 1
+  done
+  return 1
 }
 
 # within_two_minutes COMMAND...: repeats the command until it succeeds.

@@ -108,4 +108,10 @@ extension PlacementView {
     let eligibility = Eligibility(hosts, rules)
     return hosts.map { ($0, eligibility.obstacles(of: $0, for: .maps).union($0.reservations)) }
   }
+
+  /// The hosts that may keep replicas of shards of this kind.
+  package func holders(of kind: PlacementShard.Kind) -> [HostID] {
+    let table: HostTable = HostTable(hosts, rules)
+    return table.hosts.indices.filter { table.holds($0, kind) }.map { table.hosts[$0].id }
+  }
 }

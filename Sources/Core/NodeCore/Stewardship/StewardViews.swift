@@ -38,12 +38,14 @@ extension Stewardship {
   /// enough, or what the steward sees is not known here.
   package func scarcity(without host: HostID) -> (holders: Int, minimum: Int)? {
     guard let view else { return nil }
-    let holders = view.hosts.count { other in
-      other.id != host && !other.isDraining && other.presence != .gone && other.roles.contains(.host)
-        && !other.roles.contains(.observer)
+    // Fewer hosts may hold `@bridge` than a shard of maps.
+    for kind in [PlacementShard.Kind.maps, .bridge] {
+      let held: [DirectoryEntry] = view.shards.filter { $0.kind == kind }.compactMap { directory[$0.id] }
+      let minimum: Int = held.filter { $0.members.contains(host) }.map { Int($0.minimum) }.max() ?? 0
+      let holders: Int = view.holders(of: kind).count { $0 != host }
+      if holders < minimum { return (holders, minimum) }
     }
-    let minimum = directory.all.filter { $0.members.contains(host) }.map { Int($0.minimum) }.max() ?? 1
-    return holders < minimum ? (holders, minimum) : nil
+    return nil
   }
 
   /// What keeps hosts from owning any shard, one phrase each; empty out of the steward's sight.
