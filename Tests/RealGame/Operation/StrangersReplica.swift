@@ -28,6 +28,7 @@ final class StrangersReplica {
 
   func play() {
     game.test("upgrade", tolerating: KnownLine.lostLinks + [.finalStateUnsent], upgrade)
+    game.test("backup", expectSecretInBackup)
     game.test(
       "recovery", tolerating: KnownLine.lostLinks + [.finalStateUnsent, .charServerLost, .bridgeLost],
       recoverFromStranger)
@@ -59,10 +60,23 @@ final class StrangersReplica {
     guard lost.isEmpty else { throw LabError("\(lost) are disconnected") }
   }
 
+  private func expectSecretInBackup() throws {
+    let home: Host = mesh.home
+    let backups: String = home.machine.folder + "/backups"
+    try home.control(["backup", backups])
+    let script: String = #"tar -xOf "$1"/*/records.tar.gz ./book >"$1.book""#
+    try Command.demand(["sh", "-c", script, "sh", backups], folder: home.machine.folder)
+    let folder: String = home.nodeFolder + "/keys/shard-secrets"
+    let secrets: [[UInt8]] = try Files.names(in: folder).map { try Files.bytes("\(folder)/\($0)") }
+    guard secrets.count == 1, try Files.bytes(backups + ".book").contains(secrets[0]) else {
+      throw LabError("the backup lacks the shards' secret")
+    }
+  }
+
   /// The last saves reach neither the database nor home's replicas, and their owner is lost.
   private func recoverFromStranger() throws {
     let (home, owner): (Host, Host) = (mesh.home, mesh.hosts[1])
-    try mesh.drain(home, waits: true)
+    try mesh.drain(home, waits: false)
     try awaitReplicas(on: [owner, stranger])
     try earners.earn()
     try mesh.rathena.stop(.char)
