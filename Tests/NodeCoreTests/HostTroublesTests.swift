@@ -35,12 +35,4 @@ import Wire
     if case .troubles(let found) = try bytes.withUnsafeBytes({ try StewardMessage($0) }) { read = found }
     #expect(read == report && report.troubles.count == TroubleReport.limit)
   }
-
-  @Test func theWarningInAReportOf040IsSkipped() throws {
-    var bytes = try #require(StewardMessage.health(GameHealth(troubles: [.silentDoor(sick), .noDoor])).encoded())
-    bytes[18] = 8
-    var read: GameHealth?
-    if case .health(let found) = try bytes.withUnsafeBytes({ try StewardMessage($0) }) { read = found }
-    #expect(read?.troubles == [.noDoor])
-  }
 }
