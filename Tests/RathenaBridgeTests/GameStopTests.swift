@@ -117,6 +117,15 @@ extension Rig {
     #expect(rig.obstacles.isEmpty)
   }
 
+  @Test func aMapServerThatHasJustLoadedWaitsForTheStart() {
+    var rig = stageWithShop()
+    rig.endMapServers()
+    rig.start(2, stream: StreamID(12), owner: false)
+    #expect(rig.multiplexer.server(of: Rig.reign(2).shard) == nil)
+    rig.handle(.stopPhase(nil))
+    #expect(rig.multiplexer.server(of: Rig.reign(2).shard) == StreamID(12))
+  }
+
   @Test func aRejectedSaveIsNamedUntilItIsWritten() {
     var rig = stage()
     rig.stop(.loggingOut)

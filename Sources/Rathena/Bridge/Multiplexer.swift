@@ -33,7 +33,7 @@ package struct Multiplexer {
   }
   /// The players who have not logged out. Shops do not count.
   package var openSessions: Int { scene.openSessions.count }
-  package var stopPhase: StopPhase? { scene.backend.stopPhase }
+  package var stopPhase: StopPhase? { scene.backend.shards.stopPhase }
   /// Empty only when the game has stopped, and the database has everything.
   package var stopObstacles: [StopObstacle] { stop.obstacles(keeping: keptSaves, guards, scene) }
   var outage: HomeServerOutage? { charServer.outage(isLinked: isLinked) }

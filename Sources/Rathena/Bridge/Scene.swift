@@ -62,8 +62,6 @@ struct Backend {
   var upstream: Upstream
   var cache: CharacterCache = CharacterCache()
   var tickets: CommitTickets = CommitTickets()
-  /// Nil unless the operator has stopped the game.
-  var stopPhase: StopPhase?
 
   /// Some outbox may have saves of players who have gone on since.
   var oweSaves: Bool { shards.oweSaves || upstream.checks.hasRejections }

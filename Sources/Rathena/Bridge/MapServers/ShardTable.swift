@@ -65,6 +65,8 @@ struct ShardTable {
 
   /// This bridge serves. A standby bridge keeps its slot at the char-server with an equal list of maps.
   var isActive: Bool = false
+  /// Nil unless the operator has stopped the game.
+  var stopPhase: StopPhase?
   private(set) var entries: [ShardID: Entry] = [:]
   private var shardOfMap: [LinkMapName: ShardID] = [:]
   private var templates: Set<LinkMapName> = []
@@ -100,6 +102,8 @@ struct ShardTable {
   /// let in while the shard goes to another host, because players would lose what they gain there.
   func awaitsMapServer(of reign: Reign, at time: UInt64) -> Bool {
     let entry = self[reign.shard]
+    // Its host has not heard of the stop yet, and it would reopen shops.
+    if entry.isGone, stopPhase == .endingServers { return false }
     return isActive && entry.owner == reign && entry.isCaughtUp && !(entry.isGone && entry.isEnding(reign, at: time))
   }
 
@@ -230,6 +234,7 @@ struct ShardTable {
       entries[shard]?.lastServer = nil
       entries[shard]?.formerHost = nil
       entries[shard]?.isCaughtUp = false
+      entries[shard]?.isGone = false
       entries[shard]?.isFull = false
     }
   }

@@ -1,4 +1,4 @@
-package import RathenaProtocol
+import RathenaProtocol
 package import Wire
 
 /// How far `mesh-ctl stop` has come.
@@ -39,7 +39,7 @@ struct GameStop {
   private var proof: Proof?
 
   mutating func advance(to phase: StopPhase?, _ guards: Safeguards, _ scene: inout Scene, _ step: inout Step) {
-    scene.backend.stopPhase = phase
+    scene.backend.shards.stopPhase = phase
     guard scene.isActive, phase != nil else {
       self = GameStop()
       return
@@ -60,7 +60,7 @@ struct GameStop {
   /// Empty only when the game has stopped.
   func obstacles(keeping kept: [KeptSaveSight], _ guards: Safeguards, _ scene: Scene) -> [StopObstacle] {
     let owners: Set<UInt32> = Set(kept.map(\.owner))
-    let isEnding: Bool = scene.backend.stopPhase == .endingServers
+    let isEnding: Bool = scene.backend.shards.stopPhase == .endingServers
     let lacks: [StopObstacle] = isEnding ? GameStop.lacks(in: scene) : scene.openSessions.map(StopObstacle.session)
     let named: [StopObstacle] =
       kept.map(StopObstacle.keptSaves)

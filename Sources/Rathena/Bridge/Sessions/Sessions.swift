@@ -161,12 +161,12 @@ struct Sessions {
   /// False if the session needs no map-server to end, or none is to be waited for any longer.
   private mutating func logOutLate(_ row: PresenceRow, _ backend: inout Backend, _ step: inout Step) -> Bool {
     let account: UInt32 = row.player.account
-    guard let login = logins.withSession(row.player), backend.stopPhase != .endingServers,
+    guard let login = logins.withSession(row.player), backend.shards.stopPhase != .endingServers,
       !settings.breaks(.logoutNotRun)
     else { return false }
     // The limit keeps nobody out of a closed game, so a stop waits for every shard that still exists.
     let owing: ShardID = backend.shards.successor(of: late.shard(of: account) ?? row.reign.shard)
-    let isAwaited: Bool = backend.stopPhase == .loggingOut && !backend.shards[owing].maps.isEmpty
+    let isAwaited: Bool = backend.shards.stopPhase == .loggingOut && !backend.shards[owing].maps.isEmpty
     guard isAwaited || !late.isExhausted(account, at: step.time) else {
       step.report(.logoutLost(account: account))
       return false
