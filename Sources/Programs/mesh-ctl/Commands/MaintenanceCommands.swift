@@ -37,6 +37,7 @@ struct StopCommand: ParsableCommand {
       let plan: String = "Plan: warn the players for \(delay.duration.shown), log them out, and end all map-servers."
       if try order.confirm(plan, command: "stop", console) {
         reply = try awaitEnd(of: console.connect().ask(.service(request)), console)
+        for doubt in console.warnings(among: [.sqlErrorsUnseen]) ?? [] { console.say("warning: " + doubt.sentence) }
       }
       console.show(reply)
       return reply.state == .stopped || order.dryRun ? .ok : .failed
@@ -56,7 +57,7 @@ struct StopCommand: ParsableCommand {
     }
     guard !hasEnded() else { return reply }
     let time: Duration = .seconds((ContinuousClock.now - began).components.seconds)
-    var fault: Fault = console.stillWaiting(for: "stopping the game", after: time)
+    var fault: Fault = console.stillWaiting(for: "stopping the game", after: time, causes: ErrorCode.homeOutages)
     fault.evidence = (reply.missing ?? []).map(\.sentence) + fault.evidence
     fault.help = reply.missing?.compactMap(\.command).first ?? fault.help
     fault.notes = ["Do not edit characters yet. Remove the cause, and repeat `mesh-ctl stop`."]
@@ -85,7 +86,10 @@ struct StartCommand: ParsableCommand {
       let isOpen: Bool = Polling.wait(upTo: StartCommand.loadingTime, every: .milliseconds(200)) {
         console.warnings(among: [.gameStopped, .nothingServed, .shardDown, .bridgeSilent])?.isEmpty == true
       }
-      guard isOpen else { throw console.stillWaiting(for: "starting the game", after: StartCommand.loadingTime) }
+      guard isOpen else {
+        throw console.stillWaiting(
+          for: "starting the game", after: StartCommand.loadingTime, causes: ErrorCode.homeOutages + [.shardDown])
+      }
       console.show(reply)
       return .ok
     }
@@ -106,8 +110,8 @@ extension Console {
     (try? connect().ask(.status, for: StatusReply.self))?.warnings.filter { $0.isOne(of: codes) }
   }
 
-  fileprivate func stillWaiting(for action: String, after time: Duration) -> Fault {
-    let reasons: [Warning] = warnings(among: ErrorCode.homeOutages + [.shardDown]) ?? []
+  fileprivate func stillWaiting(for action: String, after time: Duration, causes: [ErrorCode]) -> Fault {
+    let reasons: [Warning] = warnings(among: causes) ?? []
     return Fault(.actionGoesOn, ["action": action, "time": time.shown], evidence: reasons.map(\.sentence))
   }
 
