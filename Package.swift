@@ -282,7 +282,7 @@ let package = Package(
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "Configuration", "ScriptAnalysis", "ScriptPermits", "Control", "RathenaTree", "Monitoring", "Enrolment",
-        "Backups", "HomeFailover", "HomeHost", "SharedBook",
+        "Backups", "HomeFailover", "HomeHost", "HostSetup", "SharedBook",
       ]),
     bulk("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
     program(

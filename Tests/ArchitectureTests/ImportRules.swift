@@ -117,7 +117,7 @@ private let allowedImports: [String: Set<String>] = [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
     "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment", "Backups",
-    "HomeFailover", "HomeHost", "SharedBook",
+    "HomeFailover", "HomeHost", "HostSetup", "SharedBook",
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "RathenaTree", "Glibc", "Synchronization", "SystemPackage"],
   "SimulatedInternet": ["MeshLab", "Glibc", "Synchronization"],

@@ -56,6 +56,7 @@ package enum FuzzSeeds {
     case .homeSettings: return HomeSettingsFuzz.seeds
     case .hostReports: return HostReportsFuzz.seeds
     case .homeFailover: return HomeFailoverFuzz.seeds
+    case .startLines: return StartLinesFuzz.seeds
     case .customEntry: return CustomEntryFuzz.seeds
     case .keptSaves: return KeptSavesFuzz.seeds
     case .backups: return BackupsFuzz.seeds

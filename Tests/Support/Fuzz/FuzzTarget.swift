@@ -17,6 +17,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case gameFiles = "game-files"
   case homeSettings = "home-settings"
   case homeFailover = "home-failover"
+  case startLines = "start-lines"
   case hostReports = "host-reports"
   case datagram
   case handshake
@@ -75,6 +76,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .admission: fuzzAdmission(bytes)
     case .enrolment: EnrolmentFuzz.run(bytes)
     case .homeFailover: HomeFailoverFuzz.run(bytes)
+    case .startLines: StartLinesFuzz.run(bytes)
     case .customEntry: CustomEntryFuzz.run(bytes)
     case .keptSaves: KeptSavesFuzz.run(bytes)
     case .backups: BackupsFuzz.run(bytes)
