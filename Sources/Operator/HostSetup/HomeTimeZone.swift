@@ -1,5 +1,6 @@
 package import Configuration
 package import Control
+import KeyStore
 import RathenaTree
 
 /// The time zone of home's plain map-server, which `setup` gives to all map-servers.
@@ -32,5 +33,15 @@ package struct HomeTimeZone {
 
   package var step: String {
     "Give all map-servers " + (name == TimeZoneLookup.machine ? "this machine's time zone" : "the time zone \(name)")
+      + ((try? clock()).map { ", in which it is now \($0)" } ?? "")
+  }
+
+  /// As the C library sees it. A rule such as `UTC+8` means eight hours behind UTC, which surprises most people.
+  private func clock() throws(Fault) -> String {
+    let scratch = try TemporaryFolder()
+    try Subprocess(["env", "TZ=" + name, "date", "+%H:%M (UTC%:z)"], output: .log(scratch.path + "/time"))
+      .finish(within: .seconds(10))
+    let line: [UInt8] = try TreePath.content("time", in: scratch.path, limit: 256) ?? []
+    return String(decoding: line.dropLast(), as: UTF8.self)
   }
 }
