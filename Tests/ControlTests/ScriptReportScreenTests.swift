@@ -20,6 +20,15 @@ import Testing
     #expect(ScriptReportScreen.largestShard(report) == [lines[0]])
   }
 
+  @Test func commandsForTheWholeServerAreNoProblem() {
+    var report = ScriptReport()
+    let plain: String = ScriptReportScreen.text(report, isComplete: true, for: .setup)
+    report.serverWide = [
+      ScriptReport.Finding(kind: "server-wide", file: "npc/a.txt", line: 7, subjects: ["setbattleflag"], shards: [])
+    ]
+    #expect(ScriptReportScreen.text(report, isComplete: true, for: .setup) == plain)
+  }
+
   @Test func adviceFitsTheCommand() {
     var report = ScriptReport()
     let line = ScriptReport.Finding(kind: "call", file: "npc/a.txt", line: 7, subjects: ["cleanmap b"], shards: [])

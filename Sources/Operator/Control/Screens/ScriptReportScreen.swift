@@ -20,7 +20,6 @@ package enum ScriptReportScreen {
     }
     let sections: [(title: String, findings: [ScriptReport.Finding])] = [
       ("cut by the shards, so they " + (caller == .setup ? "need class 0 hosts" : "may fail"), report.cut),
-      ("meant for the whole server, but acting on one shard", report.serverWide),
       ("undecided, because the target or the caller is known only at run time", report.undecided),
       ("with SQL queries", report.queries),
       ("not loaded by rAthena", report.skipped),
@@ -38,7 +37,7 @@ package enum ScriptReportScreen {
   }
 
   private static func advice(_ report: ScriptReport, for caller: Caller) -> [String] {
-    if report.cut.isEmpty, report.serverWide.isEmpty, report.undecided.isEmpty { return [] }
+    if report.cut.isEmpty, report.undecided.isEmpty { return [] }
     let command: String = caller == .worldBuild ? "--shards" : "mesh-ctl setup --shards"
     var lines: [String] = []
     if !report.cut.isEmpty {
