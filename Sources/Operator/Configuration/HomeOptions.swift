@@ -9,6 +9,8 @@ package struct HomeOptions: Sendable {
 
   package var isEnabled: Bool { !rathenaDirectory.isEmpty }
   package var ports: HomePorts { HomePorts(first: UInt16(firstPort)) }
+
+  package static func servedTree(inDataFolder folder: String) -> String { folder + "/home/served" }
 }
 
 /// The ports on 127.0.0.1 that a home host uses. They are the same on all three hosts, which share rAthena's settings.
@@ -35,6 +37,10 @@ package struct HomePorts: Sendable {
 extension Settings {
   /// The tree with rAthena's login-server, char-server and database settings. Empty on a host without a tree.
   package var operatorTree: String { home.isEnabled ? home.rathenaDirectory : supervisor.rathenaDirectory }
-  /// That tree is complete, and not one that this host has received.
+  /// The tree that home's servers run from. With failover it is a private copy, and `operatorTree` may be outdated.
+  package var servedTree: String {
+    home.isEnabled ? HomeOptions.servedTree(inDataFolder: node.dataDirectory) : operatorTree
+  }
+  /// The operator's tree is complete, and not one that this host has received.
   package var hasOperatorTree: Bool { home.isEnabled || !operatorTree.isEmpty && supervisor.receives != .everything }
 }

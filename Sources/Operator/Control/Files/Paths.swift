@@ -27,6 +27,10 @@ package enum Paths {
     return String(decoding: template.dropLast().map(UInt8.init(truncatingIfNeeded:)), as: UTF8.self)
   }
 
+  package static func target(ofLink path: String) -> String? {
+    try? FileManager.default.destinationOfSymbolicLink(atPath: path)
+  }
+
   /// This program's own file.
-  package static let program: String? = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
+  package static let program: String? = target(ofLink: "/proc/self/exe")
 }
