@@ -239,6 +239,30 @@ final class HomeProgramTests {
     #expect(marks.allSatisfy { PrivateFile.exists($0) })
   }
 
+  @Test func onlyTheServedTreesFollowHome() throws {
+    func write(_ text: String, to path: String) throws { try PrivateFile.replace(path, with: Array(text.utf8)) }
+    func text(_ path: String) -> String? { try? String(contentsOfFile: path, encoding: .utf8) }
+    let trees: [HomeTrees] = (0..<3).map {
+      let root: String = "\(folder)/\($0)"
+      return HomeTrees(
+        workspace: root + "/tree", folder: server($0).folder, nodeFolder: root, keysFolder: root + "/keys")
+    }
+    try write("added", to: trees[1].workspace + "/added.txt")
+    for number in 0..<3 { try start(number) }
+    relay.send(.owner(epoch: 1, address: ""), to: hosts[0])
+    try awaitRoles([.primary, .replica, .replica], seenBy: 0)
+    try #require(LabClock.wait(upTo: 120) { trees[0].isReady })
+    try write("deployed", to: trees[0].workspace + "/deployed.txt")
+    try trees[0].share(at: Timestamp(seconds: 5))
+    func entries() -> [HomeStatus.Host] { relay.statuses.withLock { $0[hosts[0]]?.hosts } ?? [] }
+    try #require(LabClock.wait(upTo: 120) { entries().map(\.treeStamp) == [5, 5, 5] })
+    #expect(try entries().map(\.mariadb) == Array(repeating: ReplicaServer.series()?.description, count: 3))
+    #expect(entries().allSatisfy { $0.mariadb != nil })
+    #expect(text(trees[1].served + "/deployed.txt") == "deployed" && text(trees[1].served + "/added.txt") == nil)
+    #expect(text(trees[1].workspace + "/added.txt") == "added" && text(trees[1].workspace + "/deployed.txt") == nil)
+    #expect(try TreeUpdate(trees[1]).lines == ["add deployed.txt"])
+  }
+
   @Test func aTakeoverKeepsTheConfirmedWritesAndDropsTheOthers() throws {
     // Neither keeps the tree from being copied.
     try #require(symlink("\(folder)/nowhere", "\(folder)/0/tree/dangling") == 0)
@@ -249,8 +273,9 @@ final class HomeProgramTests {
     try awaitRoles([.primary, .replica, .replica], seenBy: 2)
     try run("INSERT INTO notes VALUES (1)", through: 2)
     #expect(notes(at: 1) == ["1"] || notes(at: 2) == ["1"])
-    #expect(LabClock.wait(upTo: 120) { PrivateFile.exists(server(1).folder.treeMark) })
-    #expect(try String(contentsOfFile: "\(folder)/1/data/firewall/incidents.log", encoding: .utf8) == "xxx")
+    let incidents: String = "\(folder)/1/data/firewall/incidents.log"
+    #expect(LabClock.wait(upTo: 120) { (try? String(contentsOfFile: incidents, encoding: .utf8)) == "xxx" })
+    #expect(PrivateFile.exists(server(1).folder.treeMark))
     #expect(try String(contentsOfFile: "\(folder)/1/keys/identity", encoding: .utf8) == "1")
     if geteuid() == 0 {
       #expect(try awaitGreeting(at: server(1).ports.source, asOtherUser: true).waitForEnding(within: 60) == .exited(1))

@@ -18,6 +18,8 @@ package struct HomePacket: Hashable, Sendable {
     case credit(tunnel: UInt64, UInt32)
     case end(tunnel: UInt64, offset: UInt64)
     case reset(tunnel: UInt64)
+    /// Release 0.5.0 sends none, and ignores them.
+    case facts(HostFacts)
   }
 
   package static let dataLimit: Int = 32 << 10
@@ -49,6 +51,7 @@ package struct HomePacket: Hashable, Sendable {
     case 4: return try .credit(tunnel: reader.u64(), reader.u32())
     case 5: return try .end(tunnel: reader.u64(), offset: reader.u64())
     case 6: return .reset(tunnel: try reader.u64())
+    case 7: return .facts(try HostFacts(from: &reader))
     default: throw .invalid
     }
   }
@@ -63,6 +66,7 @@ package struct HomePacket: Hashable, Sendable {
     case .credit(let tunnel, let count): bytes += [4] + little(tunnel) + little(count)
     case .end(let tunnel, let offset): bytes += [5] + little(tunnel, offset)
     case .reset(let tunnel): bytes += [6] + little(tunnel)
+    case .facts(let facts): bytes += [7] + facts.bytes
     }
     return bytes
   }

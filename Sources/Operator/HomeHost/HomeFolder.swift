@@ -1,3 +1,4 @@
+import Configuration
 package import Control
 import Glibc
 package import HomeFailover
@@ -17,7 +18,9 @@ import Wire
 ///   admin.cnf         the operator's account, at the port that leads to the primary
 ///   server.cnf        optional: the operator's own settings for MariaDB
 ///   logs/HOST/        copies of the earlier homes' logs
-///   database.log  clone.log  copy.log
+///   served/  base/    copies of rAthena's folder (`HomeTrees`)
+///   update-ID/        the files that a command has replaced in the operator's tree (`TreeUpdate`)
+///   database.log  clone.log  copy.log  tree.log
 /// ```
 package struct HomeFolder: Sendable {
   package let dataFolder: String
@@ -25,7 +28,7 @@ package struct HomeFolder: Sendable {
 
   package init(dataFolder: String) { (self.dataFolder, path) = (dataFolder, dataFolder + "/home") }
 
-  /// The copy of the operator's tree on a host that was not home at first.
+  /// The tree that people edit on a host that was not home at first.
   package static func copiedTree(inNodeFolder directory: String) -> String { directory + "/home-rathena" }
 
   package var charterFile: String { path + "/charter" }
@@ -33,8 +36,11 @@ package struct HomeFolder: Sendable {
   package var linkPasswordFile: String { path + "/char-link" }
   package var adminOptionsFile: String { path + "/admin.cnf" }
   package var databaseLog: String { path + "/database.log" }
-  /// Exists once the copy of the tree is complete.
-  package var treeMark: String { path + "/tree-copied" }
+  package var servedTree: String { HomeOptions.servedTree(inDataFolder: dataFolder) }
+  /// Exists once the served tree is complete.
+  package var treeMark: String { path + "/served-ready" }
+  /// Of the served tree. It rises with each deploy.
+  package var treeStamp: UInt64 { PrivateFile.exists(treeMark) ? HomeTrees.stamp(of: servedTree) : 0 }
   package var hasDatabase: Bool { PrivateFile.exists(path + "/database") }
   private var promiseFile: String { path + "/promise" }
 
@@ -80,7 +86,7 @@ package struct HomeFolder: Sendable {
   package func setDatabaseAside() throws(Fault) {
     try PrivateFile.makeFolder(path)
     if hasDatabase { try run(#"mv -T database "$(mktemp -d "kept-$(date -u +%F)-XXXX")""#) }
-    try run("rm -f promise tree-copied")
+    try run("rm -rf promise tree-copied served-ready served base base-guessed")
   }
 
   /// Waits until no `mesh-home` uses the folder, which may still be stopping its database. Returns the lock's descriptor.
@@ -90,9 +96,9 @@ package struct HomeFolder: Sendable {
     return descriptor
   }
 
-  /// Runs a shell script in the folder. Its output goes to the database's log.
-  package func run(_ script: String, _ arguments: [String] = []) throws(Fault) {
-    try Subprocess(["bash", "-o", "pipefail", "-c", script, "bash"] + arguments, in: path, output: .log(databaseLog))
-      .finish(within: .seconds(12 * 3_600))
+  /// Runs a shell script in the folder. Without `log`, its output goes to the database's log.
+  package func run(_ script: String, _ arguments: [String] = [], log: String? = nil) throws(Fault) {
+    let words: [String] = ["bash", "-o", "pipefail", "-c", script, "bash"] + arguments
+    try Subprocess(words, in: path, output: .log(log ?? databaseLog)).finish(within: .seconds(12 * 3_600))
   }
 }

@@ -17,7 +17,7 @@ package enum HomeMembership {
   /// Home's settings that the other two hosts need, for a charter.
   package static func sharedSettings(_ settings: Settings) -> [String] {
     // Status tables in the game's database need no password on those hosts, because the tree has an account.
-    let followsGame: Bool = (try? GameDatabase.login(for: settings.bridge.database, in: settings.operatorTree)) != nil
+    let followsGame: Bool = (try? GameDatabase.login(for: settings.bridge.database, in: settings.servedTree)) != nil
     let common: [String] = followsGame ? ["bridge.database", "bridge.database_user"] : []
     return Schema.settings.compactMap { setting in
       let (key, value) = (String(setting.path.trimmingPrefix("p2p_settings.")), setting.text(in: settings))

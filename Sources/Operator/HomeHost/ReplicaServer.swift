@@ -62,19 +62,19 @@ package struct ReplicaServer: Sendable {
       reply.problems.append("confines MariaDB with AppArmor. \(profile.advice)")
     }
     if let disk = try? DiskSpace(of: dataFolder) { reply.freeBytes = disk.free }
-    reply.mariadb = packages.isEmpty ? try? series() : nil
+    reply.mariadb = packages.isEmpty ? try? series()?.description : nil
     return reply
   }
 
-  private static func series() throws(Fault) -> String? {
+  /// Of the installed server. It blocks.
+  package static func series() throws(Fault) -> DatabaseSeries? {
     let scratch = try TemporaryFolder()
     try Subprocess(
       [PrivateTables.serverProgram, "--no-defaults", "--version"], output: .log(scratch.path + "/version")
     )
     .finish(within: .seconds(10))
     let text = String(decoding: try TreePath.content("version", in: scratch.path, limit: 4_096) ?? [], as: UTF8.self)
-    return text.split(separator: " ").drop { $0 != "Ver" }.dropFirst().first?.split(separator: ".").prefix(2)
-      .joined(separator: ".")
+    return text.split(separator: " ").drop { $0 != "Ver" }.dropFirst().first.flatMap { DatabaseSeries($0) }
   }
 
   private var commonOptions: [String] {

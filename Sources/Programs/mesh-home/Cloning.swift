@@ -15,7 +15,8 @@ final class Cloning {
   private static let receiving: String = """
     : >clone.log; rm -rf incoming && mkdir incoming && gzip -d | mbstream -x -C incoming && \
     mariadb-backup --no-defaults --prepare --target-dir="$PWD/incoming" && \
-    cut -f3 incoming/*_binlog_info >incoming/\(DatabaseRunner.cloneMark) && sync -f incoming
+    cut -f3 incoming/*_binlog_info >incoming/\(DatabaseRunner.cloneMark) && \
+    printf %s "$1" >incoming/\(SeriesUpgrade.markName) && sync -f incoming
     """
   private static let swapping: String = """
     if [ -e database ]; then rm -rf previous && mv database previous || exit; fi; mv incoming database && sync .
@@ -38,10 +39,20 @@ final class Cloning {
     SocketConduit(around, script: sending, log: "clone.log")
   }
 
-  func begin(from source: Tunnel?) {
+  func begin(from host: HostID, through open: () -> Tunnel?) {
+    let (name, series): (String, DatabaseSeries?) = (around.site.name(of: host), around.facts[host]?.series)
+    if let series, let own = around.ownFacts.series, own < series {
+      around.setProblem(
+        of: "clone",
+        "its MariaDB \(own) cannot copy the database from \(name), which has \(series); upgrade MariaDB here")
+      return report(.cloneEnded(hasSucceeded: false))
+    }
+    around.log("copying the database from \(name)")
+    let source: Tunnel? = open()
     guard let source,
       let receiver = SocketConduit(
-        around, script: Cloning.receiving, log: "clone.log", exited: { [unowned self] in received($0) })
+        around, script: Cloning.receiving, [series?.description ?? ""], log: "clone.log",
+        exited: { [unowned self] in received($0) })
     else {
       source?.reset()
       return received(false)

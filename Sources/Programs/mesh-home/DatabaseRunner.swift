@@ -42,6 +42,8 @@ final class DatabaseRunner {
     let folder = around.site.folder
     guard child == nil else { return }
     stopped = nil
+    // The package may have been upgraded since the last start.
+    around.ownFacts.mariadb = (try? ReplicaServer.series())?.description ?? ""
     guard folder.hasDatabase else { return report(.databaseMissing) }
     // A crash may have damaged the relay log, and nothing in it has been confirmed.
     let script = #"rm -f database/relay* database/master.info; exec "$@" >>database.log 2>&1"#
@@ -78,8 +80,19 @@ final class DatabaseRunner {
       guard case .success = result else {
         return around.after(25) { [unowned self] in if phase == self.phase { awaitAnswer() } }
       }
+      adaptToSeries()
+    }
+  }
+
+  /// `mariadb-upgrade` also fails for one broken view, which must not keep the database from serving.
+  private func adaptToSeries() {
+    run { [folder = around.site.folder, series = around.ownFacts.series] session throws(DatabaseFailure) in
+      try SeriesUpgrade.keepCollations(on: session.connection)
+      return series.map { (try? SeriesUpgrade.upgradeTables(in: folder, to: $0)) != nil } ?? true
+    } then: { [unowned self] (isUpgraded: Bool) in
       (isUp, failedStarts) = (true, 0)
-      around.setProblem(of: "database", nil)
+      let problem: String = "mariadb-upgrade has failed; see \(around.site.folder.databaseLog), and restart the node"
+      around.setProblem(of: "database", isUpgraded ? nil : problem)
       report(.databaseUp)
     }
   }

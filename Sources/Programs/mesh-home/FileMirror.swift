@@ -6,7 +6,8 @@ import HomeHost
 import KeyStore
 import Wire
 
-/// Copies the files that must outlive home from the primary, with rsync over a tunnel.
+/// Copies the files that must outlive home from the primary, with rsync over a tunnel. It writes into no tree that
+/// people edit.
 final class FileMirror {
   private struct Job {
     /// rsync's module and a path in it.
@@ -24,14 +25,10 @@ final class FileMirror {
     nice rsync --recursive --times --perms --chmod=ug-s --compress --delay-updates --mkpath --timeout=300 "$@" \
     || [ $? = 24 ]
     """
-  /// A link that leads nowhere would fail the tree's copy, and keep rsync from deleting files. Two senders may run at once.
-  private static let sending: String = #"""
-    nice find -L "$1" -name .git -prune -o -type l -printf '- /%P\0' 2>/dev/null | tr '*[\\\n\0' '????\n' >dangling.$$
-    mv dangling.$$ dangling; exec nice rsync --daemon --config=rsyncd.conf >&0
-    """#
 
   private let around: Surroundings
   private let tunnels: Tunnels
+  private let disk: Lane
   private let splices: SpliceGroup = SpliceGroup()
   private var isRunning: Bool = false
   private var nextAt: UInt64 = 0
@@ -39,40 +36,46 @@ final class FileMirror {
   /// Of this round: the jobs that have not begun, and the sources that have failed.
   private var (pending, failed): (ArraySlice<Job>, [String]) = ([], [])
   private var hasFailed: Bool = false
+  /// The primary's stamp that has last started a round ahead of time.
+  private var fetchedStamp: UInt64 = 0
 
-  init(_ around: Surroundings, _ tunnels: Tunnels) { (self.around, self.tunnels) = (around, tunnels) }
+  init(_ around: Surroundings, _ tunnels: Tunnels) {
+    (self.around, self.tunnels, disk) = (around, tunnels, around.loop.lane(waiting: 1))
+  }
 
   /// Writes rsync's settings for the other hosts' copies. They reach no key.
   static func prepare(_ site: HomeSite) throws(Fault) {
-    let inside = [site.nodeFolder, site.keysFolder, site.folder.dataFolder].filter { $0.hasPrefix(site.tree + "/") }
-    // A space would end the pattern.
-    let ownFolders = inside.map { "- " + $0.dropFirst(site.tree.count).replacing(" ", with: "?") }
     let records = [
       "firewall/***", "build-cache/***", "game-files/", "game-files/*.release", "game-files/objects/***",
     ]
-    // Only a candidate of 0.4.0 asks for the renewals.
     let modules: [(name: String, path: String, filter: [String])] = [
-      ("renewals", site.keysFolder, ["+ /renewals/***", "- *"]), ("worlds", site.nodeFolder, ["+ /*.world", "- *"]),
-      ("data", site.folder.dataFolder, records.map { "+ /" + $0 } + ["- *"]), ("tree", site.tree, ownFolders),
+      ("worlds", site.nodeFolder, ["+ /*.world", "- *"]),
+      ("data", site.folder.dataFolder, records.map { "+ /" + $0 } + ["- *"]), ("tree", site.tree, []),
     ]
     var text = "use chroot = no\nread only = yes\nmunge symlinks = no\nreverse lookup = no\nlog file = /dev/null\n"
     if geteuid() == 0 { text += "uid = 0\ngid = 0\n" }
     for (name, path, filter) in modules {
       text += "[\(name)]\npath = \(path.replacing("%", with: "%%"))\nfilter = \(filter.joined(separator: " "))\n"
     }
-    // Only for the tree, whose links may lead out of it. Older versions of rsync follow them without this setting.
+    // Only for the tree, whose `log` is a link that leads out of it. Older versions of rsync follow them without this setting.
     text += "insecure links = yes\n"
-    text += "exclude from = \(site.folder.path.replacing("%", with: "%%"))/dangling\n"
     try PrivateFile.replace(site.folder.path + "/rsyncd.conf", with: Array(text.utf8))
   }
 
   static func sender(_ around: Surroundings) -> (any Conduit)? {
-    SocketConduit(around, script: sending, [around.site.tree], log: "copy.log")
+    SocketConduit(around, script: "exec nice rsync --daemon --config=rsyncd.conf >&0", log: "copy.log")
   }
+
+  /// A new stamp counts only after its round, which also fetches the deploy's other files.
+  func readStamp() { if !isRunning { around.ownFacts.treeStamp = around.site.folder.treeStamp } }
 
   /// While another host is the primary.
   func tick(primary: HostID, term: UInt32) {
-    guard !isRunning, around.now >= nextAt else { return }
+    guard !isRunning, !around.site.trees.needsPreparation else { return }
+    if let stamp = around.facts[primary]?.treeStamp, stamp > around.ownFacts.treeStamp, stamp != fetchedStamp {
+      (fetchedStamp, round, nextAt) = (stamp, 0, 0)
+    }
+    guard around.now >= nextAt else { return }
     (isRunning, pending, failed) = (true, jobs(from: primary)[...], [])
     truncate(around.site.folder.path + "/copy.log", 0)
     copyNext(from: primary, term: term)
@@ -91,11 +94,10 @@ final class FileMirror {
     // A held save that has been released must not return.
     let firewall = Job(source: "data/", target: data, options: ["--delete", "--include=/firewall/***", "--exclude=*"])
     guard round % 6 == 0 else { return [firewall] }
-    let treeOptions =
-      ["--update", "--copy-unsafe-links", "--links", "--backup", "--backup-dir=\(site.folder.path)/replaced"]
-      + ["/.git", "*.o", "*.a", "/log"].map { "--exclude=" + $0 } + (site.hasCopiedTree ? ["--delete"] : [])
-    return [
-      firewall, Job(source: "tree/", target: site.tree, options: treeOptions),
+    let tree = Job(source: "tree/", target: site.tree, options: HomeTrees.copyOptions)
+    // A host that has taken over before it had the last deploy must not undo it here.
+    let isOutdated: Bool = around.facts[host].map { $0.treeStamp < around.ownFacts.treeStamp } ?? false
+    return [firewall] + (isOutdated ? [] : [tree]) + [
       Job(source: "data/", target: data, options: ["--update", "--exclude=/firewall"]),
       Job(source: "worlds/", target: site.nodeFolder, options: ["--update", "--no-perms", "--omit-dir-times"]),
       Job(source: "tree/log/", target: "\(site.folder.path)/logs/\(host)", options: ["--delete"]),
@@ -103,7 +105,7 @@ final class FileMirror {
   }
 
   private func copyNext(from host: HostID, term: UInt32) {
-    guard let job = pending.popFirst() else { return finish(from: host) }
+    guard let job = pending.popFirst() else { return noteTree(from: host) }
     let ended = { [unowned self] (isCopied: Bool) in
       splices.reset()
       if !isCopied { failed.append(job.source) }
@@ -115,12 +117,18 @@ final class FileMirror {
     splices.join(receiver, tunnels.open(.files, at: host, term: term))
   }
 
-  private func finish(from host: HostID) {
-    let problem = failed.first.map {
+  private func noteTree(from host: HostID) {
+    let problem: String? = failed.first.map {
       "copying \($0) from \(around.site.name(of: host)) has failed; see \(around.site.folder.path)/copy.log"
     }
-    let mark = around.site.folder.treeMark
-    if !failed.contains("tree/"), !PrivateFile.exists(mark) { try? PrivateFile.replace(mark, with: []) }
+    guard round % 6 == 0, !failed.contains("tree/") else { return finish(problem: problem) }
+    disk.run({ [trees = around.site.trees] in Result(catching: trees.noteCopy) }) { [unowned self] result in
+      guard case .failure(let fault)? = result else { return finish(problem: problem) }
+      finish(problem: ([fault.sentence] + fault.evidence.suffix(1)).joined(separator: ": "))
+    }
+  }
+
+  private func finish(problem: String?) {
     // A takeover interrupts a copy, so only the second failure in a row is a problem.
     around.setProblem(of: "files", hasFailed ? problem : nil)
     (isRunning, hasFailed, nextAt) = (false, problem != nil, around.now + FileMirror.period)

@@ -78,8 +78,9 @@ final class HomeShell {
     if around.site.isDatabaseOnly {
       doors.listenForReplication()
     } else {
-      // A tree that is being edited must not cost a running home its role.
+      // A broken deploy must not cost a running home its role.
       feed(.canServe((fitness.isFit || servers.readyGame != nil) && !servers.isFailing))
+      mirror.readStamp()
       if case .there(let primary, let term) = doors.route() { mirror.tick(primary: primary, term: term) }
     }
     feed(.tick)
@@ -116,22 +117,27 @@ final class HomeShell {
     let (site, term) = (around.site, core.promise?.term ?? 0)
     switch effect {
     case .keep(let promise): keep(promise)
-    case .send(let report): for host in site.others { tunnels.send(.report(report), to: host) }
+    case .send(let report):
+      for host in site.others {
+        tunnels.send(.facts(around.ownFacts), to: host)
+        tunnels.send(.report(report), to: host)
+      }
     case .seal:
       doors.resetDatabase()
       servers.whenStopped(database.prepareSeal())
     case .follow(let host, let expected):
       around.log("replicating from \(site.name(of: host)) in term \(term)")
+      around.setProblem(of: "clone", nil)
       doors.source = (host, term)
       database.follow(term: expected)
-    case .clone(let host):
-      around.log("copying the database from \(site.name(of: host))")
-      cloning.begin(from: tunnels.open(.clone, at: host, term: term))
+    case .clone(let host): cloning.begin(from: host) { tunnels.open(.clone, at: host, term: term) }
     case .cancelClone: cloning.cancel()
     case .promote(let term, let log): database.promote(term: term, from: log)
     case .serve:
       around.log("this host's database is the primary of term \(term)")
-      if !site.isDatabaseOnly { servers.start() }
+      guard !site.isDatabaseOnly else { break }
+      site.trees.trustBase()
+      servers.start()
     case .stopServing:
       around.log("this host's database is no longer the primary")
       gate.discard()

@@ -9,16 +9,19 @@ struct HomeSite: Sendable {
   let server: ReplicaServer
   let nodeFolder: String
   let keysFolder: String
-  /// Empty if this host only replicates the database, and runs no game.
-  let tree: String
+  /// The tree that people edit. Empty if this host only replicates the database, and runs no game.
+  let workspace: String
 
-  var isDatabaseOnly: Bool { tree.isEmpty }
+  var isDatabaseOnly: Bool { workspace.isEmpty }
+  /// The one that the servers run from.
+  var tree: String { folder.servedTree }
+  var trees: HomeTrees {
+    HomeTrees(workspace: workspace, folder: folder, nodeFolder: nodeFolder, keysFolder: keysFolder)
+  }
   var folder: HomeFolder { server.folder }
   var ports: HomePorts { server.ports }
   var others: [HostID] { server.charter.hostIDs.filter { $0 != own } }
-  /// The tree is the mesh's copy, and not one that the operator has made.
-  var hasCopiedTree: Bool { tree == HomeFolder.copiedTree(inNodeFolder: nodeFolder) }
 
-  func log(of server: String) -> String { "\(tree)/log/\(server).log" }
+  func log(of server: String) -> String { "\(workspace)/log/\(server).log" }
   func name(of host: HostID) -> String { server.charter.hosts.first { HostID($0.id) == host }?.shown ?? "\(host)" }
 }

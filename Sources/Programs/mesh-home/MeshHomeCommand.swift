@@ -22,7 +22,7 @@ struct MeshHomeCommand: ParsableCommand {
   @Option(help: ArgumentHelp("The node's data folder.", valueName: "folder"))
   var data: String
 
-  @Option(help: ArgumentHelp("The node's keys folder, for its renewals.", valueName: "folder"))
+  @Option(help: ArgumentHelp("The node's keys folder, which no copy may include.", valueName: "folder"))
   var keys: String
 
   @Option(help: ArgumentHelp("The tree with rAthena's servers.", valueName: "folder"))
@@ -55,7 +55,7 @@ struct MeshHomeCommand: ParsableCommand {
       }
       let site = try HomeSite(
         own: own, server: ReplicaServer(folder, charter, ports: HomePorts(first: firstPort), host: own),
-        nodeFolder: PrivateFile.whole(dir), keysFolder: PrivateFile.whole(keys), tree: tree)
+        nodeFolder: PrivateFile.whole(dir), keysFolder: PrivateFile.whole(keys), workspace: tree)
       try HomeShell(site).run()
     } catch {
       let line = "mesh-home: \(error.sentence)\n"

@@ -6,7 +6,7 @@ import KeyStore
 import SystemPackage
 import Wire
 
-/// One of rAthena's servers. Its output is appended to `log/NAME.log` in the tree.
+/// One of rAthena's servers. Its output is appended to `log/NAME.log` in the operator's tree.
 final class ServerProcess: StreamClient {
   /// The larger file becomes `NAME.log.1`, so that the lines that clients cause cannot fill the disk.
   private static let logLimit: Int = 64 << 20
@@ -24,7 +24,7 @@ final class ServerProcess: StreamClient {
     exited: @escaping (ServerProcess, ChildExit) -> Void
   ) throws(UVError) {
     logPath = around.site.log(of: name)
-    mkdir(around.site.tree + "/log", 0o755)
+    mkdir(around.site.workspace + "/log", 0o755)
     openLog()
     // The loader would cut a path at a space, so it gets a descriptor's. A missing library ends the shell.
     func preload(_ path: String, as descriptor: Int, _ setting: String) -> String {

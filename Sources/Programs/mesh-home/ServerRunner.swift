@@ -93,7 +93,7 @@ final class ServerRunner {
   }
 
   private func prepare() {
-    let (site, address) = (around.site, around.site.hasCopiedTree ? address : nil)
+    let (site, address) = (around.site, around.site.trees.isFirstHome ? nil : address)
     let file = site.folder.path + "/char.conf"
     let read: @Sendable () throws(Fault) -> HomeGame = { () throws(Fault) in
       let game = try HomeGame(root: site.tree, ports: site.ports)

@@ -23,6 +23,7 @@ struct StatusMaker {
         return HomeStatus.Host(host: name, role: .away, canServe: false)
       }
       var entry = HomeStatus.Host(host: name, role: .waiting, canServe: report.canServe)
+      (entry.mariadb, entry.treeStamp) = (around.facts[host]?.series?.description, around.facts[host]?.treeStamp)
       switch report.state {
       case .primary where report.promise == core.promise: entry.role = .primary
       case .following(let applied) where report.promise == core.promise && core.primary(at: now) != nil:

@@ -1,3 +1,4 @@
+import Control
 import EventLoop
 import HomeFailover
 import Wire
@@ -7,6 +8,8 @@ final class Surroundings {
   let site: HomeSite
   let loop: Loop
   var tell: (HomeNote) -> Void = { _ in }
+  /// The newest ones of each host that has told any, and this host's own.
+  var facts: [HostID: HostFacts] = [:]
   /// By the part that has it.
   private var problemsByPart: [String: String] = [:]
   private var counts: [String: Int] = [:]
@@ -17,6 +20,10 @@ final class Surroundings {
 
   /// Milliseconds.
   var now: UInt64 { loop.now.monotonic / 1_000_000 }
+  var ownFacts: HostFacts {
+    get { facts[site.own] ?? HostFacts(mariadb: "", treeStamp: 0) }
+    set { facts[site.own] = newValue }
+  }
   var problems: [String] { problemsByPart.sorted { $0.key < $1.key }.map(\.value) }
 
   func after(_ milliseconds: UInt64, _ action: @escaping () -> Void) {
@@ -41,4 +48,8 @@ final class Surroundings {
     if let text, text != problemsByPart[part] { tell(.event(isProblem: true, text)) }
     problemsByPart[part] = text
   }
+}
+
+extension HostFacts {
+  var series: DatabaseSeries? { DatabaseSeries(mariadb) }
 }

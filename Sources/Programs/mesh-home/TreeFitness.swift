@@ -21,7 +21,8 @@ final class TreeFitness {
   func check(then changed: @escaping () -> Void) {
     let site = around.site
     let read: @Sendable () throws(Fault) -> (HomeGame, [Int])? = { [tried] () throws(Fault) in
-      guard !site.hasCopiedTree || PrivateFile.exists(site.folder.treeMark) else { return nil }
+      try site.trees.prepare()
+      guard site.trees.isReady else { return nil }
       return try (HomeGame(root: site.tree, ports: site.ports), TreeFitness.tryPrograms(of: site, unless: tried))
     }
     lane.run({ Result(catching: read) }) { [unowned self] result in

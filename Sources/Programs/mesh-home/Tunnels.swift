@@ -40,6 +40,7 @@ final class Tunnels {
     }
     switch packet.body {
     case .report(let report): return report
+    case .facts(let facts): around.facts[host] = facts
     case .open(let number, let service, let term, let address):
       guard open[host]?[number] == nil, let tunnel = add(number, service, host) else { break }
       send(.credit(tunnel: number, 0), to: host)

@@ -266,8 +266,11 @@ final class HomeFaultRun {
     try Files.append(script, to: home.nodeFolder + "/home-rathena/npc/home-deployed.txt")
     try Files.append("\nnpc: npc/home-deployed.txt\n", to: home.nodeFolder + "/home-rathena/npc/scripts_custom.conf")
     try home.control(["deploy", "--yes"] + mesh.passphrase)
-    try game.loop.wait(for: "the script in the first home's tree", upTo: 120, every: 1) {
-      Files.text(mesh.rathena.tree.root + "/npc/home-deployed.txt") == script
+    try game.loop.wait(for: "the script at the first home", upTo: 120, every: 1) {
+      Files.text(mesh.hosts[0].nodeFolder + "/data/home/served/npc/home-deployed.txt") == script
+    }
+    guard !Files.exists(mesh.rathena.tree.root + "/npc/home-deployed.txt") else {
+      throw LabError("the first home's own tree has changed without a command")
     }
     try mesh.settle()
   }

@@ -14,6 +14,7 @@ enum HomeFailoverFuzz {
     let bodies: [HomePacket.Body] =
       states.map { .report(ReplicaReport(promise: promise, state: $0, canServe: true)) }
       + [.open(tunnel: 1, .sql, term: 4, address: 5), .data(tunnel: 1, offset: 0, [1, 2])]
+      + [.facts(HostFacts(mariadb: "10.11", treeStamp: 6))]
     let hosts = (1...3).map { #"{"id":"000000000000000\#($0)"}"# }.joined(separator: ",")
     let charter = """
       {"format":1,"database":1,"stamp":2,"hosts":[\(hosts)],"password":"a1","link_password":"b","char_port":6121,\

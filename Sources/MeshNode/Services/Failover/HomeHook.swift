@@ -33,7 +33,7 @@ final class HomeHook {
     guard variables != reported else { return }
     (reported, endsAt) = (variables, now + Nanoseconds.seconds(HomeHook.runLimit))
     var plan = ChildPlan("/usr/bin/env", variables + [program.hasPrefix("/") ? program : "./" + program])
-    plan.directory = shell.settings.home.rathenaDirectory
+    plan.directory = shell.settings.servedTree
     do throws(UVError) {
       child = try shell.loop.spawn(plan) { [weak self] _, exit in
         self?.ended(problem: exit == .code(0) ? nil : "has failed (\(exit))")

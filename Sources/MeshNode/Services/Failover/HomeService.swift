@@ -24,6 +24,8 @@ final class HomeService: Service {
   private static let stopLimit: Duration = .seconds(65)
   /// Seconds for which a move waits for players between doors. A client that has quit on its way counts for 30.
   private static let doorChangeLimit: Int = 5
+  /// Seconds between two moves to an older MariaDB, in case something else keeps moving home back.
+  private static let seriesMovePause: UInt64 = 600
 
   unowned let shell: Shell
   /// After a change of `RathenaHost.homeRole`.
@@ -36,6 +38,9 @@ final class HomeService: Service {
   private let sql: SQLService
   private var ownedEpoch: Epoch?
   private var leadsReplication: Bool = false
+  /// The operator has moved home to this host.
+  private var isChosenHome: Bool = false
+  private var nextSeriesMove: UInt64 = 0
   private var areServersReady: Bool = false
   private var reported: HomeStatus?
   private var failure: String?
@@ -103,7 +108,10 @@ final class HomeService: Service {
     } else if shell.stewardship.heldHomeMove != nil, !isMoving {
       prepareMove { [unowned self] in gather(.command(.steward(.releaseHomeMove))) }
     }
-    if shell.rathena?.homeRole == .serving, let status { hook.report(status) }
+    if shell.rathena?.homeRole == .serving, let status {
+      hook.report(status)
+      preferOlderSeries(status)
+    }
   }
 
   func follow(_ event: NodeEvent) {
@@ -199,6 +207,9 @@ final class HomeService: Service {
 
   private func own(_ epoch: Epoch?) {
     ownedEpoch = epoch
+    if epoch != nil, let reason = shell.shards.newestRecord(of: .bridge)?.reason, reason != .renew {
+      isChosenHome = reason == .order || reason == .pin
+    }
     sendOwner()
     reviewRole()
   }
@@ -237,11 +248,32 @@ final class HomeService: Service {
     else {
       throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) has no current secondary database"])
     }
-    if let obstacle = status.obstacle(of: entry, lackingBridge: lackingBridge) {
+    if let obstacle = obstacle(of: entry, in: status) {
       throw Fault(.failoverBlocked, ["reason": "\(name(of: host)) \(obstacle)"])
     }
     guard !isMoving else { throw Fault(.failoverBlocked, ["reason": "home is already moving"]) }
     prepareMove { [unowned self] in move(to: host, .order) }
+  }
+
+  /// The stamp is read anew, because a move may follow a deploy at once.
+  private func obstacle(of entry: HomeStatus.Host, in status: HomeStatus) -> String? {
+    let own: UInt64 = HomeFolder(dataFolder: settings.node.dataDirectory).treeStamp
+    return status.obstacle(of: entry, lackingBridge: lackingBridge)
+      ?? (entry.treeStamp ?? own < own ? "does not have the files of the last deploy yet" : nil)
+  }
+
+  /// Every candidate can copy the database from the oldest MariaDB. A home that the operator has chosen stays, unless a
+  /// candidate is waiting for such a copy.
+  private func preferOlderSeries(_ status: HomeStatus) {
+    let older: [HomeStatus.Host] = status.olderHosts
+    guard !isChosenHome || older.contains(where: { $0.role == .waiting }), !isMoving, !shell.ending.hasBegun,
+      loop.now.monotonic >= nextSeriesMove,
+      let next = older.first(where: { $0.role == .replica && obstacle(of: $0, in: status) == nil }),
+      let host = HostID(next.host.id)
+    else { return }
+    nextSeriesMove = loop.now.monotonic + Nanoseconds.seconds(HomeService.seriesMovePause)
+    announce("database", .notice, "home moves to \(next.host.shown), which has an older MariaDB")
+    prepareMove { [unowned self] in move(to: host, .mapServer) }
   }
 
   private func move(to host: HostID, _ reason: ChangeReason) {

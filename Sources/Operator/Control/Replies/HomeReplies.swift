@@ -17,10 +17,16 @@ package struct HomeStatus: Codable, Hashable, Sendable {
     package var lagSeconds: Double?
     /// Only this host's: how much of the compressed clone has arrived.
     package var clonedBytes: UInt64?
+    /// MariaDB's release series, such as `10.11`.
+    package var mariadb: String?
+    /// Rises with each deploy that this host's copy of rAthena's folder has.
+    package var treeStamp: UInt64?
 
     package init(host: HostName, role: Role, canServe: Bool) {
       (self.host, self.role, self.canServe) = (host, role, canServe)
     }
+
+    fileprivate var series: DatabaseSeries? { mariadb.flatMap { DatabaseSeries($0) } }
   }
 
   /// From this lag on, a replica would delay a takeover.
@@ -64,11 +70,21 @@ package struct HomeStatus: Codable, Hashable, Sendable {
     switch entry.role {
     case .away: "does not answer"
     case .cloning: "is copying the database"
-    case .waiting: primary == nil ? nil : "does not replicate"
+    case .waiting: primary == nil ? nil : "does not replicate" + seriesAdvice(for: entry)
     case _ where !entry.canServe: "cannot run rAthena's servers"
     case .replica where lackingBridge.contains(entry.host): "has no replica of @bridge yet"
     default: entry.lagSeconds.flatMap { $0 < HomeStatus.lagLimit ? nil : "is \(Figures.coarse($0)) behind" }
     }
+  }
+
+  /// The candidates whose MariaDB is older than home's, and so cannot copy its database. The oldest is first.
+  package var olderHosts: [Host] {
+    guard let home = hosts.first(where: { $0.role == .primary })?.series else { return [] }
+    return hosts.filter { $0.series ?? home < home }.sorted { $0.series ?? home < $1.series ?? home }
+  }
+
+  private func seriesAdvice(for entry: Host) -> String {
+    olderHosts.contains(entry) ? "; its MariaDB is too old to copy home's database, so upgrade it if this lasts" : ""
   }
 
   /// For the line of `mesh-ctl status`.

@@ -19,8 +19,14 @@ package struct HomeScreen {
   package var text: String {
     guard let home = reply.home else { return verdict }
     return verdict + "\n" + table.text(for: terminal) + "\nSQL for websites: 127.0.0.1:\(home.sqlPort)\n"
+      + seriesLine(home)
       + (reply.warnings.isEmpty ? "" : "\n")
       + reply.warnings.map { WarningLines.text($0, at: reply.at, terminal) }.joined()
+  }
+
+  private func seriesLine(_ home: HomeStatus) -> String {
+    let parts: [String] = home.hosts.compactMap { entry in entry.mariadb.map { "\($0) on \(entry.host.shown)" } }
+    return parts.isEmpty ? "" : "MariaDB: \(parts.joined(separator: ", "))\n"
   }
 
   /// Tab-separated, with the columns of the table.

@@ -24,10 +24,12 @@ struct Deploy {
   private let guarantees: GameGuarantees
   private let earlyUnlock: SideThread<OperatorSigner, Fault>?
 
-  init(_ command: DeployCommand, _ console: Console) throws(Fault) {
+  /// Nil for a dry run that ends at the update of the tree, without which its changes would mislead.
+  init?(_ command: DeployCommand, _ console: Console) throws(Fault) {
     (self.command, self.console) = (command, console)
     let settings = try console.setup().settings
     Interruption.report("nothing was deployed, and the game is unchanged", console)
+    guard try console.repairServers(command.order, command: "deploy") else { return nil }
     try console.bringHome(command.order, command: "deploy")
     let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
     guard files.isSource, settings.hasOperatorTree else {
@@ -38,6 +40,7 @@ struct Deploy {
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
     try store.lock()
+    guard try console.updateTree(command.order, command: "deploy") else { return nil }
     // The node drops a slow reader, so the unlocking must not compete with this long reply.
     world = try console.newestWorld()
     guarantees = try GameGuarantees(of: world, root: root, store: store, accepting: command.accept, console)
@@ -87,6 +90,8 @@ struct Deploy {
     reply.changes = changes.lines
     guard !changes.lines.isEmpty else {
       isKept = true
+      // Only home's servers read some files.
+      if !command.order.dryRun { try console.shareTree() }
       return try finish(reply, "nothing to deploy; version \(world.version) is live")
     }
     if !command.order.dryRun { try keyring.requireOperatorKey(command.operatorOptions, of: network) }
@@ -284,6 +289,7 @@ struct Deploy {
     Interruption.report("version \(version) is published, and the hosts continue by themselves", console)
     for old in store.versions().dropFirst(ReleaseStore.releasesKept) { unlink(try worldPath(old)) }
     try store.prune()
+    try console.shareTree()
   }
 
   private func finish(_ reply: DeployReply, _ success: String) throws(Fault) -> DeployReply {

@@ -83,8 +83,9 @@ struct HomeEnableCommand: ParsableCommand {
       try home.awaitLock()
       for note in try home.finish() { console.say(note) }
       try console.bringHome(order, command: "home enable")
-      return try HomeEnabling(hosts, backup: backup, operatorOptions, home, console)
-        .run(order, command: "home enable", console)
+      let enabling = try HomeEnabling(hosts, backup: backup, operatorOptions, home, console)
+      _ = try console.updateTree(order, command: "home enable")
+      return try enabling.run(order, command: "home enable", console)
     }
   }
 }
@@ -135,7 +136,10 @@ struct HomeUndoCommand: ParsableCommand {
       let home = try HomeRecovery(command: "home undo", clientOptions: database.clientOptions, console)
       try home.awaitLock()
       try home.resumeGame()
-      return try HomeUndoing(operatorOptions, order, home, console).run(order, command: "home undo", console)
+      let undoing = try HomeUndoing(operatorOptions, order, home, console)
+      // The single home will run from this tree.
+      _ = try console.updateTree(order, command: "home undo")
+      return try undoing.run(order, command: "home undo", console)
     }
   }
 }

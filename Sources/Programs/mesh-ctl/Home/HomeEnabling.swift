@@ -68,7 +68,7 @@ struct HomeEnabling: SetupPlan {
         conversion?.steps(others: names)
         ?? ["Restart the databases and rAthena's servers. Logins and saves wait for some seconds"]
       steps.append("Give \(names) the roles bridge and home. A node that gets new roles or settings restarts")
-      steps.append("Copy rAthena's folder to them, with all its passwords, and keep the copies current")
+      steps.append("Copy rAthena's folder to them, with all its passwords, and again after each deploy")
     }
     self.steps = steps + ["Wait until \(names) can take over"]
   }
@@ -106,8 +106,9 @@ struct HomeEnabling: SetupPlan {
     }
     for (name, survey) in surveys {
       var problems = survey.problems.map { $0.printable(limit: 300) }
-      if let series = survey.mariadb, let ours = own.mariadb, series != ours {
-        problems.append("has MariaDB \(series.printable(limit: 20)) instead of \(ours)")
+      if let series = DatabaseSeries(survey.mariadb ?? ""), let ours = DatabaseSeries(own.mariadb ?? ""), series < ours
+      {
+        problems.append("has MariaDB \(series), which cannot copy the database from this machine's \(ours)")
       }
       if survey.freeBytes < space { problems.append("needs \(Figures.bytes(space)) of free disk space") }
       for problem in problems { obstacles.add(HomePeers.blocked("\(name) \(problem)")) }
@@ -160,6 +161,7 @@ struct HomeEnabling: SetupPlan {
         try conversion.apply(charter, others: others)
       }
     } else if let signer = signer.take() {
+      try console.shareTree()
       try changeHosts(signer)
     }
     try peers.awaitHosts("waiting until the other hosts have the database and rAthena's folder ...") { reply in
@@ -192,7 +194,7 @@ struct HomeEnabling: SetupPlan {
 
   private func notes() throws(Fault) -> [String] {
     let settings = try console.setup().settings
-    let game = try HomeGame(root: settings.operatorTree, ports: settings.home.ports)
+    let game = try HomeGame(root: settings.servedTree, ports: settings.home.ports)
     let ports: [UInt16] = [game.login.port, game.charServer.port, settings.bridge.mapDoor?.port, game.web?.port]
       .compactMap { $0 }
     return [
