@@ -67,6 +67,8 @@ package enum Startup {
     defer { lock.release() }
     try HomeChange(HomeFolder(dataFolder: settings.node.dataDirectory)).recoverBeforeStart(
       options: NodeSetup.options(directory: options.folder, configuration: options.configuration, options.assignments))
+    // The services read the served tree at once. `mesh-home` repeats this, and reports a failure.
+    if settings.home.isEnabled { try? HomeTrees(settings, nodeFolder: options.nodeDirectory).prepare() }
     let database = try PrivateDatabase(settings, log: log)
     defer { database?.stop() }
     var parts = try assemble(settings, options)

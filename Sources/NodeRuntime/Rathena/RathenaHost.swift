@@ -121,7 +121,7 @@ package final class RathenaHost {
     let ports = settings.home.ports
     (homeRole, charClientPort) = hasFailover ? (.replica, ports.charClients) : (nil, nil)
     charServer = hasFailover ? HostAndPort(host: "127.0.0.1", port: ports.bridgeLink) : settings.bridge.charServer
-    sources = PlayerSources(root: settings.supervisor.rathenaDirectory, charServerRoot: settings.operatorTree)
+    sources = PlayerSources(root: settings.supervisor.rathenaDirectory, charServerRoot: settings.servedTree)
     lookup = loop.nameLookup()
     notes = BridgeNotes(at: SystemClock.wall)
   }

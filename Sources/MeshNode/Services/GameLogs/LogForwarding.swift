@@ -38,7 +38,7 @@ final class LogForwarding {
     _ loop: Loop, _ settings: Settings, own: HostID, runsMapServers: Bool, isBridge: Bool, node: any LogForwardingNode
   ) {
     (self.node, self.own) = (node, own)
-    let (tree, bridge, supervisor) = (settings.operatorTree, settings.bridge, settings.supervisor)
+    let (tree, bridge, supervisor) = (settings.servedTree, settings.bridge, settings.supervisor)
     let data: String = "--data-dir=\(settings.node.dataDirectory)"
     let source = LogHelper(
       loop, tree: supervisor.rathenaDirectory, inter: supervisor.interConfiguration,

@@ -60,7 +60,7 @@ extension Service {
   /// Where a bridge's `LogHelper` finds the game's database.
   var gameDatabase: (tree: String, inter: String)? {
     guard let rathena = shell.rathena, rathena.duties.bridge != nil else { return nil }
-    let (tree, file) = (settings.operatorTree, settings.bridge.logConfiguration)
+    let (tree, file) = (settings.servedTree, settings.bridge.logConfiguration)
     guard !tree.isEmpty || !file.isEmpty else { return nil }
     return (tree, !tree.isEmpty && rathena.hasOperatorDatabase ? "" : file)
   }

@@ -24,7 +24,7 @@ final class TablePublisher: Service {
 
   func start() {
     guard let rathena = shell.rathena, rathena.duties.bridge != nil else { return }
-    let (tree, file) = (settings.operatorTree, settings.bridge.logConfiguration)
+    let (tree, file) = (settings.servedTree, settings.bridge.logConfiguration)
     let isHome = rathena.hasOperatorDatabase || identity.certificate.trustClass == 0 && file.isEmpty
     // A private database is only a copy.
     let usesTree = !tree.isEmpty && (rathena.homeRole != nil || isHome && settings.supervisor.databasePort == 0)

@@ -16,7 +16,7 @@ struct HomeReader: Sendable {
   init(own: HostID, _ settings: Settings) {
     let configured = settings.bridge.timeZone
     zoneName = configured.isEmpty ? TimeZoneLookup.name(forVariable: Environment.variables["TZ"]) : configured
-    (self.own, root, proxy) = (own, settings.operatorTree, settings.bridge.proxy)
+    (self.own, root, proxy) = (own, settings.servedTree, settings.bridge.proxy)
     keepsZone = settings.home.isEnabled && configured.isEmpty
   }
 

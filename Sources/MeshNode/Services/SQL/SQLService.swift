@@ -51,7 +51,7 @@ final class SQLService: Service {
     let (supervisor, isTrusted) = (settings.supervisor, identity.certificate.trustClass == 0)
     guard let rathena = shell.rathena, !settings.operatorTree.isEmpty else { return }
     var arguments = [
-      "--rathena=\(supervisor.rathenaDirectory.isEmpty ? settings.operatorTree : supervisor.rathenaDirectory)"
+      "--rathena=\(supervisor.rathenaDirectory.isEmpty ? settings.servedTree : supervisor.rathenaDirectory)"
     ]
     if !supervisor.interConfiguration.isEmpty { arguments.append("--inter-config=\(supervisor.interConfiguration)") }
     // A mesh that was set up by hand may have no host with the role home.
@@ -59,7 +59,7 @@ final class SQLService: Service {
     if rathena.homeRole != nil {
       let ports = settings.home.ports
       arguments += [
-        "--home", "--operator-tree=\(settings.operatorTree)", "--replica-port=\(ports.database)",
+        "--home", "--operator-tree=\(settings.servedTree)", "--replica-port=\(ports.database)",
         "--primary-port=\(ports.sqlDoor)",
       ]
     } else if rathena.hasOperatorDatabase || isMainBridge, supervisor.databasePort == 0 {

@@ -72,7 +72,7 @@ final class SummaryService: Service {
         [settings.bridge.database.text, "--user", settings.bridge.databaseUser]
           + (settings.bridge.databasePasswordFile.isEmpty
             ? [] : ["--password-file", settings.bridge.databasePasswordFile])
-          + (followsGame ? ["--rathena", settings.operatorTree] : [])
+          + (followsGame ? ["--rathena", settings.servedTree] : [])
       }
     let plan = ChildPlan(ProgramFolder.path + "/mesh-summary", ["--database"] + database)
     return SummaryProcess(loop, plan) { [weak self] level, text in

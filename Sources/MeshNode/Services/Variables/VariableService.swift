@@ -108,7 +108,7 @@ final class VariableService: Service {
 
   private func table(_ option: String) -> MapregTable {
     let inter: String = settings.home.isEnabled ? "" : settings.supervisor.interConfiguration
-    return MapregTable(loop, LogHelper(loop, tree: settings.operatorTree, inter: inter, [option]), node: self)
+    return MapregTable(loop, LogHelper(loop, tree: settings.servedTree, inter: inter, [option]), node: self)
   }
 
   /// Of each shard of which this host has a replica.

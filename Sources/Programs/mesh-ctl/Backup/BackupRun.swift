@@ -34,7 +34,7 @@ struct BackupRun {
 
   init(_ console: Console) throws(Fault) {
     (self.console, setup) = (console, try console.setup())
-    (root, keyring) = try (PrivateFile.whole(setup.settings.operatorTree), Keyring(console))
+    (root, keyring) = try (console.currentTree(), Keyring(console))
     network = try keyring.files.network()
     store = try console.releaseStore(of: network)
     try store.lock(or: .backupFailed)

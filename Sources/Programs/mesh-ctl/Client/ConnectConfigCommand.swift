@@ -80,7 +80,7 @@ struct ConnectConfigCommand: ParsableCommand {
       name = Endpoint((try console.connect().ask(.status) as StatusReply).own.address)?.addressText
     }
     if name == nil, !settings.operatorTree.isEmpty {
-      name = try CharServerSettings(of: settings.operatorTree).publicAddress
+      name = try CharServerSettings(of: settings.servedTree).publicAddress
     }
     guard let name else { throw unknown("neither network.advertise nor rAthena's char_ip names a public address") }
     guard PublicAddressArgument(argument: name) != nil else {
@@ -91,7 +91,7 @@ struct ConnectConfigCommand: ParsableCommand {
 
   private func port(_ settings: Settings) throws(Fault) -> UInt16 {
     if let port = server?.port { return port }
-    let root = settings.operatorTree
+    let root = settings.servedTree
     guard settings.bridge.isEnabled, !root.isEmpty else { throw unknown("only home's rAthena tree has its port") }
     let shared = SharedLogin.isUsed(by: root) ? try CharServerSettings(of: root) : nil
     if let shared, server == nil, !Reachability.isHere(shared.loginHost) {

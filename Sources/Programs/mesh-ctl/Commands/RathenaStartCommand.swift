@@ -55,7 +55,10 @@ struct RathenaStartCommand: ParsableCommand {
 
   /// With failover of home, the node runs the servers.
   private func askNode(_ console: Console) throws(Fault) -> Control.ExitCode {
-    if restart { let _: HomeReply = try console.connect().ask(.service(HomeRestartRequest())) }
+    if restart {
+      if try console.ownCandidate()?.role == .primary { try console.shareTree() }
+      let _: HomeReply = try console.connect().ask(.service(HomeRestartRequest()))
+    }
     let reply = SetupReply(
       applied: restart, plan: restart ? ["restart rAthena's servers"] : [],
       result: restart
