@@ -61,6 +61,7 @@ final class HomeTreesTests {
 
   @Test func aNewCandidateGetsATreeWithoutTheNodesFiles() throws {
     try mirror(from: first, to: second)
+    try run("mkdir ../data/home/served/.~tmp~; touch ../data/home/served/.~tmp~/list", in: second)
     #expect(try Paths.names(in: second.workspace).sorted() == ["far", "list", "npc"])
     #expect(try TreeUpdate(second).isEmpty && text("far", in: second.workspace) == "x\n")
   }

@@ -7,6 +7,8 @@ import RathenaTree
 struct TreeEntry {
   /// The link to the workspace's logs, and the stamp.
   static let ignored: Set<String> = ["log", HomeTrees.stampName]
+  /// The folders in which an interrupted rsync leaves its files.
+  private static let unfinishedCopies: String = ".~tmp~"
   /// Larger files are compared only by their size and date.
   private static let contentLimit: Int = 512 << 20
 
@@ -40,7 +42,7 @@ struct TreeEntry {
 
   static func leaves(of tree: String, below folder: String = "") throws(Fault) -> [String] {
     var found: [String] = []
-    for name in try FolderWalk.names(in: "\(tree)/\(folder)") {
+    for name in try FolderWalk.names(in: "\(tree)/\(folder)") where name != unfinishedCopies {
       let entry = TreeEntry(folder + name, in: tree)
       if entry.isLeaf { found.append(folder + name) }
       if entry.kind == S_IFDIR { found += try leaves(of: tree, below: "\(folder)\(name)/") }

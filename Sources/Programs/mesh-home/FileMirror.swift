@@ -57,7 +57,7 @@ final class FileMirror {
     for (name, path, filter) in modules {
       text += "[\(name)]\npath = \(path.replacing("%", with: "%%"))\nfilter = \(filter.joined(separator: " "))\n"
     }
-    // Only for the tree, whose `log` is a link that leads out of it. Older versions of rsync follow them without this setting.
+    // Only for the tree, whose `log` is a link that leads out of it. Older versions of rsync need no setting.
     text += "insecure links = yes\n"
     try PrivateFile.replace(site.folder.path + "/rsyncd.conf", with: Array(text.utf8))
   }
@@ -94,7 +94,9 @@ final class FileMirror {
     // A held save that has been released must not return.
     let firewall = Job(source: "data/", target: data, options: ["--delete", "--include=/firewall/***", "--exclude=*"])
     guard round % 6 == 0 else { return [firewall] }
-    let tree = Job(source: "tree/", target: site.tree, options: HomeTrees.copyOptions)
+    // A takeover kills rsync, whose half-written file would look like a deployed one.
+    let scratch: String = "--temp-dir=\(site.folder.path)/tmp"
+    let tree = Job(source: "tree/", target: site.tree, options: HomeTrees.copyOptions + [scratch])
     // A host that has taken over before it had the last deploy must not undo it here.
     let isOutdated: Bool = around.facts[host].map { $0.treeStamp < around.ownFacts.treeStamp } ?? false
     return [firewall] + (isOutdated ? [] : [tree]) + [
