@@ -70,7 +70,7 @@ struct BootEntriesTests {
       atPath: folder.path + "/bin/ro", withDestinationPath: root + "/athena-start")
     try write("RO = \"\(root)\"\n0 5 * * * \(command)\n", to: BootEntriesTests.crontab)
     #expect(try BootEntries(of: root + "2", system: folder.path).steps(toBeOn: false).isEmpty)
-    try whileOff([BootEntriesTests.crontab, "/bin/own-folder.sh"]) {
+    try whileOff([BootEntriesTests.crontab, "/bin/own-folder.sh"]) { () throws in
       #expect(try read(BootEntriesTests.crontab).hasSuffix("\n#athena-mesh# 0 5 * * * \(command)\n"))
     }
   }
@@ -102,7 +102,7 @@ struct BootEntriesTests {
     try writeScript(nightly, to: "/bin/nightly.sh")
     try write("@daily \(command)\n", to: BootEntriesTests.crontab)
     #expect(try runLastLine() == before)
-    try whileOff([BootEntriesTests.crontab, "/bin/nightly.sh"]) { #expect(try runLastLine() == after) }
+    try whileOff([BootEntriesTests.crontab, "/bin/nightly.sh"]) { () throws in #expect(try runLastLine() == after) }
   }
 
   @Test func aLineThatWasCommentedOutWholeGetsItsOtherCommandsBack() throws {
@@ -114,7 +114,7 @@ struct BootEntriesTests {
   @Test func theSystemsTablesAndScriptsAreRead() throws {
     try write("@reboot ro rathena/athena-start start\n@reboot root rathena/athena-start start\n", to: "/etc/cron.d/ro")
     try writeScript("su ro -c 'cd ~/rathena; ./athena-start start'\nexit 0", to: "/etc/rc.local")
-    try whileOff(["/etc/cron.d/ro", "/etc/rc.local"]) {
+    try whileOff(["/etc/cron.d/ro", "/etc/rc.local"]) { () throws in
       #expect(try read("/etc/cron.d/ro").split(separator: "\n").map { $0.hasPrefix("#") } == [true, false])
       #expect(try read("/etc/rc.local").contains("\n: athena-mesh-off su ro"))
     }
@@ -135,7 +135,7 @@ struct BootEntriesTests {
     try write("[Service]\nExecStart=%h/rathena/athena-start start\n", to: "/.config/systemd/user/ro.service")
     #expect(
       try BootEntries(of: root, system: folder.path).units == ["a", "b", "c", "d", "e@map"].map { $0 + ".service" })
-    try whileOff(["/nightly.sh"]) {
+    try whileOff(["/nightly.sh"]) { () throws in
       #expect(try read("/nightly.sh").contains("dump; : athena-mesh-off ~ro"))
       #expect(try read("/.config/systemd/user/ro.service.d/zz-athena-mesh.conf").contains("ConditionPathExists"))
     }

@@ -49,7 +49,7 @@ struct RewardChange: ParsableArguments {
     var command: DeployCommand = DeployCommand.parseOrExit([])
     (command.global, command.order, command.operatorOptions) = (global, order, operatorOptions)
     command.approvals.approveSql = isWanted ? RewardScript.callSites : []
-    let deploy = try Deploy(command, console)
+    guard let deploy = try Deploy(command, console) else { return try Deploy.showUnchanged(console) }
     let script = try RewardScript(in: deploy.root)
     if isWanted { try script.writeScript() }
     guard !isWanted || !script.isNew || MapName(RewardScript.map).flatMap(deploy.world.index(of:)) != nil else {

@@ -51,6 +51,14 @@ struct Deploy {
     memo = AnalysisFolder(path: store.folder).loadMemo()
   }
 
+  /// In place of a deploy that has not begun.
+  static func showUnchanged(_ console: Console) throws(Fault) -> Control.ExitCode {
+    var reply = DeployReply(version: try console.newestWorld().version)
+    reply.result = "nothing was changed"
+    console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
+    return .ok
+  }
+
   func run() throws(Fault) -> DeployReply {
     console.say("reading \(root) ...")
     try guarantees.checkSettings()

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Control
-import WorldData
 
 struct DeployCommand: ParsableCommand {
   static let configuration: CommandConfiguration = CommandConfiguration(
@@ -64,18 +63,10 @@ struct DeployCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       if status { return try console.repeating { () throws(Fault) in try RollOut.showStatus(console) } }
-      let reply: DeployReply = try deploy(console)
+      guard let deploy = try Deploy(self, console) else { return try Deploy.showUnchanged(console) }
+      let reply = rollback ? try deploy.rollBack() : discard ? try deploy.discard() : try deploy.run()
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
       return .ok
     }
-  }
-
-  private func deploy(_ console: Console) throws(Fault) -> DeployReply {
-    guard let deploy = try Deploy(self, console) else {
-      var reply = DeployReply(version: try console.newestWorld().version)
-      reply.result = "nothing was changed"
-      return reply
-    }
-    return rollback ? try deploy.rollBack() : discard ? try deploy.discard() : try deploy.run()
   }
 }
