@@ -193,7 +193,7 @@ let package = Package(
       "Backups",
       [
         "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles",
-        "HomeHost", "Wire", system,
+        "HomeHost", "Wire", "CZlib", system,
       ]),
     room("HomeFailover", ["Wire", deque]),
     bulk("SharedBook", ["Wire"]),
@@ -344,7 +344,7 @@ let package = Package(
     tests(
       "GameFilesTests",
       ["GameFiles", "RathenaTree", "WorldData", "Configuration", "Control", "MeshLab", "Hashing", "Wire"]),
-    tests("BackupsTests", ["Backups", "RathenaTree", "Database", "Control", "MeshLab"]),
+    tests("BackupsTests", ["Backups", "RathenaTree", "Database", "Control", "MeshLab", "Wire"]),
     tests("HostReportsTests", ["HostReports", "Control", "Wire"]),
     tests("GameLogsTests", ["GameLogs", "Database", "MeshLab", "RathenaTree", "Wire"]),
     tests("GameSQLTests", ["GameSQL", "Database", "MeshLab", "ProcessLaunch", "Wire"]),

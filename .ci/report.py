@@ -35,8 +35,8 @@ def may_skip(reason: str, step: str) -> bool:
     """A test may be skipped only for a known reason, and never when its data is present."""
     if folder := re.search(r"\bshared/\w+", reason):
         return not Path("..", folder[0]).exists()
-    if "MESH_RATHENA" in reason:
-        return "MESH_RATHENA" not in os.environ
+    if variable := re.search(r"MESH_RATHENA|MESH_MYSQL", reason):
+        return variable[0] not in os.environ
     if "sanitizer" in reason:
         return "sanitizer" in step
     return re.search(MACHINE_LIMITS, reason) is not None
