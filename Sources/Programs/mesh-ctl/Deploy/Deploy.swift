@@ -23,10 +23,12 @@ struct Deploy {
   let world: World
   private let guarantees: GameGuarantees
   private let earlyUnlock: SideThread<OperatorSigner, Fault>?
+  /// The operator key, if the caller has unlocked it.
+  private let signer: OperatorSigner?
 
   /// Nil for a dry run that ends at the update of the tree, without which its changes would mislead.
-  init?(_ command: DeployCommand, _ console: Console) throws(Fault) {
-    (self.command, self.console) = (command, console)
+  init?(_ command: DeployCommand, signer: OperatorSigner? = nil, _ console: Console) throws(Fault) {
+    (self.command, self.signer, self.console) = (command, signer, console)
     let settings = try console.setup().settings
     Interruption.report("nothing was deployed, and the game is unchanged", console)
     guard try console.repairServers(command.order, command: "deploy") else { return nil }
@@ -273,6 +275,7 @@ struct Deploy {
 
   private func unlock() throws(Fault) -> OperatorSigner {
     Interruption.stopReporting()
+    if let signer { return signer }
     if let earlyUnlock { return try earlyUnlock.value() }
     ProcessHeap.release()
     return try keyring.withOperator(command.operatorOptions, of: network, command: "deploy", console) { $0 }

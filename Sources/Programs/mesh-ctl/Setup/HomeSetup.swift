@@ -83,7 +83,8 @@ struct HomeSetup: SetupPlan {
     edits = try tree.edits(addresses, password: password.text, passwordFile: file)
     fields = try console.askAboutFields(of: root, wishes.order)
     fields.report.forEach(console.say)
-    let hasFields: Bool = fields.isBuilt(in: root)
+    // A restored map-server has served this game already, and is rebuilt once it runs again.
+    let hasFields: Bool = wishes.predecessor != nil || fields.isBuilt(in: root)
     let needsBuild: Bool = try BuiltProgram(root + "/map-server").flaw != nil || wishes.updatesExtension || !hasFields
     extensionBuild =
       needsBuild ? try ExtensionBuild(root: root)?.checked(command: "setup", wishes.order, console) : nil
