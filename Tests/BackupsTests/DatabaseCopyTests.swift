@@ -55,11 +55,12 @@ struct DatabaseCopyTests {
         let survey = try DatabaseSurvey(databases, clientOptions: nil, replica: nil, into: draft)
         skipped = survey.notes.filter { $0.hasPrefix("warning: left out") }
         for dump in survey.dumps {
-          #expect(dump.locksTables == (engine == "MyISAM"))
           try dump.start()
-          while try !dump.hasFixedItsView() { usleep(200) }
-          try server.rows("UPDATE zeny SET amount = 0", in: "game")
+          #expect(dump.locksTables == (engine == "MyISAM"))
+          let write = "SET lock_wait_timeout = 1; UPDATE zeny SET amount = 0"
+          #expect(((try? server.rows(write, in: "game")) == nil) == dump.locksTables)
           try dump.awaitGameTables()
+          try server.rows(write, in: "game")
           try dump.finish(withLogRows: hasLogRows)
         }
       }

@@ -119,9 +119,9 @@ struct LivedInRestoreTests {
     try await onOwnThread {
       let home = try LivedInServer()
       try home.bench.shell("touch empty.cnf")
-      let fault = #expect(throws: Fault.self) { try home.backUp(with: home.bench.folder + "/empty.cnf") }
-      #expect(fault?.notes == [DatabaseAdministrator.advice] && fault?.place == nil)
-      #expect(fault?.evidence.joined().contains("twice") == true)
+      let backup = try home.backUp(with: home.bench.folder + "/empty.cnf")
+      let load = try DatabaseLoad(backup.manifest.databases[0], of: backup, clientOptions: home.options)
+      #expect(load.omissions.contains { $0.contains("function game.twice") && $0.contains("--client-options") })
     }
   }
 

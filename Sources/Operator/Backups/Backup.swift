@@ -61,10 +61,12 @@ package struct Backup {
     try Account.root.run { () throws(Fault) in try BackupManifest.File.open("\(folder)/\(name)") }
   }
 
-  package func content(of part: BackupPart) throws(Fault) -> [UInt8] {
+  package func content(of part: BackupPart) throws(Fault) -> [UInt8] { try content(ofFile: part.rawValue) }
+
+  func content(ofFile name: String) throws(Fault) -> [UInt8] {
     try Account.root.run { () throws(Fault) in
-      guard let bytes = try TreePath.content(part.rawValue, in: folder, limit: 1 << 30) else {
-        throw Fault(.backupUnusable, ["folder": folder, "reason": "\(part.rawValue) is missing"])
+      guard let bytes = try TreePath.content(name, in: folder, limit: 1 << 30) else {
+        throw Fault(.backupUnusable, ["folder": folder, "reason": "\(name) is missing"])
       }
       return bytes
     }

@@ -30,6 +30,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
     package let serverSettings: ServerSettings?
     /// In the order of loading.
     package var files: [String] = []
+    /// The file with the `DumpContents`. Backups of releases before 0.6.0 lack it.
+    package var contents: String?
   }
 
   /// Why bytes are not a manifest.
@@ -83,7 +85,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
 
   /// No name may lead out of the folder, and no setting may hold a second line.
   private var isSound: Bool {
-    let needed = BackupPart.required.map(\.rawValue) + databases.flatMap(\.files)
+    let needed = BackupPart.required.map(\.rawValue) + databases.flatMap(\.files) + databases.compactMap(\.contents)
     return ([network, host] + files.map(\.name)).allSatisfy(BackupManifest.isPlain)
       && needed.allSatisfy { self[$0] != nil }
       && !databases.isEmpty && settings.allSatisfy { !($0.key + $0.value).contains(where: \.isNewline) }
@@ -91,7 +93,7 @@ package struct BackupManifest: Codable, Hashable, Sendable {
 }
 
 /// The files of a backup, apart from its databases. Those are in `database-N.sql.gz` and `database-N-logs.sql.gz`,
-/// dumped in the character set `binary` so that text keeps its bytes.
+/// and their checksums in `database-N.json`.
 package enum BackupPart: String, Sendable {
   case tree = "rathena.tar.gz"
   /// The store of deployed files.

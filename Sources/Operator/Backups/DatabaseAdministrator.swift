@@ -43,20 +43,20 @@ package struct DatabaseAdministrator: CustomStringConvertible {
     }
   }
 
-  /// The content of a file for `--defaults-file`. The program must be started inside `run`.
-  package var options: [UInt8] {
+  /// The content of an option file.
+  private var options: [UInt8] {
     switch source {
-    case .optionFile(_, let content): DatabaseDump.options(for: login) + Array("[client]\n".utf8) + content
-    case .game: DatabaseDump.options(for: login)
+    case .optionFile(_, let content): Self.options(for: login) + Array("[client]\n".utf8) + content
+    case .game: Self.options(for: login)
     case .root(let socket):
-      DatabaseDump.options(for: login)
+      Self.options(for: login)
         + Array("[client]\nhost=localhost\nprotocol=socket\nuser=root\npassword=\"\"\n".utf8)
-        + DatabaseDump.option("socket", socket.utf8)
+        + Self.option("socket", socket.utf8)
     }
   }
 
   /// Acts as the Unix user who may use the account.
-  package func run<Value>(_ body: () throws(Fault) -> Value) throws(Fault) -> Value {
+  private func run<Value>(_ body: () throws(Fault) -> Value) throws(Fault) -> Value {
     try (source == .game ? Account.current : .root).run(body)
   }
 
@@ -82,11 +82,21 @@ package struct DatabaseAdministrator: CustomStringConvertible {
     return try result.get()
   }
 
-  /// Starts `mariadb` or `mariadb-dump` with this account.
-  package func start(_ program: String, _ arguments: [String], stream: ClientProcess.Stream? = nil) throws(Fault)
-    -> ClientProcess
-  {
-    try run { () throws(Fault) in try ClientProcess([program] + arguments, options: options, stream: stream) }
+  private static func options(for login: GameDatabase.Login) -> [UInt8] {
+    let server = login.server
+    // rAthena accepts any certificate, and reaches `localhost` through the socket whatever the port is.
+    let header = "[client]\nloose-skip-ssl-verify-server-cert\nport=\(server.port)\n"
+    let socket = server.host == "localhost" ? "protocol=socket\n" : ""
+    return Array((header + socket).utf8) + option("host", server.host.utf8) + option("user", server.user.utf8)
+      + option("password", login.password)
+  }
+
+  private static func option(_ key: String, _ value: some Sequence<UInt8>) -> [UInt8] {
+    let escaped = value.flatMap { byte -> [UInt8] in
+      if byte == UInt8(ascii: "\n") { return Array(#"\n"#.utf8) }
+      return #"\""#.utf8.contains(byte) ? [UInt8(ascii: "\\"), byte] : [byte]
+    }
+    return Array("\(key)=\"".utf8) + escaped + Array("\"\n".utf8)
   }
 
   private var identity: [String?]? {

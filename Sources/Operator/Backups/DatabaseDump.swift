@@ -1,136 +1,195 @@
 package import Control
 import Database
-import Glibc
 import KeyStore
 import RathenaTree
-import SystemPackage
 
-/// Copies one of the game's databases with `mariadb-dump`. All methods block.
+/// Copies one of the game's databases. A broken object is left out, and named. All methods block.
 ///
 /// The game's tables are read at one moment: in a transaction if all are InnoDB, and otherwise under a lock. Log tables
 /// are large and independent of the game, so they follow without either.
 package final class DatabaseDump {
-  /// With `--verbose`, the program prints this once it has its locks or its transaction.
-  private static let firstTableLine: [UInt8] = Array("Retrieving table structure".utf8)
-  static let commonOptions: [String] = [
-    // Names are often in another encoding than their column claims.
-    "--default-character-set=binary", "--hex-blob", "--no-tablespaces", "--max-allowed-packet=1G",
-  ]
+  /// Saves wait meanwhile, and the node gives its cut up after this time.
+  private static let lockSeconds: Int = 8
 
-  package let locksTables: Bool
+  /// Sentences about objects that are broken, but whole in the backup.
+  package private(set) var warnings: [String] = []
+  private var contents: DumpContents = DumpContents()
   private var entry: BackupManifest.Database
   private let draft: BackupDraft
-  private let program: String
-  private let logTables: [String]
+  private let logTables: Set<String>
   /// Of this database's files.
   private let stem: String
   private let administrator: DatabaseAdministrator
-  private var process: ClientProcess?
+  /// From `prepare` until the game's tables are read.
+  private var session: MoveSession?
+  private var gameTables: [MovedTable] = []
+  private var logs: [MovedTable] = []
+  /// The file of the game's tables, once they are in it.
+  private var file: DumpFile?
 
   init(
-    _ entry: BackupManifest.Database, number: Int, logTables: [String], locksTables: Bool,
-    as administrator: DatabaseAdministrator, into draft: BackupDraft
-  ) throws(Fault) {
-    guard let program = Tool.find(["mariadb-dump", "mysqldump"]) else {
-      throw Fault(.backupFailed, ["reason": "mariadb-dump is missing; install the package mariadb-client"])
-    }
-    (self.entry, self.logTables, self.locksTables) = (entry, logTables, locksTables)
-    (self.administrator, self.draft, self.program, stem) = (administrator, draft, program, "database-\(number)")
+    _ entry: BackupManifest.Database, number: Int, logTables: Set<String>, as administrator: DatabaseAdministrator,
+    into draft: BackupDraft
+  ) {
+    (self.entry, self.logTables, self.administrator) = (entry, logTables, administrator)
+    (self.draft, stem) = (draft, "database-\(number)")
   }
 
-  private var log: String { "\(draft.scratch)/\(stem).log" }
+  /// Known after `prepare`.
+  package var locksTables: Bool { gameTables.contains { DumpFile.holdsRows(of: $0) && $0.engine != "InnoDB" } }
+  package var bytes: UInt64 { gameTables.reduce(0) { $0 + $1.bytes } }
 
-  /// Starts to copy the game's tables.
+  /// Each completes the sentence "the backup lacks …".
+  package var omissions: [String] { contents.omissions }
+
+  /// Does what needs no lock, and forgets an earlier attempt.
+  package func prepare() throws(Fault) {
+    try translating { () throws(Fault) in
+      cancel()
+      let session: MoveSession = try connect()
+      let tables: [MovedTable] = try MovedTable.all(in: [entry.name], on: session)
+      for table in tables { noteOmissions(of: table) }
+      let readable: [MovedTable] = tables.filter { $0.defect == nil }
+      gameTables = readable.filter { !logTables.contains($0.name.name) }
+      logs = readable.filter { logTables.contains($0.name.name) }
+      self.session = session
+    }
+  }
+
+  /// Later writes stay out of the copy.
   package func start() throws(Fault) {
-    let options =
-      [locksTables ? "--lock-tables" : "--single-transaction", "--verbose", "--routines", "--events", "--databases"]
-      + logTables.map { "--ignore-table=\(entry.name).\($0)" }
-    process = try dump(options, to: stem + ".sql")
-  }
-
-  /// Whether later writes stay out of the copy.
-  package func hasFixedItsView() throws(Fault) -> Bool {
-    guard process?.hasEnded == true else {
-      return try process?.messages().firstRange(of: DatabaseDump.firstTableLine) != nil
+    if session == nil { try prepare() }
+    guard let session else { preconditionFailure("`prepare` has connected") }
+    try translating { () throws(Fault) in
+      try session.limitLockWaits(to: DatabaseDump.lockSeconds)
+      guard locksTables else {
+        try session.run("SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+        try session.run("START TRANSACTION WITH CONSISTENT SNAPSHOT")
+        return
+      }
+      let locks: [String] = gameTables.filter(DumpFile.holdsRows).map { $0.name.sql + " READ LOCAL" }
+      guard let refusal = try session.refusal(of: "LOCK TABLES " + locks.joined(separator: ", ")) else { return }
+      let reason: String = "cannot lock the tables of \(entry.name.printable()) with \(administrator)"
+      throw Fault(
+        .backupFailed, ["reason": reason], evidence: [refusal.message],
+        notes: refusal.isDenial ? [DatabaseAdministrator.advice] : [])
     }
-    try awaitProcess()
-    return true
   }
 
-  package func cancel() { process = nil }
+  package func cancel() { (session, file, contents) = (nil, nil, DumpContents()) }
 
-  /// The locks have ended when this returns.
-  package func awaitGameTables() throws(Fault) { try awaitProcess() }
+  /// After `start`. The locks have ended when this returns, and a second call does nothing.
+  package func awaitGameTables() throws(Fault) {
+    guard let session else { return }
+    defer { self.session = nil }
+    try translating { () throws(Fault) in
+      let (file, name) = (try DumpFile("\(draft.folder)/\(stem).sql"), Quoting.sqlName(entry.name))
+      try file.write(session.cells("SHOW CREATE DATABASE IF NOT EXISTS \(name)")[1])
+      try file.write("USE \(name)")
+      try add(gameTables.filter(DumpFile.holdsRows), withRows: true, from: session, to: file)
+      try session.run(locksTables ? "UNLOCK TABLES" : "COMMIT")
+      try add(gameTables.filter { !DumpFile.holdsRows(of: $0) }, withRows: false, from: session, to: file)
+      self.file = file
+    }
+  }
 
-  /// Copies the log tables, and adds the database to the draft.
+  /// Copies the stored programs and the log tables, and adds the database to the draft.
   package func finish(withLogRows hasLogRows: Bool) throws(Fault) {
-    var names = [stem + ".sql"]
-    if !logTables.isEmpty {
+    guard let file else { preconditionFailure("the game's tables come first") }
+    var names: [String] = [stem + ".sql"]
+    try translating { () throws(Fault) in
+      let session: MoveSession = try connect()
+      let programs: [StoredProgram] = try readablePrograms(on: session)
+      let logNames: [String] = logs.map(\.name.name)
+      try file.add(programs.filter { !logNames.contains($0.table) }, from: session)
+      try noteInexactDocuments(in: gameTables + (hasLogRows ? logs : []), on: session)
+      guard !logs.isEmpty else { return }
       names.append(stem + "-logs.sql")
-      process = try dump(["--skip-lock-tables"] + (hasLogRows ? [] : ["--no-data"]), tables: logTables, to: names[1])
-      try awaitProcess()
+      let logFile = try DumpFile("\(draft.folder)/\(names[1])")
+      try add(logs, withRows: hasLogRows, from: session, to: logFile)
+      try logFile.add(programs.filter { logNames.contains($0.table) }, from: session)
     }
+    self.file = nil
     for name in names {
-      try Tool.start(["nice", "gzip", "-1", name], in: draft.folder, log: log).finish(within: Tool.timeLimit)
+      try Tool.start(["nice", "gzip", "-1", name], in: draft.folder, log: "\(draft.scratch)/\(stem).log")
+        .finish(within: Tool.timeLimit)
       try draft.record(name + ".gz")
       entry.files.append(name + ".gz")
     }
+    try PrivateFile.replace("\(draft.folder)/\(stem).json", with: JSONLine.encode(contents, pretty: true))
+    try draft.record(stem + ".json")
+    entry.contents = stem + ".json"
     draft.manifest.databases.append(entry)
   }
 
-  private func dump(_ options: [String], tables: [String] = [], to name: String) throws(Fault) -> ClientProcess {
-    let path = "\(draft.folder)/\(name)"
-    let output: FileDescriptor
-    do { output = try .creating(path, .writeOnly, .truncate) } catch { throw .unwritable(path, error) }
-    defer { try? output.close() }
-    return try administrator.start(
-      program, DatabaseDump.commonOptions + options + ["--", entry.name] + tables, stream: .output(output.rawValue))
+  private func connect() throws(Fault) -> MoveSession {
+    let session = try MoveSession { () throws(DatabaseFailure) in try administrator.connect() }
+    try session.run("USE \(Quoting.sqlName(entry.name))")
+    return session
   }
 
-  private func awaitProcess() throws(Fault) {
-    do throws(Fault) {
-      try process?.finish()
-    } catch {
-      guard error.evidence.contains(where: { $0.contains(" privileges to ") || $0.contains(" denied ") }) else {
-        throw error
+  private func add(_ tables: [MovedTable], withRows: Bool, from session: MoveSession, to file: DumpFile) throws(Fault) {
+    for table in tables {
+      guard let refusal = try file.add(table, withRows: withRows, from: session, to: &contents) else { continue }
+      omit("rows of the table \(table.name)", refusal)
+    }
+  }
+
+  private func readablePrograms(on session: MoveSession) throws(Fault) -> [StoredProgram] {
+    let all: [StoredProgram] = try StoredProgram.all(in: [entry.name], on: session) { [self] kind, refusal in
+      omit("any \(kind) of \(entry.name)", refusal)
+    }
+    for program in all where program.definition.isEmpty { omit(program.description, program.defect) }
+    let readable: [StoredProgram] = all.filter { !$0.definition.isEmpty }
+    warnings = readable.filter(\.isBroken).map {
+      "\($0.description.printable()) is broken: it names a table, column or function that is gone or forbidden to it"
+    }
+    return readable
+  }
+
+  private func noteOmissions(of table: MovedTable) {
+    if let defect = table.defect { return omit("the table \(table.name)", defect) }
+    if table.hasHistory, table.period.isEmpty {
+      contents.omissions.append("the history of the table \(table.name), which no server could load".printable())
+    }
+    for column in table.doubtfulColumns { omit("the exact members or default of \(table.name).\(column)", nil) }
+  }
+
+  /// MySQL's documents can hold dates, bytes and long decimals, which their text cannot.
+  private func noteInexactDocuments(in tables: [MovedTable], on session: MoveSession) throws(Fault) {
+    for table in tables where DumpFile.holdsRows(of: table) {
+      for column in table.columns where column.isJSON {
+        var isInexact: Bool = false
+        let test: String = "\(column.sql) <> \(RowFormat.reread(json: column.sql))"
+        _ = try session.refusal(of: "SELECT 1 FROM \(table.name.sql) WHERE \(test) LIMIT 1") { _ in isInexact = true }
+        guard isInexact else { continue }
+        warnings.append(
+          "\(table.name).\(column.name) has values that JSON lacks, such as dates, which return as their text"
+            .printable())
       }
-      let reason = "may not read all of the database \(entry.name.printable()) with \(administrator)"
-      var fault = Fault(.programFailed, ["program": program, "reason": reason], evidence: error.evidence)
-      (fault.help, fault.notes) = (nil, [DatabaseAdministrator.advice])
-      throw fault
     }
   }
 
-  /// A file keeps the password out of the list of processes.
-  static func options(for login: GameDatabase.Login) -> [UInt8] {
-    let server = login.server
-    // rAthena accepts any certificate, and reaches `localhost` through the socket whatever the port is.
-    let header = "[client]\nloose-skip-ssl-verify-server-cert\nport=\(server.port)\n"
-    // MySQL's program would otherwise write replication positions, which another server refuses.
-    let footer = "[mysqldump]\nloose-set-gtid-purged=OFF\n"
-    let socket = server.host == "localhost" ? "protocol=socket\n" : ""
-    return Array((header + socket).utf8) + option("host", server.host.utf8) + option("user", server.user.utf8)
-      + option("password", login.password) + Array(footer.utf8)
+  /// - Parameter refusal: `nil` if the server hides the object without an error.
+  private func omit(_ object: String, _ refusal: MoveSession.Refusal?) {
+    let cause: String =
+      if let refusal, !refusal.isDenial {
+        " (\(refusal.message))"
+      } else {
+        ", which \(administrator) may not read (use sudo, or --client-options FILE)"
+      }
+    contents.omissions.append(object.printable() + cause)
   }
 
-  static func option(_ key: String, _ value: some Sequence<UInt8>) -> [UInt8] {
-    let escaped = value.flatMap { byte -> [UInt8] in
-      if byte == UInt8(ascii: "\n") { return Array(#"\n"#.utf8) }
-      return #"\""#.utf8.contains(byte) ? [UInt8(ascii: "\\"), byte] : [byte]
+  /// The session reports its failures as those of a move.
+  private func translating(_ body: () throws(Fault) -> Void) throws(Fault) {
+    do throws(Fault) {
+      try body()
+    } catch {
+      guard error.code == ErrorCode.failoverBlocked.rawValue else { throw error }
+      throw Fault(
+        .backupFailed, ["reason": "cannot read the database \(entry.name.printable())"],
+        evidence: error.evidence.reversed(), notes: error.notes)
     }
-    return Array("\(key)=\"".utf8) + escaped + Array("\"\n".utf8)
-  }
-
-  /// Fails for settings that the game does not use.
-  static func account(of login: GameDatabase.Login) throws(DatabaseFailure) -> BackupManifest.Account {
-    let connection = try login.connect()
-    defer { connection.close() }
-    let name = try connection.rows("SELECT CURRENT_USER()").first?[0] ?? ""
-    let grants = try connection.rows("SHOW GRANTS FOR CURRENT_USER").compactMap { $0[0] }.map { grant in
-      grant.firstRange(of: " IDENTIFIED ").map { String(grant[..<$0.lowerBound]) } ?? grant
-    }
-    return BackupManifest.Account(
-      user: login.server.user, host: name.split(separator: "@").last.map(String.init) ?? "localhost",
-      grants: grants.filter { $0.hasPrefix("GRANT ") && !$0.hasPrefix("GRANT PROXY ") && !$0.hasSuffix(" TO PUBLIC") })
   }
 }

@@ -1,5 +1,6 @@
 package import Control
 import Database
+import KeyStore
 package import RathenaTree
 
 /// Brings one of a backup's databases onto a server. All methods block, and can be repeated.
@@ -22,6 +23,8 @@ package struct DatabaseLoad {
   private let manifest: BackupManifest
   private let client: LoadClient
   private let dumps: [DumpOutline]
+  /// `nil` for a backup of an earlier release.
+  private let contents: DumpContents?
   private let accounts: ServerAccounts
   private let settings: ServerSettings?
   /// The server's accounts; `nil` if ours has rights only on databases, as at a hosting company.
@@ -41,8 +44,9 @@ package struct DatabaseLoad {
         notes: ["Start it. " + DatabaseAdministrator.advice])
     }
     existing = (try? client.rows(ServerAccounts.existingQuery)).map { Set($0.map { AccountName($0[0]) }) }
+    contents = try entry.contents.map { name throws(Fault) in try DumpContents(name, of: backup) }
     dumps = try entry.files.enumerated().map { file throws(Fault) in
-      try DumpOutline(file.element, number: file.offset, of: backup)
+      try DumpOutline(file.element, number: file.offset, isOfEarlierRelease: entry.contents == nil, of: backup)
     }
     let group = backup.manifest.databases.filter(entry.sharesServer)
     var accounts = entry.serverAccounts ?? ServerAccounts(of: group.map(\.name), accounts: group.flatMap(\.accounts))
@@ -69,6 +73,11 @@ package struct DatabaseLoad {
         ? ["The database server runs no events. " + ServerSettings.advice(adding: ["event_scheduler=ON"])] : [])
   }
 
+  /// What the backup could not keep. Each completes the sentence "the backup lacks …".
+  package var omissions: [String] {
+    contents?.omissions ?? dumps.flatMap { $0.earlier?.omissions ?? [] }.map { "\($0) of \(entry.name.printable())" }
+  }
+
   /// Fails unless the database is missing, or has only tables that are kept.
   package func requireEmpty() throws(Fault) {
     guard try kept.cover(names(of: "table")) else { throw occupied }
@@ -90,35 +99,83 @@ package struct DatabaseLoad {
 
   // MARK: Steps
 
-  /// Must not be repeated once `open` has begun.
-  package func loadTables() throws(Fault) {
-    // The first file creates the database.
+  /// Loads the rows, and compares them with the backup's checksums. Must not be repeated once `open` has begun.
+  ///
+  /// A backup of an earlier release has no checksums. For that, it returns a sentence for each column whose values the
+  /// server has changed.
+  @discardableResult
+  package func loadTables() throws(Fault) -> [String] {
+    var changes: [String] = []
     for (index, dump) in dumps.enumerated() {
-      try client.run(in: index == 0 ? nil : entry.name) { write throws(Fault) in try dump.writeTables(to: write) }
+      // The first file creates the database.
+      let (database, options) = (index == 0 ? nil : entry.name, contents == nil ? ["--show-warnings"] : [])
+      let output: [UInt8] = try client.run(in: database, options: options) { write throws(Fault) in
+        try dump.writeTables(to: write)
+      }
+      changes += EarlierDump.changedValues(in: output).map {
+        "the server has changed values of \(entry.name.printable()): \($0)"
+      }
     }
+    try compareChecksums()
+    return changes
+  }
+
+  private func compareChecksums() throws(Fault) {
+    guard let tables = contents?.tables else { return }
+    let queries: [String] = tables.map { table in
+      let name: String = Quoting.sqlName(table.name)
+      return table.query(of: dumps.first { $0.tables.contains(name) }?.nameWhileLoading(name) ?? name)
+    }
+    let found: [[String]] = try client.rows(queries, in: entry.name, settings: MoveSession.exactSettings)
+    let differences: [String] = tables.enumerated().compactMap { index, table in
+      let cells: [String] = found.dropFirst(index).first ?? []
+      guard cells != table.checksum.cells else { return nil }
+      return "\(table.name.printable()): \(table.checksum.rows) rows in the backup, \(cells.first ?? "no") loaded"
+    }
+    guard !differences.isEmpty else { return }
+    throw Fault(
+      .restoreBlocked, ["reason": "loaded tables of \(entry.name.printable()) differ from the backup's checksums"],
+      evidence: differences,
+      notes: ["Use the earlier server's program and version, with at least its max_allowed_packet, and repeat this."])
   }
 
   /// Gives the tables their names, and creates triggers, routines, accounts and views. Each of these can need the earlier
   /// ones of another database.
-  package static func open(_ loads: [DatabaseLoad], for databases: [GameDatabase]) throws(Fault) {
-    for load in loads { try load.revealTables() }
+  ///
+  /// Returns a sentence for each view or trigger that names something missing, and so cannot be created.
+  @discardableResult
+  package static func open(_ loads: [DatabaseLoad], for databases: [GameDatabase]) throws(Fault) -> [String] {
+    var failures: [String] = []
+    for load in loads {
+      try load.revealTables()
+      failures += try load.run(.definitions)
+    }
     for load in loads {
       try load.createAccounts(
         logins: loads.filter { $0.entry.sharesServer(with: load.entry) }.flatMap { $0.logins(in: databases) })
     }
-    for load in loads { try load.run(.views) }
+    for load in loads { failures += try load.run(.views) }
     for load in loads { for login in load.logins(in: databases) { try load.requireAccess(login) } }
+    return failures
   }
 
-  package func startEvents() throws(Fault) { try run(.events) }
+  package func startEvents() throws(Fault) { _ = try run(.events, tolerating: []) }
 
-  /// Hands everything to the kernel. MyISAM would mark a table that is still open as crashed after a power loss.
+  /// Writes the tables to the disk. MyISAM would mark a table that is still open as crashed after a power loss.
   package func flush() throws(Fault) {
     do throws(Fault) {
       try client.execute(["FLUSH LOCAL TABLES", "FLUSH LOCAL ENGINE LOGS"])
     } catch {
       // An account without the right RELOAD must rely on the server's own settings.
       guard error.evidence.contains(where: { $0.hasPrefix("ERROR 1227 ") }) else { throw error }
+    }
+    // MyISAM never waits for the disk, and no statement makes it. Only root can read the server's folder.
+    guard entry.wasOnThisMachine, Account.startedAsRoot, let data = try client.rows("SELECT @@datadir").first?.first
+    else { return }
+    try Account.root.run { () throws(Fault) in
+      // The server encodes an unusual name.
+      guard let folder = [data + entry.name, data].first(where: PrivateFile.exists) else { return }
+      try DurableFiles.sync([folder], named: "*.MY[DI]")
     }
   }
 
@@ -134,7 +191,7 @@ package struct DatabaseLoad {
     if !renamings.isEmpty {
       statements += ["SET foreign_key_checks = 0", "RENAME TABLE " + renamings.joined(separator: ", ")]
     }
-    try run(.definitions, after: statements)
+    try client.execute(statements, in: entry.name)
   }
 
   private func createAccounts(logins: [GameDatabase.Login]) throws(Fault) {
@@ -161,8 +218,14 @@ package struct DatabaseLoad {
       evidence: [reason], notes: ["Correct the account, or the server's port, and repeat the command."])
   }
 
-  private func run(_ part: DumpReader.Part, after statements: [String] = []) throws(Fault) {
-    try client.execute(statements, in: entry.name, then: dumps.flatMap { $0.script(part) })
+  private func run(_ part: DumpReader.Part, tolerating codes: Set<UInt16> = StoredProgram.missingObjectCodes)
+    throws(Fault) -> [String]
+  {
+    let script: [UInt8] = dumps.flatMap { $0.script(part) }
+    return try client.run(script, in: entry.name, tolerating: codes).map {
+      "\(DumpOutline.object(atLine: $0.line, of: script)) of \(entry.name.printable()) is broken, and was not created: "
+        + $0.message
+    }
   }
 
   /// Those that worked when the backup was made.

@@ -73,20 +73,11 @@ package struct DatabaseSurvey {
       let (server, administrator) = ((database ?? group[0]).server, administrators[database == nil ? 0 : index])
       let entry = BackupManifest.Database(
         host: server.host, port: server.port, name: name, wasOnThisMachine: group[0].isOnThisMachine,
-        accounts: database?.logins.compactMap { try? DatabaseDump.account(of: $0) } ?? [], serverAccounts: accounts,
+        accounts: database?.logins.compactMap { try? DatabaseSurvey.account(of: $0) } ?? [], serverAccounts: accounts,
         serverSettings: settings)
-      let tables = try read(as: administrator) { connection throws(DatabaseFailure) in
-        try connection.execute("USE \(Quoting.sqlName(name))")
-        return try connection.rows(
-          "SELECT table_name, engine FROM information_schema.tables WHERE table_schema = DATABASE() AND engine IS NOT NULL"
-        )
-      }
-      let logTables = tables.compactMap { $0[0] }.filter { database?.logTables.contains($0) == true }
-      let locksTables = tables.contains { !logTables.contains($0[0] ?? "") && $0[1] != "InnoDB" }
       dumps.append(
-        try DatabaseDump(
-          entry, number: dumps.count + 1, logTables: logTables, locksTables: locksTables, as: administrator, into: draft
-        ))
+        DatabaseDump(
+          entry, number: dumps.count + 1, logTables: database?.logTables ?? [], as: administrator, into: draft))
     }
   }
 
@@ -100,6 +91,19 @@ package struct DatabaseSurvey {
     } catch {
       throw DatabaseSurvey.unreadable(error)
     }
+  }
+
+  /// Fails for settings that the game does not use.
+  private static func account(of login: GameDatabase.Login) throws(DatabaseFailure) -> BackupManifest.Account {
+    let connection = try login.connect()
+    defer { connection.close() }
+    let name = try connection.rows("SELECT CURRENT_USER()").first?[0] ?? ""
+    let grants = try connection.rows("SHOW GRANTS FOR CURRENT_USER").compactMap { $0[0] }.map { grant in
+      grant.firstRange(of: " IDENTIFIED ").map { String(grant[..<$0.lowerBound]) } ?? grant
+    }
+    return BackupManifest.Account(
+      user: login.server.user, host: name.split(separator: "@").last.map(String.init) ?? "localhost",
+      grants: grants.filter { $0.hasPrefix("GRANT ") && !$0.hasPrefix("GRANT PROXY ") && !$0.hasSuffix(" TO PUBLIC") })
   }
 
   private static func unreadable(_ failure: DatabaseFailure) -> Fault {

@@ -12,18 +12,24 @@ struct DumpOutline {
   private(set) var definers: Set<AccountName> = []
   /// Those in which the events were defined, so it is empty if there is no event.
   private(set) var timeZones: Set<String> = []
+  /// For a dump that `mariadb-dump` has written for an earlier release.
+  private(set) var earlier: EarlierDump?
   private var lines: [(part: DumpReader.Part, bytes: [UInt8])] = []
   private let backup: Backup
   private let file: String
   private let number: Int
 
   /// - Parameter number: tells the files of one database apart.
-  init(_ file: String, number: Int, of backup: Backup) throws(Fault) {
+  init(_ file: String, number: Int, isOfEarlierRelease: Bool, of backup: Backup) throws(Fault) {
     (self.backup, self.file, self.number) = (backup, file, number)
+    earlier = isOfEarlierRelease ? EarlierDump() : nil
     var size = 0
     try DumpReader.read(file, of: backup) { line, part, isFirst throws(Fault) in
       if isFirst, line.begins("CREATE TABLE "), let name = DumpOutline.table(in: line) { tables.append(name.text) }
-      guard part != .tables else { return }
+      guard part != .tables else {
+        earlier?.noteDefinition(line, isFirst: isFirst)
+        return
+      }
       size += line.count
       guard size <= DumpOutline.sizeLimit else {
         throw Fault(.backupUnusable, ["folder": backup.folder, "reason": "\(file) has over 256 MiB of definitions"])
@@ -35,6 +41,9 @@ struct DumpOutline {
   /// It needs no quotes.
   func hiddenName(ofTable index: Int) -> String { "mesh_restoring_\(number)_\(index)" }
 
+  /// - Parameter table: quoted. A sequence keeps its name.
+  func nameWhileLoading(_ table: String) -> String { tables.firstIndex(of: table).map(hiddenName) ?? table }
+
   func script(_ part: DumpReader.Part) -> [UInt8] {
     lines.filter { $0.part == part || $0.part == .session }.flatMap(\.bytes)
   }
@@ -42,17 +51,19 @@ struct DumpOutline {
   /// Hands over the statements that create and fill the hidden tables, in pieces.
   func writeTables(to write: ([UInt8]) throws(Fault) -> Void) throws(Fault) {
     var piece: [UInt8] = []
+    var earlier: EarlierDump? = earlier
     try DumpReader.read(file, of: backup) { line, part, isFirst throws(Fault) in
       guard part == .tables || part == .session else { return }
       // Hidden tables need no lock, and under one a column's default cannot use a sequence.
       if isFirst, line.begins("LOCK TABLES ") { return }
-      if isFirst, let name = DumpOutline.table(in: line), let index = tables.firstIndex(of: name.text) {
+      let name = isFirst ? DumpOutline.table(in: line) : nil
+      if let name {
         piece += line[..<name.place.lowerBound]
-        piece += hiddenName(ofTable: index).utf8
-        piece += DumpReader.Line(rebasing: line[name.place.upperBound...])
-      } else {
-        piece += line
+        piece += nameWhileLoading(name.text).utf8
       }
+      let rest = DumpReader.Line(rebasing: line[(name?.place.upperBound ?? 0)...])
+      if isFirst { earlier?.begin(insertInto: line.begins("INSERT ") ? name?.text : nil) }
+      if let repaired = earlier?.repair(rest) { piece += repaired } else { piece += rest }
       guard piece.count >= 1 << 16 else { return }
       try write(piece)
       piece.removeAll(keepingCapacity: true)
@@ -73,12 +84,23 @@ struct DumpOutline {
       timeZones.insert(String(zone))
     }
     // A replica disables the events that it has received, and the restored server is no replica.
-    if line.begins("/*!50106 CREATE*/"), let start = bytes.firstRange(of: Array(" PRESERVE ".utf8))?.upperBound,
+    if part == .events, line.begins("/*!50106 CREATE*/", "CREATE DEFINER="),
+      let start = bytes.firstRange(of: Array(" PRESERVE ".utf8))?.upperBound,
       case let state = "DISABLE ON SLAVE".utf8, bytes[start...].starts(with: state)
     {
       bytes.replaceSubrange(start..<start + state.count, with: "ENABLE".utf8)
     }
     lines.append((part, bytes))
+  }
+
+  /// Names what a line of a `script` begins to create, such as "the view `v`".
+  static func object(atLine line: Int, of script: [UInt8]) -> String {
+    let lines = script.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropFirst(line).prefix(3)
+    let words: [String] = lines.flatMap { $0.prefix(1_024).text.splitOutsideQuotes(at: " ") }.filter { !$0.isEmpty }
+    let kinds: Set<String> = ["view", "trigger", "function", "procedure", "package", "event"]
+    let found = words.drop { !kinds.contains($0.lowercased()) }.prefix(2)
+    guard found.count == 2, let kind = found.first, let name = found.last else { return "a definition" }
+    return "the \(kind.lowercased()) \(name.printable())"
   }
 
   private static func table(in line: DumpReader.Line) -> (text: String, place: Range<Int>)? {

@@ -17,10 +17,16 @@ struct DumpReader {
 
   typealias Line = UnsafeRawBufferPointer
 
+  /// Begins each line of a definition that was broken when the backup was made. A restore tries it, but a plain load of the
+  /// dump would stop there.
+  static let brokenMark: String = "-- broken: "
+
   private var part: Part = .session
   private var isInStatement: Bool = false
   /// Between two `DELIMITER` lines, where the text is the operator's.
   private var isInProgram: Bool = false
+  /// The last line has ended with that delimiter.
+  private var mayLeaveProgram: Bool = false
   /// MariaDB 11 puts an event's settings outside its `DELIMITER` lines, where they look like a trigger's.
   private var isAmongEvents: Bool = false
   /// The real views follow the second `USE`.
@@ -42,19 +48,35 @@ struct DumpReader {
     var (reader, capacity) = (DumpReader(), 0)
     var buffer: UnsafeMutablePointer<CChar>?
     defer { free(buffer) }
-    while case let count = getline(&buffer, &capacity, stream), count > 0 {
-      let line = Line(start: buffer, count: count)
-      let isFirst = !reader.isInStatement && !reader.isInProgram
+    func hand(_ line: Line) throws(Fault) {
+      let isFirst: Bool = reader.isBetweenStatements
       if let part = reader.sort(line) { try body(line, part, isFirst) }
+    }
+    // The lines so far of a statement whose names have line ends.
+    var start: [UInt8] = []
+    while case let count = getline(&buffer, &capacity, stream), count > 0 {
+      var line = Line(start: buffer, count: count)
+      if reader.uses > 1, line.begins(brokenMark) { line = Line(rebasing: line.dropFirst(brokenMark.utf8.count)) }
+      guard !start.isEmpty || reader.isBetweenStatements && !line.begins("--") && line.endsInsideName else {
+        try hand(line)
+        continue
+      }
+      start += line
+      guard !start.withUnsafeBytes({ $0.endsInsideName }) else { continue }
+      try start.withUnsafeBytes { whole in Result { () throws(Fault) in try hand(whole) } }.get()
+      start = []
     }
     guard feof(stream) != 0 else { throw gzip.failure("cannot be read: \(Errno.last)") }
     try gzip.finish(within: Tool.timeLimit)
   }
 
+  private var isBetweenStatements: Bool { !isInStatement && !isInProgram }
+
   /// `nil` for a comment.
   private mutating func sort(_ line: Line) -> Part? {
     if isInProgram {
-      isInProgram = !line.begins("DELIMITER ;\n")
+      isInProgram = !(mayLeaveProgram && line.begins("DELIMITER ;\n"))
+      mayLeaveProgram = line.suffix(3).elementsEqual(";;\n".utf8)
       return part
     }
     if !isInStatement {
@@ -65,6 +87,7 @@ struct DumpReader {
       if line.begins("/*!50106 ") { isAmongEvents = !line.begins("/*!50106 SET TIME_ZONE") }
       part = part(beginningWith: line)
       isInProgram = line.begins("DELIMITER ;;")
+      mayLeaveProgram = isInProgram
     }
     isInStatement = !line.suffix(2).elementsEqual(";\n".utf8)
     return part
@@ -72,8 +95,8 @@ struct DumpReader {
 
   private func part(beginningWith line: Line) -> Part {
     if isAmongEvents || line.begins("/*!50106 ") { return .events }
-    if line.begins("/*!50001 ") { return uses > 1 ? .views : .definitions }
-    if line.begins("/*!50003 ", "/*!50032 ", "ALTER DATABASE ", "DELIMITER ") { return .definitions }
+    if line.begins("/*!50001 ", "DELIMITER ") { return uses > 1 ? .views : .definitions }
+    if line.begins("/*!50003 ", "/*!50032 ", "ALTER DATABASE ") { return .definitions }
     let statement = line.begins("/*") ? Line(rebasing: line.drop { $0 != UInt8(ascii: " ") }.dropFirst()) : line
     return statement.begins("SET ") ? .session : .tables
   }
@@ -81,4 +104,18 @@ struct DumpReader {
 
 extension DumpReader.Line {
   func begins(_ texts: String...) -> Bool { texts.contains { starts(with: $0.utf8) } }
+
+  /// It looks no further than the first string.
+  fileprivate var endsInsideName: Bool {
+    guard var rest = baseAddress else { return false }
+    let end: UnsafeRawPointer = rest + count
+    let (backtick, quote) = (Int32(UInt8(ascii: "`")), Int32(UInt8(ascii: "'")))
+    while let opening = memchr(rest, backtick, end - rest).map({ UnsafeRawPointer($0) }),
+      memchr(rest, quote, opening - rest) == nil
+    {
+      guard let closing = memchr(opening + 1, backtick, end - opening - 1) else { return true }
+      rest = UnsafeRawPointer(closing) + 1
+    }
+    return false
+  }
 }

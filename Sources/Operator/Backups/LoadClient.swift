@@ -26,29 +26,63 @@ struct LoadClient {
     words = [program] + (clientOptions.map { ["--defaults-extra-file=" + $0] } ?? []) + options + address
   }
 
-  /// For a `SELECT` whose values have no tabs or line ends.
-  func rows(_ query: String) throws(Fault) -> [[String]] {
+  /// For `SELECT`s whose values have no tabs or line ends.
+  func rows(_ query: String) throws(Fault) -> [[String]] { try rows([query]) }
+
+  func rows(_ queries: [String], in database: String? = nil, settings: String? = nil) throws(Fault) -> [[String]] {
     // The first column tells rows from the program's warnings.
-    let output = try run { write throws(Fault) in
-      try write(Array("SELECT 'row',\(query.trimmingPrefix("SELECT"));\n".utf8))
-    }
+    let statements: [String] =
+      (settings.map { ["SET " + $0] } ?? []) + queries.map { "SELECT 'row'," + $0.trimmingPrefix("SELECT") }
+    let output: [UInt8] = try execute(statements, in: database)
     return String(decoding: output, as: UTF8.self).split(separator: "\n").filter { $0.hasPrefix("row\t") }.map {
       $0.split(separator: "\t", omittingEmptySubsequences: false).dropFirst().map(String.init)
     }
   }
 
-  func execute(_ statements: [String], in database: String? = nil, then script: [UInt8] = []) throws(Fault) {
-    try run(in: database) { write throws(Fault) in try write(statements.flatMap { ($0 + ";\n").utf8 } + script) }
+  @discardableResult
+  func execute(_ statements: [String], in database: String? = nil) throws(Fault) -> [UInt8] {
+    try run(in: database) { write throws(Fault) in try write(statements.flatMap { ($0 + ";\n").utf8 }) }
+  }
+
+  /// Goes on after a statement that fails with one of these codes. Returns the line where each of those begins, counted
+  /// from 0, with the server's message.
+  func run(_ script: [UInt8], in database: String, tolerating codes: Set<UInt16>) throws(Fault)
+    -> [(line: Int, message: String)]
+  {
+    let process = try start(in: database, options: ["--force"]) { write throws(Fault) in try write(script) }
+    let ending = Result { () throws(Fault) in try process.finish() }
+    let errors: [Substring] = try process.messages().text.split(separator: "\n").filter { $0.hasPrefix("ERROR ") }
+    if errors.isEmpty { try ending.get() }
+    return try errors.map { text throws(Fault) in
+      guard let match = text.wholeMatch(of: /ERROR (\d+) \(\w+\) at line (\d+): (.*)/), let line = Int(match.2),
+        UInt16(match.1).map(codes.contains) == true
+      else {
+        throw Fault(
+          .programFailed, ["program": words[0], "reason": "has refused a definition"],
+          evidence: [String(text).printable(limit: 300)])
+      }
+      return (line - 1, String(match.3).printable(limit: 300))
+    }
   }
 
   /// Returns the output.
-  @discardableResult
-  func run(in database: String? = nil, _ feed: (Writer) throws(Fault) -> Void) throws(Fault) -> [UInt8] {
+  func run(in database: String?, options: [String] = [], _ feed: (Writer) throws(Fault) -> Void) throws(Fault)
+    -> [UInt8]
+  {
+    let process: ClientProcess = try start(in: database, options: options, feed)
+    try process.finish()
+    return try process.messages()
+  }
+
+  /// Returns once the program has all its input.
+  private func start(in database: String?, options: [String], _ feed: (Writer) throws(Fault) -> Void) throws(Fault)
+    -> ClientProcess
+  {
     let (near, far) = try Tool.channel()
     defer { close(near) }
     let process = try Account.root.run { () throws(Fault) in
       defer { close(far) }
-      return try ClientProcess(words + (database.map { ["--database=" + $0] } ?? []), options: nil, stream: .input(far))
+      return try ClientProcess(words + options + (database.map { ["--database=" + $0] } ?? []), input: far)
     }
     try feed { bytes throws(Fault) in
       var rest = bytes[...]
@@ -63,7 +97,6 @@ struct LoadClient {
       }
     }
     shutdown(near, Int32(SHUT_WR))
-    try process.finish()
-    return try process.messages()
+    return process
   }
 }

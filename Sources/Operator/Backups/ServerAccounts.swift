@@ -53,7 +53,9 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
     throws(DatabaseFailure)
   {
     self.databases = databases
-    definers = try connection.rows(ServerAccounts.definerQuery(databases)).map { AccountName($0[0] ?? "") }.sorted()
+    // The server may be unable to list one kind of object. Whoever copies those reports it.
+    let rows: [[String?]] = ServerAccounts.definerQueries(databases).flatMap { (try? connection.rows($0)) ?? [] }
+    definers = Set(rows.map { AccountName($0[0] ?? "") }).sorted()
     var lines: [String] = []
     var ofGame: Set<AccountName> = []
     for login in logins {
@@ -131,11 +133,11 @@ package struct ServerAccounts: Codable, Hashable, Sendable {
     return columns
   }
 
-  private static func definerQuery(_ databases: [String]) -> String {
+  private static func definerQueries(_ databases: [String]) -> [String] {
     let names = databases.map { Quoting.sqlBytes($0.utf8) }.joined(separator: ", ")
     return [("views", "table"), ("routines", "routine"), ("triggers", "trigger"), ("events", "event")].map {
       "SELECT BINARY definer FROM information_schema.\($0) WHERE BINARY \($1)_schema IN (\(names))"
-    }.joined(separator: " UNION ")
+    }
   }
 
   /// The accounts and roles whose rights are known.

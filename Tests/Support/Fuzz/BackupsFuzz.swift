@@ -2,7 +2,7 @@ import Backups
 import RathenaProtocol
 import Wire
 
-/// A backup's manifest and map state, and the pieces in which a host sends its records.
+/// A backup's manifest, map state and dump, and the pieces in which a host sends its records.
 enum BackupsFuzz {
   private static let (shard, host): (ShardID, HostID) = (ShardID(rawValue: 1), HostID(rawValue: 2))
 
@@ -11,7 +11,10 @@ enum BackupsFuzz {
     var game = SavedGame()
     game.shards = [SavedGame.Shard(id: shard, authorClass: 1, isDistrusted: false, records: records)]
     game.variables = [SavedGame.Variable(key: [36, 97], value: [1, 2, 3])]
-    return [game.bytes, RecordPiece(cut: 7, shard: shard, offset: 0).answer(from: RecordList.bytes(of: records)).bytes]
+    let dump: String =
+      "CREATE TABLE `t` (`a` uuid, `b` int GENERATED ALWAYS AS (1));\n (`a`, `b`) VALUES ('\\'',2),(0x31,3);"
+    let piece = RecordPiece(cut: 7, shard: shard, offset: 0).answer(from: RecordList.bytes(of: records))
+    return [game.bytes, piece.bytes, Array(dump.utf8)]
   }
 
   static func run(_ input: UnsafeRawBufferPointer) {
@@ -22,6 +25,12 @@ enum BackupsFuzz {
       keep(download.bytes.withUnsafeBytes { try? RecordList.records(in: $0) }?.count ?? 0)
       keep(piece.answer(from: piece.content).bytes.count)
     }
+    var dump = EarlierDump()
+    let cut: Int = input.firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0
+    dump.noteDefinition(UnsafeRawBufferPointer(rebasing: input[..<cut]), isFirst: true)
+    dump.begin(insertInto: "`t`")
+    keep(
+      dump.repair(UnsafeRawBufferPointer(rebasing: input[cut...]))?.count ?? TableText.columns(in: Array(input)).count)
     guard let manifest = try? BackupManifest(Array(input)) else { return }
     precondition(manifest.files.allSatisfy { !$0.name.contains("/") && $0.name != ".." })
   }

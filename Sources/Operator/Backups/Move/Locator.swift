@@ -4,19 +4,19 @@ struct Locator {
   private static let keyLimit: Int = 2
 
   /// The first columns of an index. A journal has them as `k0` and `k1`.
-  let keys: [MovedTable.Column]
+  let keys: [TableColumn]
   /// Leaves out the rows that are older than every changed one, such as an address's earlier logins in `loginlog`.
-  let time: MovedTable.Column?
+  let time: TableColumn?
 
   /// - Parameter index: `nil` for a part that cannot be searched.
-  init?(index: [MovedTable.Column?], isUnique: Bool, among columns: [MovedTable.Column]) {
+  init?(index: [TableColumn?], isUnique: Bool, among columns: [TableColumn]) {
     keys = index.prefix(Locator.keyLimit).prefix { $0?.canLocate == true }.compactMap { $0 }
     time = isUnique ? nil : columns.first { $0.type == "datetime" && !$0.isNullable }
     if keys.isEmpty { return nil }
   }
 
   /// The columns of a journal, with their names there.
-  var recorded: [(name: String, column: MovedTable.Column)] {
+  var recorded: [(name: String, column: TableColumn)] {
     Array(zip(keyNames, keys)) + (time.map { [("moment", $0)] } ?? [])
   }
 

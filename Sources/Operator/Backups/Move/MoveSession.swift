@@ -6,11 +6,30 @@ import RathenaTree
 
 /// A connection whose settings let values and definitions pass unchanged. All methods block.
 final class MoveSession {
+  /// Why the server will not read one object.
+  struct Refusal: Hashable {
+    private static let denialCodes: Set<UInt16> = [1_044, 1_142, 1_143, 1_227, 1_345, 1_370]
+
+    let code: UInt16
+    let message: String
+
+    /// The account lacks a right.
+    var isDenial: Bool { Refusal.denialCodes.contains(code) }
+  }
+
+  /// Values and definitions pass unchanged with these settings. Only MariaDB reads `/*M!`, and only MySQL `/*!8`.
+  static let exactSettings: String =
+    "time_zone = '+00:00', foreign_key_checks = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES' "
+    + "/*M! , check_constraint_checks = 0, innodb_strict_mode = 0, max_statement_time = 0 */ "
+    + "/*M!101100 , system_versioning_insert_history = 1, explicit_defaults_for_timestamp = 1 */ "
+    + "/*!80000 , max_execution_time = 0, explicit_defaults_for_timestamp = 1 */"
   static let answerSeconds: UInt32 = 3_600
   /// The game's statements queue behind one that waits for a lock, so it waits only briefly.
   private static let lockSeconds: Int = 2
   /// A lock timeout, and a deadlock.
   private static let lockCodes: Set<UInt16> = [1_205, 1_213]
+  /// They say nothing about the object that was read: locks, a lack of memory, an interruption, a changed definition.
+  private static let passingCodes: Set<UInt16> = lockCodes.union([1_037, 1_038, 1_041, 1_135, 1_317, 1_412])
   private static let systemSchemas: Set<String> = [
     "mysql", "information_schema", "performance_schema", "sys", ReplicaServer.schema,
   ]
@@ -33,18 +52,41 @@ final class MoveSession {
 
   deinit { connection.close() }
 
-  /// MySQL skips the comment, so that the plan can tell its version.
   func reset() throws(Fault) {
     try run(
       """
-      SET NAMES utf8mb4, character_set_results = binary, time_zone = '+00:00', autocommit = 1, foreign_key_checks = 0,
-      sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', sql_quote_show_create = 1, sql_safe_updates = 0,
-      sql_big_selects = 1, sql_select_limit = \(UInt64.max), wait_timeout = 86400, net_write_timeout = 3600,
-      lock_wait_timeout = 60, \(WriteFence.pass) = 1
-      /*M! , check_constraint_checks = 0, innodb_strict_mode = 0, max_statement_time = 0,
-      idle_write_transaction_timeout = 0, in_predicate_conversion_threshold = 0 */
-      /*M!101100 , system_versioning_insert_history = 1, explicit_defaults_for_timestamp = 1 */
+      SET NAMES utf8mb4, character_set_results = binary, autocommit = 1, sql_quote_show_create = 1,
+      sql_safe_updates = 0, sql_big_selects = 1, sql_select_limit = \(UInt64.max), wait_timeout = 86400,
+      net_write_timeout = 3600, lock_wait_timeout = 60, \(WriteFence.pass) = 1, \(MoveSession.exactSettings)
+      /*M! , idle_write_transaction_timeout = 0, in_predicate_conversion_threshold = 0 */
       """)
+  }
+
+  /// Runs a statement about one object, which may be broken. Throws for a failure that is not that object's.
+  func refusal(of statement: String, take: (UnsafeRawBufferPointer?) throws(Fault) -> Void = { _ in }) throws(Fault)
+    -> Refusal?
+  {
+    let bytes: [UInt8] = Array(statement.utf8)
+    var failure: Fault?
+    let ending: RawSession.Ending = connection.raw.run(bytes) { cell in
+      guard case .none = failure else { return }
+      do throws(Fault) { try take(cell) } catch { failure = error }
+    }
+    if let failure { throw failure }
+    switch ending {
+    case .done: return nil
+    case .refused(let code, let message):
+      guard MoveSession.passingCodes.contains(code) else {
+        return Refusal(code: code, message: message.text.printable(limit: 300))
+      }
+      throw MoveSession.failure(message.text, in: bytes)
+    case .dismissed(let reason), .connectionLost(let reason): throw MoveSession.failure(reason, in: bytes)
+    }
+  }
+
+  func read(_ query: String, take: (UnsafeRawBufferPointer?) throws(Fault) -> Void) throws(Fault) {
+    guard let refusal = try refusal(of: query, take: take) else { return }
+    throw MoveSession.failure(refusal.message, in: Array(query.utf8))
   }
 
   /// Returns false if the server refuses the statement with one of `codes`.
@@ -91,7 +133,7 @@ final class MoveSession {
       "Find it with SHOW PROCESSLIST, end it, and repeat the command.")
   }
 
-  private func limitLockWaits(to seconds: Int) throws(Fault) {
+  func limitLockWaits(to seconds: Int) throws(Fault) {
     try run("SET lock_wait_timeout = \(seconds), innodb_lock_wait_timeout = \(seconds)")
   }
 

@@ -2,50 +2,8 @@ import Control
 import Hashing
 import RathenaTree
 
-/// What a move must know of a table or a sequence.
+/// What a move or a backup must know of a table or a sequence.
 struct MovedTable {
-  struct Column {
-    private static let numberTypes: Set<String> = ["tinyint", "smallint", "mediumint", "int", "bigint", "decimal"]
-    private static let byteTypes: Set<String> = [
-      "binary", "varbinary", "tinyblob", "blob", "mediumblob", "longblob", "geometry", "point", "linestring", "polygon",
-      "multipoint", "multilinestring", "multipolygon", "geometrycollection",
-    ]
-    /// Their text can be ambiguous.
-    private static let countedTypes: Set<String> = ["bit", "enum", "set"]
-    /// Their values compare alike in every session.
-    private static let locatingTypes: Set<String> = numberTypes.union([
-      "char", "varchar", "binary", "varbinary", "date", "datetime", "uuid", "inet4", "inet6",
-    ])
-
-    let name: String
-    let type: String
-    /// The type with its length and collation.
-    var declaration: String = ""
-    var characterSet: String = ""
-    /// In bytes; 0 unless it is a string.
-    var width: Int = 0
-    var isNullable: Bool = false
-
-    var sql: String { Quoting.sqlName(name) }
-    var canLocate: Bool { Column.locatingTypes.contains(type) }
-    var isNumber: Bool { Column.numberTypes.contains(type) || Column.countedTypes.contains(type) }
-    var hasBytes: Bool { !characterSet.isEmpty || Column.byteTypes.contains(type) }
-
-    /// An expression on the table `t` that gives the value as an SQL literal.
-    var literalExpression: String {
-      let value = "t." + sql
-      // The server prints only six digits of a `FLOAT`.
-      var text = "QUOTE(CAST(\(type == "float" ? "CAST(\(value) AS DOUBLE)" : value) AS CHAR))"
-      if isNumber {
-        text = Column.countedTypes.contains(type) ? "CAST(\(value) AS UNSIGNED)" : value
-      } else if hasBytes {
-        // QUOTE would double the size of zero bytes, and a statement must fit into a packet.
-        text = #"CONCAT("_binary'", REPLACE(REPLACE(BINARY \#(value), '\\', '\\\\'), "'", "''"), "'")"#
-      }
-      return isNullable ? "IF(\(value) IS NULL, 'NULL', \(text))" : text
-    }
-  }
-
   /// The others keep their rows in other tables or servers.
   private static let engines: Set<String> = ["InnoDB", "MyISAM", "Aria", "MEMORY", "CSV", "ARCHIVE"]
   private static let innoDBColumnLimit: Int = 1_017
@@ -58,9 +16,14 @@ struct MovedTable {
   let counter: String
   let isSequence: Bool
   let hasHistory: Bool
-  let definition: [UInt8]
-  /// Those that can be written.
-  private(set) var columns: [Column] = []
+  /// The server's reason if the table cannot be read.
+  let defect: MoveSession.Refusal?
+  /// The columns that say when a row was current. Empty unless a server of this version can insert past rows.
+  private(set) var period: [TableColumn] = []
+  /// Columns whose members or default may have lost characters or digits.
+  private(set) var doubtfulColumns: [String] = []
+  /// Those that can be written, without the `period`.
+  private(set) var columns: [TableColumn] = []
   /// From the primary key, or from another index.
   private(set) var locator: Locator?
   /// Why the table cannot be replicated.
@@ -71,6 +34,9 @@ struct MovedTable {
   let fingerprint: String
   /// The end of the definition, behind the columns and keys.
   private let options: [UInt8]
+  /// The rest, as the server shows it, and with its exact values.
+  private let shownStart: [UInt8]
+  private var exactStart: [UInt8]
 
   /// Sequences come first, because tables may name them.
   static func all(in schemas: [String], on session: MoveSession) throws(Fault) -> [MovedTable] {
@@ -101,7 +67,7 @@ struct MovedTable {
         key: "constraint_schema")
       for (name, rows) in found.sorted(by: { $0.key < $1.key }) {
         var table = try MovedTable(ObjectName(schema, name), rows[0], on: session)
-        table.add(columns[name] ?? [], indexes: indexes[name] ?? [])
+        try table.add(columns[name] ?? [], indexes: indexes[name] ?? [], on: session)
         if cascades[name] != nil { table.isTraceable = false }
         tables.append(table)
       }
@@ -141,21 +107,46 @@ struct MovedTable {
     (self.name, engine, bytes, counter) = (name, row[0], UInt64(row[1]) ?? 0, row[2])
     (isSequence, hasHistory) = (row[3] == "SEQUENCE", row[3] == "SYSTEM VERSIONED")
     isTraceable = !isSequence && !hasHistory && !row[5].contains("partitioned")
-    definition = engine.isEmpty ? [] : try session.cells("SHOW CREATE TABLE \(name.sql)")[1]
-    options = Array(definition[(definition.firstRange(of: Array(MovedTable.columnsEnd.utf8))?.lowerBound ?? 0)...])
+    var cells: [[UInt8]] = []
+    defect =
+      try session.refusal(of: "SHOW CREATE TABLE \(name.sql)") { cells.append($0.map(Array.init) ?? []) }
+      ?? session.refusal(of: "SELECT * FROM \(name.sql) LIMIT 0")
+    (shownStart, options) = MovedTable.parts(of: cells.dropFirst().first ?? [])
+    exactStart = shownStart
     let steady = options.split(separator: UInt8(ascii: " ")).filter { !$0.starts(with: "AUTO_INCREMENT=".utf8) }
-    let identity = Array((name.sql + row[4]).utf8) + definition.dropLast(options.count) + steady.joined()
+    let identity = Array((name.sql + row[4]).utf8) + shownStart + steady.joined()
     fingerprint = String(identity.withUnsafeBytes { Digest(of: $0).low }, radix: 16)
   }
 
-  private mutating func add(_ rows: [[String]], indexes: [[String]]) {
-    columns = rows.filter { ["", "ROW START", "ROW END"].contains($0[5]) }.map {
-      Column(
-        name: $0[0], type: $0[1], declaration: $0[2], characterSet: $0[3], width: Int($0[4]) ?? 0,
-        isNullable: $0[7] == "YES")
+  private static func parts(of definition: [UInt8]) -> (start: [UInt8], options: [UInt8]) {
+    let end: Int = definition.firstRange(of: Array(columnsEnd.utf8))?.lowerBound ?? 0
+    return (Array(definition[..<end]), Array(definition[end...]))
+  }
+
+  /// With the present `AUTO_INCREMENT` value. `nil` if the columns or keys have changed since this was read.
+  func presentDefinition(on session: MoveSession) throws(Fault) -> [UInt8]? {
+    let present = MovedTable.parts(of: try session.cells("SHOW CREATE TABLE \(name.sql)")[1])
+    return present.start == shownStart ? exactStart + present.options : nil
+  }
+
+  private mutating func add(_ rows: [[String]], indexes: [[String]], on session: MoveSession) throws(Fault) {
+    func found(_ expressions: String...) -> [TableColumn] {
+      expressions.flatMap { expression in rows.filter { $0[5] == expression } }.map {
+        TableColumn(
+          name: $0[0], type: $0[1], declaration: $0[2], characterSet: $0[3], width: Int($0[4]) ?? 0,
+          isNullable: $0[7] == "YES")
+      }
     }
-    if hasHistory, !rows.contains(where: { $0[5] == "ROW START" }) {
-      columns += ["row_start", "row_end"].map { Column(name: $0, type: "timestamp") }
+    columns = found("")
+    if hasHistory, try session.refusal(of: "SELECT @@system_versioning_insert_history") == nil {
+      period = found("ROW START", "ROW END")
+      if period.isEmpty { period = ["row_start", "row_end"].map { TableColumn(name: $0, type: "timestamp") } }
+      // The numbers of transactions mean nothing to another server.
+      if period[0].type != "timestamp" { period = [] }
+    }
+    if defect == nil {
+      let exact = try ExactDefinition(shownStart, of: name, columns: columns, on: session)
+      (exactStart, doubtfulColumns) = (exact.bytes, exact.doubtful)
     }
     let starts = indexes.filter { $0[2] == "1" }
     for start in starts where locator == nil && !hasHistory {
@@ -165,8 +156,18 @@ struct MovedTable {
       locator = Locator(index: parts, isUnique: start[4] == "0", among: columns)
     }
     let counted = rows.first { $0[6].contains("auto_increment") }?[0]
-    if engine.isEmpty {
-      obstacle = .blocked("the table \(name) is damaged", "Drop it, or run:  REPAIR TABLE \(name.sql)")
+    if let defect {
+      let cure: String = defect.isDenial ? DatabaseAdministrator.advice : "Drop it, or run:  REPAIR TABLE \(name.sql)"
+      obstacle = .blocked("the table \(name) \(defect.isDenial ? "cannot be read" : "is damaged")", cure)
+      obstacle?.evidence = [defect.message]
+    } else if hasHistory, period.isEmpty {
+      obstacle = .blocked(
+        "the history of the table \(name) cannot be copied, which needs MariaDB 10.11 and a period of timestamps",
+        "To delete that history, run:  ALTER TABLE \(name.sql) DROP SYSTEM VERSIONING")
+    } else if let column = doubtfulColumns.first {
+      obstacle = .blocked(
+        "the definition of \(name).\(column) cannot be read exactly without the right CREATE TEMPORARY TABLES",
+        DatabaseAdministrator.advice)
     } else if !MovedTable.engines.contains(engine) {
       obstacle = .blocked(
         "the table \(name) has the engine \(engine), which cannot be replicated",
@@ -187,7 +188,7 @@ struct MovedTable {
   /// Replaces the table on another server with an empty one.
   func create(on session: MoveSession, engine new: String, as other: ObjectName? = nil) throws(Fault) {
     if let obstacle { throw obstacle }
-    var statement = Array(definition.dropLast(options.count)).replacingFirst("CREATE", with: "CREATE OR REPLACE")
+    var statement = exactStart.replacingFirst("CREATE", with: "CREATE OR REPLACE")
     if let other { statement = statement.replacingFirst(Quoting.sqlName(name.name), with: other.sql) }
     statement += options.replacingFirst(engine, with: new)
       .replacing(Array(" ENGINE = \(engine)".utf8), with: Array(" ENGINE = \(new)".utf8))

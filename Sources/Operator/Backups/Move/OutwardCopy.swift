@@ -22,7 +22,7 @@ struct OutwardCopy {
         progress("copying the database \(schema.printable()) ...")
         // Those without a journal are copied too, so that a row which InnoDB refuses shows before players are out.
         for table in tables where table.name.schema == schema {
-          try RowCopy(table, from: own.session, to: target).copyAll()
+          try RowCopy(table, from: own.session, to: target).copyAll(isChanging: true)
           // Otherwise the server may still take the table for empty, and scan it in the catch-up.
           try target.run("ANALYZE TABLE \(table.name.sql)")
         }

@@ -9,8 +9,8 @@ struct GameSnapshot {
   private static let attempts: Int = 8
   /// Seconds between attempts. A failover ends within all of them.
   private static let pause: UInt32 = 2
-  /// Above the node's own limits.
-  private static let (viewTime, collectionTime): (Duration, Duration) = (.seconds(10), .seconds(3_600))
+  /// Above the node's own limit.
+  private static let collectionTime: Duration = .seconds(3_600)
 
   let at: Timestamp
   let state: CutStateReply
@@ -30,7 +30,9 @@ struct GameSnapshot {
         return
       } catch {
         for dump in dumps { dump.cancel() }
-        guard !isLast, error.code == ErrorCode.backupFailed.rawValue else { throw error }
+        // A missing right will not pass by itself.
+        guard !isLast, error.code == ErrorCode.backupFailed.rawValue, error.notes != [DatabaseAdministrator.advice]
+        else { throw error }
         console.say("\(error.sentence); trying again ...")
       }
       attempt += 1
@@ -39,6 +41,7 @@ struct GameSnapshot {
   }
 
   private init(_ dumps: [DatabaseDump], mayLackShards: Bool, _ console: Console) throws(Fault) {
+    for dump in dumps { try dump.prepare() }
     let client = try console.connect(timeout: OpenCut.timeout)
     client.onSlow = nil
     let cut: OpenCut = try OpenCut(on: client)
@@ -48,14 +51,15 @@ struct GameSnapshot {
     (at, isComplete) = (console.now, cut.isComplete)
     do throws(Fault) {
       guard cut.isComplete || mayLackShards else { throw incomplete }
-      try GameSnapshot.fixViews(of: dumps)
+      for dump in dumps { try dump.start() }
     } catch {
       // Otherwise saves would wait until the node gives the cut up.
       try? cut.end()
       throw error
     }
     try cut.endAndCollect()
-    let locking = dumps.filter(\.locksTables)
+    // A small database should not stay locked while a large one is read.
+    let locking = dumps.filter(\.locksTables).sorted { $0.bytes < $1.bytes }
     for dump in locking { try dump.awaitGameTables() }
     lockSeconds = locking.isEmpty ? nil : (ContinuousClock.now - start) / .seconds(1)
     guard let reply = try client.next(CutStateReply.self, within: GameSnapshot.collectionTime), let file = reply.file
@@ -64,18 +68,5 @@ struct GameSnapshot {
     guard mayLackShards || reply.shards.allSatisfy({ $0.state != .missing }) else { throw incomplete }
     (state, mapState) = (reply, try WorldFile.content(file, limit: 1 << 30))
     for dump in dumps { try dump.awaitGameTables() }
-  }
-
-  private static func fixViews(of dumps: [DatabaseDump]) throws(Fault) {
-    for dump in dumps { try dump.start() }
-    let end = ContinuousClock.now + viewTime
-    for dump in dumps {
-      while try !dump.hasFixedItsView() {
-        guard ContinuousClock.now < end else {
-          throw Fault(.backupFailed, ["reason": "the database is busy, or another program has locked a table"])
-        }
-        usleep(3_000)
-      }
-    }
   }
 }

@@ -35,6 +35,7 @@ struct HomeRestore: SetupPlan {
   private let address: String?
   /// What is left to the operator.
   private let advice: [String]
+  private let omissions: [String]
   let steps: [String]
 
   init(_ command: RestoreCommand, _ node: LocalNode, _ console: Console) throws(Fault) {
@@ -88,35 +89,43 @@ struct HomeRestore: SetupPlan {
         + "The earlier hosts cannot reach it",
     ]
     let start = [
-      "Build the extension into the map-server, if that lacks it", self.node.startStep(as: account),
+      self.node.startStep(as: account),
       "Start \(servers.names)",
       "Serve players at " + (address ?? "\(wanted ?? "rAthena's char_ip"), as before (see --address)"),
+      "Rebuild the map-server if its extension is outdated. The game runs meanwhile, unless that is too old for the node",
     ]
-    steps = (stage == .starting ? [] : preparations + logins.steps) + start + advice.map { "Left to you: " + $0 }
+    omissions = databases.flatMap(\.omissions).map { "the backup lacks " + $0 }
+    steps =
+      (stage == .starting ? [] : preparations + logins.steps) + start + advice.map { "Left to you: " + $0 }
+      + omissions.map { "Note: " + $0 }
   }
 
   func apply() throws(Fault) -> (result: String, notes: [String]) {
     let signer = try unlock()
     try node.service.assign(to: account)
-    var notes = settings.warnings + advice.map { "warning: " + $0 }
+    var notes = settings.warnings + (advice + omissions).map { "warning: " + $0 }
     switch stage {
     case nil, .unpacking:
       try unpack()
-      try advance(to: .loading)
+      try syncFiles()
+      try note(.loading)
       fallthrough
     case .loading:
       console.say("loading the database ...")
-      for database in databases { try database.loadTables() }
-      try advance(to: .opening)
+      for database in databases { notes += try database.loadTables().map { "warning: " + $0 } }
+      try syncDatabases()
+      try note(.opening)
       fallthrough
     case .opening:
-      try openDatabases()
+      notes += try openDatabases().map { "warning: " + $0 }
       notes += logins.reconcile()
       console.say("restoring the mesh and the deployed files ...")
       notes += try foundNetwork(signer)
       try replaceAddress()
       for database in databases { try database.startEvents() }
-      try advance(to: .starting)
+      try syncDatabases()
+      try syncFiles()
+      try note(.starting)
     case .starting: break
     }
     console.forgetSetup()
@@ -134,7 +143,8 @@ struct HomeRestore: SetupPlan {
     if backup.manifest.hasFailover {
       notes.append("This is a single home. Repeat `mesh-ctl home enable` when hosts have joined.")
     }
-    return (result, setupNotes + notes)
+    let renewal = RestoredProgram(root: root, console: console)
+    return (result, setupNotes + notes + renewal.renew(with: signer, command.operatorOptions, after: notes))
   }
 
   // MARK: Checks
@@ -260,11 +270,12 @@ struct HomeRestore: SetupPlan {
   }
 
   /// Neither `tar` nor MyISAM waits for the disk, and a repeated run trusts the stage.
-  private func advance(to stage: Stage) throws(Fault) {
-    for database in databases { try database.flush() }
-    sync()
-    try note(stage)
+  private func syncFiles() throws(Fault) {
+    let folders: [String] = [root, node.directory, node.keyring.files.folder.data]
+    try DurableFiles.sync(folders.map(LocalNode.absolute))
   }
+
+  private func syncDatabases() throws(Fault) { for database in databases { try database.flush() } }
 
   private func unpack() throws(Fault) {
     try note(.unpacking)
@@ -284,9 +295,10 @@ struct HomeRestore: SetupPlan {
     for database in databases { try database.requireUnused(by: GameDatabase.all(of: root)) }
   }
 
-  private func openDatabases() throws(Fault) {
+  /// Returns a sentence for each object that is broken.
+  private func openDatabases() throws(Fault) -> [String] {
     console.say("creating the database's triggers, accounts and views ...")
-    try DatabaseLoad.open(databases, for: GameDatabase.all(of: root))
+    let broken: [String] = try DatabaseLoad.open(databases, for: GameDatabase.all(of: root))
     if backup.manifest.hasFailover { try DatabaseMove.removeTraces(root: root) }
     // Home's tables of these shards list shops that may have closed long ago.
     let outdated = backup.manifest.shards.filter { $0.state != .saved && !$0.wasAtHome }.map(\.id)
@@ -296,6 +308,7 @@ struct HomeRestore: SetupPlan {
     } catch {
       throw Fault(.restoreBlocked, ["reason": "outdated shops cannot be closed: \(error.sentence)"])
     }
+    return broken
   }
 
   /// Returns notes for the operator.

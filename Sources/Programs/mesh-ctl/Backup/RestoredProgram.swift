@@ -1,0 +1,45 @@
+import ArgumentParser
+import Control
+import HostSetup
+import KeyStore
+import RathenaTree
+import SecureChannel
+
+/// The map-server of a restored game, which serves players as the backup has it until a new one is built.
+struct RestoredProgram {
+  let root: String
+  let console: Console
+
+  /// Builds and deploys the map-server if this release would build it differently. The game runs either way, so a failure
+  /// is only a note for the operator.
+  ///
+  /// - Parameter notes: those of the restore, which an interrupted build must not take with it.
+  func renew(with signer: OperatorSigner, _ options: OperatorOptions, after notes: [String]) -> [String] {
+    do throws(Fault) {
+      let fields = try ForkFields(root: root)
+      let isOutdated: Bool = try ExtensionCheck.awaitsUpgrade(in: root, extensionFolder: ExtensionSources.shippedFolder)
+      guard isOutdated || !fields.isBuilt(in: root) else { return [] }
+      notes.forEach(console.say)
+      console.say("the game runs, and players can log in; its map-server is now rebuilt for this release")
+      Interruption.report("the game is restored, and `mesh-ctl deploy` finishes its new map-server", console)
+      guard var command = try? DeployCommand.parse(["--yes"]) else { preconditionFailure("the option exists") }
+      command.operatorOptions = options
+      if isOutdated {
+        try console.upgradeExtension(in: root, command.order)
+      } else {
+        _ = try console.rebuild(for: fields, in: root, command.order)
+      }
+      guard try !ExtensionCheck.awaitsUpgrade(in: root, extensionFolder: ExtensionSources.shippedFolder) else {
+        return [RestoredProgram.note]
+      }
+      return try Deploy(command, signer: signer, console).run().notes
+    } catch {
+      return [
+        "warning: " + ([error.sentence] + error.evidence.suffix(1)).joined(separator: ": "), RestoredProgram.note,
+      ]
+    }
+  }
+
+  private static let note: String =
+    "The game runs with the backup's map-server. Once this machine can build rAthena, `mesh-ctl deploy` renews it."
+}
