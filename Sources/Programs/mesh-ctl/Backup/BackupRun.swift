@@ -83,7 +83,9 @@ struct BackupRun {
     let omitted: String? = draft.omissions.first.map {
       "lacks \(Plural.of(draft.omissions.count, "file")) that the node's user may not read, such as \($0)"
     }
-    let flaws: [String] = [target.detour, omitted].compactMap(\.self)
+    let flaws: [String] =
+      [target.detour, omitted].compactMap(\.self) + dumps.flatMap(\.omissions).map { "lacks " + $0 }
+    reply.notes += dumps.flatMap(\.warnings).map { "warning: " + $0 }
     reply.notes += flaws.map { "warning: this backup " + $0 }
     let problems: [String] = flaws + [reply.problem].compactMap(\.self)
     return (reply, problems.isEmpty ? nil : problems.joined(separator: ", and "))
