@@ -113,7 +113,7 @@ package struct DatabaseLoad {
         try dump.writeTables(to: write)
       }
       changes += EarlierDump.changedValues(in: output).map {
-        "the server has changed values of \(entry.name.printable()): \($0)"
+        "the server has changed values of \(entry.name.printable()): \(dump.revealing($0))"
       }
     }
     try compareChecksums()

@@ -44,6 +44,11 @@ struct DumpOutline {
   /// - Parameter table: quoted. A sequence keeps its name.
   func nameWhileLoading(_ table: String) -> String { tables.firstIndex(of: table).map(hiddenName) ?? table }
 
+  /// Gives the tables in a server's message their real names.
+  func revealing(_ message: String) -> String {
+    tables.indices.reduce(message) { $0.replacing("`\(hiddenName(ofTable: $1))`", with: tables[$1].printable()) }
+  }
+
   func script(_ part: DumpReader.Part) -> [UInt8] {
     lines.filter { $0.part == part || $0.part == .session }.flatMap(\.bytes)
   }
@@ -51,7 +56,7 @@ struct DumpOutline {
   /// Hands over the statements that create and fill the hidden tables, in pieces.
   func writeTables(to write: ([UInt8]) throws(Fault) -> Void) throws(Fault) {
     var piece: [UInt8] = []
-    var earlier: EarlierDump? = earlier
+    var earlier: EarlierDump? = self.earlier
     try DumpReader.read(file, of: backup) { line, part, isFirst throws(Fault) in
       guard part == .tables || part == .session else { return }
       // Hidden tables need no lock, and under one a column's default cannot use a sequence.

@@ -25,7 +25,9 @@ struct DumpReader {
   private var isInStatement: Bool = false
   /// Between two `DELIMITER` lines, where the text is the operator's.
   private var isInProgram: Bool = false
-  /// The last line has ended with that delimiter.
+  /// With its line end.
+  private var delimiter: [UInt8] = []
+  /// The last line has ended with it.
   private var mayLeaveProgram: Bool = false
   /// MariaDB 11 puts an event's settings outside its `DELIMITER` lines, where they look like a trigger's.
   private var isAmongEvents: Bool = false
@@ -76,7 +78,7 @@ struct DumpReader {
   private mutating func sort(_ line: Line) -> Part? {
     if isInProgram {
       isInProgram = !(mayLeaveProgram && line.begins("DELIMITER ;\n"))
-      mayLeaveProgram = line.suffix(3).elementsEqual(";;\n".utf8)
+      mayLeaveProgram = line.suffix(delimiter.count).elementsEqual(delimiter)
       return part
     }
     if !isInStatement {
@@ -87,7 +89,7 @@ struct DumpReader {
       if line.begins("/*!50106 ") { isAmongEvents = !line.begins("/*!50106 SET TIME_ZONE") }
       part = part(beginningWith: line)
       isInProgram = line.begins("DELIMITER ;;")
-      mayLeaveProgram = isInProgram
+      if isInProgram { (delimiter, mayLeaveProgram) = (Array(line.dropFirst("DELIMITER ".utf8.count)), true) }
     }
     isInStatement = !line.suffix(2).elementsEqual(";\n".utf8)
     return part
