@@ -1,6 +1,8 @@
 import Backups
+import Configuration
 import Control
 import Foundation
+import HomeHost
 import MeshLab
 import RathenaTree
 import TestTier

@@ -36,6 +36,8 @@ final class ClientProcess {
     guard process.status != 0 else { return }
     let reason = process.status.map { "has ended with status \($0)" } ?? "did not finish within \(Tool.timeLimit.shown)"
     let lines = try owner.run { process.failure().evidence }
-    throw Fault(.programFailed, ["program": name, "reason": reason], evidence: lines.filter { !$0.hasPrefix("--") })
+    // Before its error, the program repeats the statement, whose values may be passwords.
+    let errors: [String] = lines.filter { $0.hasPrefix("ERROR ") }
+    throw Fault(.programFailed, ["program": name, "reason": reason], evidence: errors.isEmpty ? lines : errors)
   }
 }

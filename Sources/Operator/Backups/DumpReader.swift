@@ -51,15 +51,15 @@ struct DumpReader {
     var buffer: UnsafeMutablePointer<CChar>?
     defer { free(buffer) }
     func hand(_ line: Line) throws(Fault) {
-      let isFirst: Bool = reader.isBetweenStatements
+      let isFirst: Bool = !reader.isInStatement && !reader.isInProgram
       if let part = reader.sort(line) { try body(line, part, isFirst) }
     }
-    // The lines so far of a statement whose names have line ends.
+    // The beginning of a line that has a line end inside a name.
     var start: [UInt8] = []
     while case let count = getline(&buffer, &capacity, stream), count > 0 {
       var line = Line(start: buffer, count: count)
       if reader.uses > 1, line.begins(brokenMark) { line = Line(rebasing: line.dropFirst(brokenMark.utf8.count)) }
-      guard !start.isEmpty || reader.isBetweenStatements && !line.begins("--") && line.endsInsideName else {
+      guard !start.isEmpty || !reader.isInProgram && !line.begins("--", "(") && line.endsInsideName else {
         try hand(line)
         continue
       }
@@ -71,8 +71,6 @@ struct DumpReader {
     guard feof(stream) != 0 else { throw gzip.failure("cannot be read: \(Errno.last)") }
     try gzip.finish(within: Tool.timeLimit)
   }
-
-  private var isBetweenStatements: Bool { !isInStatement && !isInProgram }
 
   /// `nil` for a comment.
   private mutating func sort(_ line: Line) -> Part? {
@@ -107,17 +105,12 @@ struct DumpReader {
 extension DumpReader.Line {
   func begins(_ texts: String...) -> Bool { texts.contains { starts(with: $0.utf8) } }
 
-  /// It looks no further than the first string.
+  /// It does not look at an `INSERT`'s values, which are long and have no names.
   fileprivate var endsInsideName: Bool {
-    guard var rest = baseAddress else { return false }
-    let end: UnsafeRawPointer = rest + count
-    let (backtick, quote) = (Int32(UInt8(ascii: "`")), Int32(UInt8(ascii: "'")))
-    while let opening = memchr(rest, backtick, end - rest).map({ UnsafeRawPointer($0) }),
-      memchr(rest, quote, opening - rest) == nil
-    {
-      guard let closing = memchr(opening + 1, backtick, end - opening - 1) else { return true }
-      rest = UnsafeRawPointer(closing) + 1
+    var quotes = TableText.Quotes()
+    for index in indices where quotes.isOutside(self[index]) {
+      if self[index] == UInt8(ascii: "V"), self[index...].starts(with: "VALUES".utf8) { return false }
     }
-    return false
+    return quotes.open == "`"
   }
 }

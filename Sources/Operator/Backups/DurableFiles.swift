@@ -1,5 +1,6 @@
 package import Control
 import KeyStore
+import RathenaTree
 
 /// Writes some files to the disk. Unlike `sync()`, it does not wait for other programs' files.
 package enum DurableFiles {

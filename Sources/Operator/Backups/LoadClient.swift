@@ -49,10 +49,9 @@ struct LoadClient {
   func run(_ script: [UInt8], in database: String, tolerating codes: Set<UInt16>) throws(Fault)
     -> [(line: Int, message: String)]
   {
-    let process = try start(in: database, options: ["--force"]) { write throws(Fault) in try write(script) }
-    let ending = Result { () throws(Fault) in try process.finish() }
-    let errors: [Substring] = try process.messages().text.split(separator: "\n").filter { $0.hasPrefix("ERROR ") }
-    if errors.isEmpty { try ending.get() }
+    // With this option, a refused statement does not show in the exit status.
+    let output: [UInt8] = try run(in: database, options: ["--force"]) { write throws(Fault) in try write(script) }
+    let errors: [Substring] = output.text.split(separator: "\n").filter { $0.hasPrefix("ERROR ") }
     return try errors.map { text throws(Fault) in
       guard let match = text.wholeMatch(of: /ERROR (\d+) \(\w+\) at line (\d+): (.*)/), let line = Int(match.2),
         UInt16(match.1).map(codes.contains) == true
@@ -68,15 +67,6 @@ struct LoadClient {
   /// Returns the output.
   func run(in database: String?, options: [String] = [], _ feed: (Writer) throws(Fault) -> Void) throws(Fault)
     -> [UInt8]
-  {
-    let process: ClientProcess = try start(in: database, options: options, feed)
-    try process.finish()
-    return try process.messages()
-  }
-
-  /// Returns once the program has all its input.
-  private func start(in database: String?, options: [String], _ feed: (Writer) throws(Fault) -> Void) throws(Fault)
-    -> ClientProcess
   {
     let (near, far) = try Tool.channel()
     defer { close(near) }
@@ -97,6 +87,7 @@ struct LoadClient {
       }
     }
     shutdown(near, Int32(SHUT_WR))
-    return process
+    try process.finish()
+    return try process.messages()
   }
 }

@@ -38,6 +38,8 @@ struct MovedTable {
   private let shownStart: [UInt8]
   private var exactStart: [UInt8]
 
+  var definition: [UInt8] { exactStart + options }
+
   /// Sequences come first, because tables may name them.
   static func all(in schemas: [String], on session: MoveSession) throws(Fault) -> [MovedTable] {
     var tables: [MovedTable] = []
@@ -108,9 +110,8 @@ struct MovedTable {
     (isSequence, hasHistory) = (row[3] == "SEQUENCE", row[3] == "SYSTEM VERSIONED")
     isTraceable = !isSequence && !hasHistory && !row[5].contains("partitioned")
     var cells: [[UInt8]] = []
-    defect =
-      try session.refusal(of: "SHOW CREATE TABLE \(name.sql)") { cells.append($0.map(Array.init) ?? []) }
-      ?? session.refusal(of: "SELECT * FROM \(name.sql) LIMIT 0")
+    let refusal = try session.refusal(of: "SHOW CREATE TABLE \(name.sql)") { cells.append($0.map(Array.init) ?? []) }
+    defect = refusal == nil ? try session.refusal(of: "SELECT * FROM \(name.sql) LIMIT 0") : refusal
     (shownStart, options) = MovedTable.parts(of: cells.dropFirst().first ?? [])
     exactStart = shownStart
     let steady = options.split(separator: UInt8(ascii: " ")).filter { !$0.starts(with: "AUTO_INCREMENT=".utf8) }

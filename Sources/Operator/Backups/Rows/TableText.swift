@@ -2,23 +2,37 @@
 package enum TableText {
   package typealias Text = ArraySlice<UInt8>
 
+  /// Follows the strings and quoted names of a text.
+  struct Quotes {
+    private(set) var open: Unicode.Scalar?
+    private var isEscaped: Bool = false
+
+    /// Takes the next byte.
+    mutating func isOutside(_ byte: UInt8) -> Bool {
+      let scalar = Unicode.Scalar(byte)
+      if isEscaped {
+        isEscaped = false
+      } else if open != nil {
+        isEscaped = scalar == "\\" && open == "'"
+        if scalar == open { open = nil }
+      } else if scalar == "'" || scalar == "`" {
+        open = scalar
+      } else {
+        return true
+      }
+      return false
+    }
+  }
+
   /// Splits outside quotes and parentheses. The pieces keep their indices, and lose the white space before them.
   package static func split(_ text: Text, at separator: Unicode.Scalar) -> [Text] {
     var pieces: [Text] = []
-    var (start, depth, isEscaped): (Int, Int, Bool) = (text.startIndex, 0, false)
-    var quote: Unicode.Scalar?
-    for index in text.indices {
+    var (start, depth, quotes): (Int, Int, Quotes) = (text.startIndex, 0, Quotes())
+    for index in text.indices where quotes.isOutside(text[index]) {
       let scalar = Unicode.Scalar(text[index])
-      if isEscaped {
-        isEscaped = false
-      } else if quote != nil {
-        isEscaped = scalar == "\\" && quote == "'"
-        if scalar == quote { quote = nil }
-      } else if scalar == separator, depth == 0 {
+      if scalar == separator, depth == 0 {
         pieces.append(text[start..<index])
         start = index + 1
-      } else if scalar == "'" || scalar == "`" {
-        quote = scalar
       } else if scalar == "(" || scalar == ")" {
         depth += scalar == "(" ? 1 : -1
       }
