@@ -18,8 +18,11 @@ extension SQLClient {
       let name: String = Quoting.sqlName(table[0] ?? "")
       lines.append("\(table)")
       lines += try rows(of: name, withHistory: table[1] == "SYSTEM VERSIONED")
-      if isExact || table[1] == "VIEW" { lines += try values("SHOW CREATE TABLE \(name)") }
-      if isExact, table[1] == "BASE TABLE" { lines.append("\(try values("CHECKSUM TABLE \(name) EXTENDED"))") }
+      guard isExact || table[1] == "VIEW" else { continue }
+      let definition: String = try values("SHOW CREATE TABLE \(name)")[1]
+      // MariaDB's checksum takes whatever is in memory for a virtual column.
+      let hasChecksum: Bool = table[1] == "BASE TABLE" && !definition.contains(") VIRTUAL")
+      lines.append("\(hasChecksum ? try values("CHECKSUM TABLE \(name) EXTENDED") : []) \(definition)")
     }
     let common: String = "definer, sql_mode, character_set_client, collation_connection, database_collation"
     let catalogs: KeyValuePairs<String, String> = [
@@ -52,7 +55,9 @@ extension SQLClient {
   private func rows(of table: String, withHistory: Bool) throws -> [String] {
     var cells: [String] = try connection.rows("SHOW COLUMNS FROM \(table)").map { column in
       let (name, type) = (Quoting.sqlName(column[0] ?? ""), column[1] ?? "")
-      if type.hasPrefix("float") || type.hasPrefix("double") { return "CAST(\(name) AS DOUBLE)" }
+      if type.hasPrefix("float") || type.hasPrefix("double") {
+        return "CONCAT(CAST(\(name) AS DOUBLE), ' ', ATAN2(\(name), -1) < 0)"
+      }
       let bytes: String = "HEX(CAST(\(name) AS BINARY))"
       if type.hasPrefix("long") || type == "json" { return "TO_BASE64(UNHEX(SHA2(\(name), 256)))" }
       return type.hasPrefix("enum") || type.hasPrefix("set") ? "CONCAT(\(bytes), ' ', \(name) + 0)" : bytes

@@ -40,9 +40,12 @@ struct TableColumn {
   /// - Parameter qualifier: goes before the column's name.
   func literalExpression(_ qualifier: String = "") -> String {
     let value: String = qualifier + sql
-    // The server prints only six digits of a `FLOAT`, but all of a product.
-    var text: String = "QUOTE(CAST(\(type == "float" ? value + " * 1e0" : value) AS CHAR))"
-    if isNumber {
+    var text: String = "QUOTE(CAST(\(value) AS CHAR))"
+    if type == "float" {
+      // The server prints only six digits of a `FLOAT`, but all of a product. MariaDB neither prints nor reads a negative
+      // zero, which only an underflow gives.
+      text = "IF(\(value) = 0 AND ATAN2(\(value), -1) < 0, '-1e-99', QUOTE(CAST(\(value) * 1e0 AS CHAR)))"
+    } else if isNumber {
       text = TableColumn.countedTypes.contains(type) ? "CAST(\(value) AS UNSIGNED)" : value
     } else if hasBytes {
       // Text is often in another encoding than its column claims. MySQL's QUOTE would convert it.
