@@ -193,7 +193,7 @@ let package = Package(
       "Backups",
       [
         "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles",
-        "HomeHost", "Wire", "CZlib", system,
+        "HomeHost", "SecureChannel", "Wire", "CZlib", system,
       ]),
     room("HomeFailover", ["Wire", deque]),
     bulk("SharedBook", ["Wire"]),

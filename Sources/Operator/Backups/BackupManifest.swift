@@ -52,6 +52,8 @@ package struct BackupManifest: Codable, Hashable, Sendable {
   /// The name of home.
   package let host: String
   package var at: Timestamp
+  /// Backups of releases up to 0.5.0 lack it.
+  package var origin: BackupOrigin?
   /// Of the node, where they are set explicitly. Values are in the configuration's syntax.
   package let settings: [String: String]
   package var files: [File] = []
