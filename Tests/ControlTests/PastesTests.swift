@@ -42,6 +42,20 @@ struct PastesTests {
     return status.st_mode & 0o7777
   }
 
+  @Test func aVolunteerWithoutAnAccountIsNotTheOperator() async throws {
+    try await createNetwork()
+    let lines = [try await request("a", in: "two"), try await request("b", in: "three")]
+    func contributors(_ more: String) async throws -> [UInt32] {
+      let admitted = try await run("admit", lines[0], lines[1], "--passphrase-file", passphrase, "--json", more)
+      return JSONLine.decode(AdmitReply.self, from: Array(admitted.output.utf8))?.welcomes.map(\.contributor) ?? []
+    }
+    let unnamed = try await contributors("--class=1")
+    #expect(Set(unnamed).count == 2 && unnamed.allSatisfy { $0 > 100_000_000 })
+    #expect(try await contributors("--class=2") == unnamed)
+    #expect(try await contributors("--class=0") == [0, 0])
+    #expect(try await contributors("--contributor=0") == [0, 0])
+  }
+
   @Test func fromNothingToASecondMachine() async throws {
     try await createNetwork()
     #expect(mode("mesh/keys") == 0o700)

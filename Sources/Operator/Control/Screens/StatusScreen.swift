@@ -15,7 +15,8 @@ package enum StatusScreen {
         "\(own.name.printable(limit: 31)) (\(own.roles.joined(separator: " ").printable()))",
         "on \(own.address.printable(limit: 64))",
         own.observedAddress.map { "seen as \($0.printable(limit: 64))" } ?? "", "host id \(own.id)",
-        "class \(own.trustClass)", own.contributor == 0 ? "the operator's" : "contributor \(own.contributor)",
+        "class \(own.trustClass)",
+        own.contributor != 0 ? "contributor \(own.contributor)" : own.trustClass == 0 ? "the operator's" : "",
       ])
     if own.trustClass > 0 {
       if let hours = own.hours { text += terminal.field("served", hours.parts) }

@@ -6,6 +6,9 @@ import Wire
 
 /// What `admit` and `invite` put into a host's certificate and welcome.
 struct AdmissionOptions: ParsableArguments {
+  /// For volunteers without an account. rAthena's account ids end at 100,000,000, and its scripts count to 2^31.
+  private static let unnamedContributors: Range<UInt32> = 1_000_000_000..<2_000_000_000
+
   @Option(
     name: .customLong("class"),
     help: ArgumentHelp(
@@ -21,9 +24,10 @@ struct AdmissionOptions: ParsableArguments {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Account id of the machine's owner; 0 is the operator. Replicas are spread across contributors.",
+      "Account id of the machine's owner; 0 is the operator. Replicas are spread across contributors. "
+        + "(default: 0 in class 0, otherwise a new number that is no account)",
       valueName: "account"))
-  var contributor: UInt32 = 0
+  var contributor: UInt32?
 
   @Option(name: .long, help: ArgumentHelp("Maximum placement weight, 1 to 64; 0 means no cap.", valueName: "0-64"))
   var weightCap: UInt16 = 0
@@ -47,8 +51,18 @@ struct AdmissionOptions: ParsableArguments {
     // A door can read and act for its players, so only the operator's machines get that role unasked.
     return Invitation.Terms(
       roles: roles?.roles ?? (trustClass == 0 ? [.host, .door] : .host), trustClass: trustClass,
-      contributor: contributor, capacity: weightCap, lifetime: try console.certificateLifetime(lifetime.days),
+      contributor: contributor(of: nil), capacity: weightCap,
+      lifetime: try console.certificateLifetime(lifetime.days),
       isLimited: lifetime.days != nil)
+  }
+
+  /// A volunteer is never the operator unasked. The hosts of one invitation count as one person's.
+  ///
+  /// - Parameter host: if it is known, it keeps its number and its hours when it is admitted again.
+  func contributor(of host: HostID?) -> UInt32 {
+    let unnamed: Range<UInt32> = AdmissionOptions.unnamedContributors
+    let offset = UInt32((host?.rawValue ?? .random(in: 0 ... .max)) % UInt64(unnamed.count))
+    return contributor ?? (trustClass == 0 ? 0 : unnamed.lowerBound + offset)
   }
 
   /// The first hosts are admitted before a node runs. `status` checks those.

@@ -104,6 +104,8 @@ struct AdmitCommand: ParsableCommand {
         signer throws(Fault) in
         var welcomes: [AdmitReply.Welcome] = []
         for request in requests {
+          var terms = terms
+          terms.contributor = admission.contributor(of: request.key.hostID)
           let (certificate, line) = try desk.admit(
             request, terms: terms, addresses: address.map(\.address), peers: peers, signer: signer)
           welcomes.append(
