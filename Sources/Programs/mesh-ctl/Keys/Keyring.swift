@@ -66,8 +66,11 @@ struct Keyring {
   }
 
   func requireOperatorKey(_ options: OperatorOptions, of network: Network) throws(Fault) {
-    let path = options.operatorKey ?? files.folder.operatorKey
-    let key = try files.withOperatorFile(at: path) { file throws(Fault) in
+    try requireOperatorKey(at: options.operatorKey ?? files.folder.operatorKey, of: network)
+  }
+
+  func requireOperatorKey(at path: String, of network: Network) throws(Fault) {
+    let key = try withOperatorFile(at: path) { file throws(Fault) in
       try Keyring.told(path) { () throws(OperatorFileError) in try OperatorFile.publicKey(of: file) }
     }
     guard network.operators.contains(key) else {
@@ -80,11 +83,21 @@ struct Keyring {
     // The passphrase is hashed in 256 MiB.
     let withdraw: () -> Void = MemoryShortage.volunteer()
     defer { withdraw() }
-    return try files.withOperatorFile(at: path) { file throws(Fault) in
+    return try withOperatorFile(at: path) { file throws(Fault) in
       try Keyring.told(path) { () throws(OperatorFileError) in
         try OperatorFile.open(file, passphrase: passphrase, arena: arena)
       }
     }
+  }
+
+  /// Under sudo, a withdrawn key's file is root's.
+  private func withOperatorFile<Value>(at path: String, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value)
+    throws(Fault) -> Value
+  {
+    guard let value = try Passphrase.read(path, limit: OperatorFile.size, body) else {
+      throw Fault(.noOperatorKey, ["directory": path])
+    }
+    return value
   }
 
   /// Signs what the operator says of a host from now on. Unless its time is `limited`, a class 0 host gets a certificate

@@ -5,11 +5,15 @@ import Wire
 
 /// Where the operator's key is and what opens it.
 struct OperatorOptions: ParsableArguments {
+  static var passphraseHelp: ArgumentHelp {
+    ArgumentHelp("A file (mode 0600) whose first line is the passphrase.", valueName: "file")
+  }
+
   @Option(
     name: .long, help: ArgumentHelp("The operator's key file, when it is not in the keys folder.", valueName: "file"))
   var operatorKey: String?
 
-  @Option(name: .long, help: ArgumentHelp("A file (mode 0600) whose first line is the passphrase.", valueName: "file"))
+  @Option(name: .long, help: OperatorOptions.passphraseHelp)
   var passphraseFile: String?
 }
 

@@ -38,7 +38,8 @@ enum Passphrase {
     _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value
   ) throws(Fault) -> Value {
     if let file {
-      let result = try read(file) { content throws(Fault) -> Value in
+      // A longest passphrase in UTF-16, with byte order mark and line end.
+      let result = try read(file, limit: 2 * range.upperBound + 6) { content throws(Fault) -> Value in
         // Older versions sealed keys with the undecoded line, byte order mark included.
         var line = content.prefix { $0 != 0x0a }
         if line.last == 0x0d { line = line.dropLast() }
@@ -89,15 +90,14 @@ enum Passphrase {
   }
 
   /// Under sudo the file may be root's or the caller's, although the command acts as the node's user.
-  private static func read<Value>(_ file: String, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value) throws(Fault)
-    -> Value?
+  static func read<Value>(_ file: String, limit: Int, _ body: (UnsafeRawBufferPointer) throws(Fault) -> Value)
+    throws(Fault) -> Value?
   {
     let acting = Account.current
     let reader = (try? Account(ownerOf: file))?.user == acting.user ? acting : .root
     let caller: UInt32? = Account.startedAsRoot ? Environment.variables["SUDO_UID"].flatMap { UInt32($0) } : nil
     return try reader.run { () throws(Fault) in
-      // A longest passphrase in UTF-16, with byte order mark and line end.
-      try PrivateFile.read(file, limit: 2 * range.upperBound + 6, trusting: caller ?? 0) { content throws(Fault) in
+      try PrivateFile.read(file, limit: limit, trusting: caller ?? 0) { content throws(Fault) in
         try acting.run { () throws(Fault) in try body(content) }
       }
     }
