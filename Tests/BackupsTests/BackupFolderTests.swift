@@ -9,6 +9,9 @@ import Testing
 final class BackupBench {
   let folder: String
   var hasOperatorKey: Bool = false
+  /// Nil, as in release 0.5.0.
+  var origin: BackupOrigin?
+  var isNodes: Bool = true
   /// Also the seconds of the last backup's time.
   var count: UInt64 = 0
 
@@ -21,7 +24,13 @@ final class BackupBench {
 
   var tree: String { folder + "/tree" }
   var parent: String { folder + "/backups" }
-  var shelf: BackupShelf { BackupShelf(parent, network: "net", networkID: nil) }
+  var shelf: BackupShelf { BackupShelf(parent, network: "net", networkID: nil, installation: "ours", isNodes: isNodes) }
+  var manifest: BackupManifest {
+    var manifest = BackupManifest(
+      network: "net", host: "home", at: Timestamp(seconds: 1_800_000_000 + count), settings: ["a.b_c": "\"d\""])
+    manifest.origin = origin
+    return manifest
+  }
 
   @discardableResult
   func shell(_ script: String) throws -> String {
@@ -32,14 +41,19 @@ final class BackupBench {
     return try String(contentsOfFile: log, encoding: .isoLatin1)
   }
 
-  func makeBackup(keeping keep: Int? = nil, databases: ((BackupDraft) throws -> Void)? = nil) throws -> Backup {
+  func makeBackup(keeping keep: BackupRetention? = nil, databases: ((BackupDraft) throws -> Void)? = nil) throws
+    -> Backup
+  {
     count += 1
-    let manifest = BackupManifest(
-      network: "net", host: "home", at: Timestamp(seconds: 1_800_000_000 + count), settings: ["a.b_c": "\"d\""])
     let draft = try BackupDraft(manifest, on: shelf)
     try draft.add(.tree(tree, without: [parent, tree + "/mesh"]), as: .tree)
-    for part in [BackupPart.releases, .records, .world, .mapState] { try draft.add([1, 2, 3], as: part) }
-    if hasOperatorKey { try draft.add([4, 5, 6], as: .operatorKey) }
+    for part in [BackupPart.releases, .world, .mapState] { try draft.add([1, 2, 3], as: part) }
+    if hasOperatorKey {
+      try draft.add([4, 5, 6], as: .operatorKey)
+      try draft.add(.entries(["conf"], of: tree), as: .records)
+    } else {
+      try draft.add([1, 2, 3], as: .records)
+    }
     let entry = #"{"host":"h","port":1,"name":"d","was_on_this_machine":true,"accounts":[],"files":[]}"#
     if let databases {
       try databases(draft)
@@ -89,13 +103,16 @@ final class BackupBench {
     try await onOwnThread {
       let bench = try BackupBench()
       let all = try (0..<4).map { number in
+        bench.count += 86_400
         if changes.contains(number) { try bench.shell("head -c 100000 /dev/urandom >tree/large") }
         return try bench.makeBackup()
       }
       func used() -> UInt64 { UInt64((try? bench.shell("du -sb backups"))?.prefix(while: \.isNumber) ?? "") ?? 0 }
       let before = used()
       func makeRoom(for trees: UInt64) throws {
-        try bench.shelf.makeRoom(for: trees * 100_000) { _ in DiskSpace(free: 1_000 + before - used(), total: 10_000) }
+        try bench.shelf.makeRoom(for: bench.manifest, bytes: trees * 100_000, keeping: .byAge) { _ in
+          DiskSpace(free: 1_000 + before - used(), total: 10_000)
+        }
       }
       #expect(reason { try makeRoom(for: tooMany) }.contains("free, and needs"))
       #expect(Backup.all(in: bench.parent).count == 4)
@@ -110,7 +127,7 @@ final class BackupBench {
       try bench.shell("seq 100000 >tree/large")
       let shelf = BackupShelf(bench.folder + "/copies", network: "net", networkID: nil)
       func copy(_ backup: Backup) throws -> [String] {
-        var (copy, files) = (try BackupCopy(on: shelf, keeping: 2), [String]())
+        var (copy, files) = (try BackupCopy(on: shelf, keeping: .days(2)), [String]())
         while copy.result == nil {
           files.append(copy.file)
           try copy.take(BackupCopy.piece(of: copy.file, at: copy.offset, in: backup.folder))
@@ -123,8 +140,12 @@ final class BackupBench {
       let damaged = try bench.makeBackup()
       try bench.shell("printf x | dd of=\(damaged.path(of: .tree)) conv=notrunc")
       #expect(reason { _ = try copy(damaged) }.hasSuffix("rathena.tar.gz has changed"))
-      _ = try copy(bench.makeBackup())
-      #expect(try bench.shell("ls copies") == "net-2027-01-15-080002Z\nnet-2027-01-15-080004Z\n")
+      let last = try bench.makeBackup()
+      _ = try copy(last)
+      try bench.shell("printf x | dd of=copies/net-2027-01-15-080004Z/rathena.tar.gz conv=notrunc")
+      #expect(try copy(last).contains("rathena.tar.gz"))
+      #expect(try bench.shell("ls copies") == "net-2027-01-15-080001Z\nnet-2027-01-15-080004Z\n")
+      try Backup.all(in: shelf.folder).first?.verify()
     }
   }
 
@@ -161,31 +182,129 @@ final class BackupBench {
       try bench.shell(
         "cp -r \(first.folder) backups/other; sed -i 's/\"net\"/\"other\"/' backups/other/manifest.json; "
           + "mkdir backups/photos backups/net.partial; touch backups/net.partial/left")
-      for _ in 0..<2 { _ = try bench.makeBackup(keeping: 2) }
-      #expect(try bench.shell("ls backups") == "net-2027-01-15-080002Z\nnet-2027-01-15-080003Z\nother\nphotos\n")
+      for _ in 0..<2 {
+        bench.count += 86_400
+        _ = try bench.makeBackup(keeping: .days(2))
+      }
+      #expect(try bench.shell("ls backups") == "net-2027-01-16-080002Z\nnet-2027-01-17-080003Z\nother\nphotos\n")
     }
   }
 
-  @Test(arguments: ["true", "rm operator-key", "printf abc >operator-key"])
-  func theNewestIntactOperatorKeyOutlivesTheRotation(damage: String) async throws {
+  @Test func inANamedFolderOnlyTheSchedulesOwnBackupsExpire() async throws {
     try await onOwnThread {
       let bench = try BackupBench()
-      func folders() -> [String] { Backup.all(in: bench.parent).map(\.folder) }
-      bench.hasOperatorKey = true
-      let (first, second) = try (bench.makeBackup(), bench.makeBackup())
-      try bench.shell("cd \(second.folder); \(damage)")
-      let holder: String = damage == "true" ? second.folder : first.folder
-      bench.hasOperatorKey = false
-      for _ in 0..<2 {
-        let keyless = try bench.makeBackup(keeping: 1)
-        #expect(folders() == [keyless.folder, holder])
-        #expect(keyless.reply.verdict.hasSuffix("; has no operator key\n"))
-        #expect(keyless.reply.text.contains("--operator-key FILE"))
+      bench.isNodes = false
+      func make(_ installation: String, _ kind: BackupOrigin.Kind, keeping: BackupRetention? = nil) throws -> String {
+        bench.origin = BackupOrigin(installation: installation, kind: kind)
+        bench.count += 86_400
+        return try bench.makeBackup(keeping: keeping).folder
       }
+      func folders() -> Set<String> { Set(Backup.all(in: bench.parent).map(\.folder)) }
+      let ofEarlierRelease = try bench.makeBackup().folder
+      let others = try [make("restored", .scheduled), make("restored", .named), ofEarlierRelease]
+      let (byHand, renamed) = try (make("ours", .named), make("ours", .scheduled))
+      try bench.shell("mv \(renamed) \(renamed)-keep")
+      let daily = try (0..<3).map { _ in try make("ours", .scheduled, keeping: .days(2)) }
+      let lasting = Set(others + [renamed + "-keep"] + daily.suffix(2))
+      #expect(folders() == lasting.union([byHand]))
+      let later = try make("ours", .named, keeping: .newest(1))
+      #expect(folders() == lasting.union([later]))
+    }
+  }
+
+  @Test func theNodesFolderAgesAlsoWhenTheScheduleHasMoved() async throws {
+    try await onOwnThread {
+      let (own, named) = try (BackupBench(), BackupBench())
+      _ = try own.makeBackup()
+      for day in 40..<48 {
+        #expect(own.shelf.managed.count == 1)
+        named.count = UInt64(day) * 86_400
+        try own.shelf.expire(by: .byAge, after: named.makeBackup(), besides: named.shelf.managed)
+      }
+      #expect(try own.shell("ls backups") == "" && named.shelf.managed.count == 8)
+    }
+  }
+
+  @Test func anExtraBackupTakesNoRoomFromAnEarlierDay() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let all = try [0, 86_400, 0, 0].map { (pause: UInt64) in
+        bench.count += pause
+        return try bench.makeBackup().folder
+      }
+      func makeRoom(for kind: BackupOrigin.Kind, freeing count: Int) throws {
+        bench.origin = BackupOrigin(installation: "ours", kind: kind)
+        try bench.shelf.makeRoom(for: bench.manifest, bytes: 1, keeping: .byAge) { _ in
+          DiskSpace(free: bench.shelf.managed.count > all.count - count ? 0 : 1, total: 0)
+        }
+      }
+      try makeRoom(for: .extra, freeing: 1)
+      #expect(reason { try makeRoom(for: .extra, freeing: 2) }.contains("free, and needs"))
+      #expect(bench.shelf.managed.map(\.folder) == [all[3], all[1], all[0]])
+      try makeRoom(for: .scheduled, freeing: 2)
+      #expect(bench.shelf.managed.map(\.folder) == [all[3], all[1]])
+    }
+  }
+
+  @Test func aFullDiskIsNamedAsTheCause() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let draft = try BackupDraft(bench.manifest, on: bench.shelf)
+      try bench.shell("ln -s /dev/full backups/net.partial/rathena.tar.gz")
+      let fault = try #require(#expect(throws: Fault.self) { try draft.add(.tree(bench.tree, without: []), as: .tree) })
+      #expect(fault.sentence.hasPrefix("tar ") && draft.explain(fault).sentence.hasSuffix("backups is full"))
+      var (silent, other) = (fault, fault)
+      (silent.evidence, other.evidence) = ([], ["Access denied"])
+      #expect(draft.explain(silent) { _ in DiskSpace(free: 9, total: 100) }.sentence.hasSuffix("backups is full"))
+      #expect(draft.explain(silent) { _ in DiskSpace(free: 50, total: 100) } == silent)
+      #expect(draft.explain(other) { _ in DiskSpace(free: 9, total: 100) } == other)
+    }
+  }
+
+  @Test func aDamagedSharedFileIsFoundAndRepairedFromTheNextBackup() async throws {
+    try await onOwnThread {
+      let (bench, inspection) = (try BackupBench(), BackupInspection())
+      try bench.shell("head -c 100000 /dev/urandom >tree/large")
+      func look() -> [String: String] {
+        (0..<12).map { _ in inspection.look(at: bench.shelf.managed, budget: 30_000) }.last ?? [:]
+      }
+      let (first, second) = try (bench.makeBackup(), bench.makeBackup())
+      #expect(look() == [:])
+      try bench.shell("printf rot | dd of=\(first.path(of: .tree)) bs=1 seek=90000 conv=notrunc")
+      #expect(look() == [first.folder: "rathena.tar.gz has changed", second.folder: "rathena.tar.gz has changed"])
+      // The new archive has other bytes, but the same files.
+      try bench.shell("touch -d 2001-01-01 tree/conf")
+      _ = try bench.makeBackup()
+      #expect(look() == [:])
+      for backup in bench.shelf.managed { try backup.verify() }
+      try bench.shell("rm backups/*/map-state")
+      #expect(look().values.count { $0 == "map-state is missing" } == 3)
+    }
+  }
+
+  @Test func theOperatorKeyLeavesABackupThatStaysWhole() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
       bench.hasOperatorKey = true
-      let last = try bench.makeBackup(keeping: 1)
-      #expect(folders() == [last.folder])
-      #expect(last.reply.verdict.hasSuffix(": complete\n"))
+      try bench.shell("echo secret >tree/conf/book")
+      let (first, second) = try (bench.makeBackup(), bench.makeBackup())
+      let refusal = Fault(.backupFailed, ["reason": "no room"])
+      #expect(throws: refusal) { try first.removeOperatorKey { _ throws(Fault) in throw refusal } }
+      try Backup(at: first.folder).verify()
+      try first.removeOperatorKey { _ = try? bench.shell("echo gone >\($0)/conf/book") }
+      let cleaned = try Backup(at: first.folder)
+      try cleaned.verify()
+      try second.verify()
+      #expect(try bench.shell("tar -xOf \(cleaned.path(of: .records)) | sort") == "gone\none\n")
+      #expect(try !bench.shell("ls \(first.folder)").contains("key"))
+      #expect(cleaned.reply.verdict.hasSuffix("; has no operator key\n"))
+
+      // An interruption between the steps that replace the files.
+      try bench.shell(
+        "cd \(second.folder); mkdir without-key; cp \(first.folder)/manifest.json without-key; rm operator-key; "
+          + "cp \(cleaned.path(of: .records)) .")
+      try second.removeOperatorKey { _ throws(Fault) in throw refusal }
+      try Backup(at: second.folder).verify()
     }
   }
 

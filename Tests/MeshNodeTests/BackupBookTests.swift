@@ -68,6 +68,36 @@ import Testing
     #expect(book.problem(at: hour(5), canBeCopied: true) == nil && book.hasCopy(at: other))
   }
 
+  private mutating func report(withdrawal: UInt64? = nil, flaws: [String] = [], withKey: [String] = []) {
+    var findings = BackupBook.Findings(host: other, withdrawal: withdrawal)
+    findings.flaws = BackupBook.Finding.list(flaws.map { ($0, "is gone") })
+    findings.withKey = BackupBook.Finding.list(withKey.map { ($0, "stays") })
+    shared.set(BookKey.backupFindings + other.id, to: JSONLine.encode(findings), at: 1)
+  }
+
+  @Test mutating func aLostBackupWarnsUnlessItsHostIsRevoked() {
+    report(flaws: ["/c/1"])
+    #expect(problem(at: 1) == "host2:/c/1 is gone" && BackupBook(shared, revoked: [other.id]).flaws == [])
+    report(flaws: (0..<5_000).map { "/c/\($0)" })
+    #expect(book.flaws.count == 40 && book.flaws.last?.problem.contains("4960 more") == true)
+  }
+
+  @Test mutating func onlyACheckedWithdrawalConcernsTheBackups() {
+    let away = HostName(id: "3", name: "host3")
+    func copies() -> [String]? { book.keyCopies(among: [away])?.map { $0.path ?? $0.host.shown } }
+    report()
+    shared.set(BookKey.operatorKey, to: [], at: 5)
+    #expect(book.withdrawal == nil && copies() == nil, "release 0.5.0 has withdrawn it")
+    BackupBook.withdrawKey(in: &shared, at: 5)
+    #expect(copies() == ["host2", "host3"])
+    report(withdrawal: book.withdrawal, withKey: ["/mine"])
+    #expect(copies() == ["/mine", "host3"])
+    shared.set(BookKey.operatorKey, to: [1], at: 5)
+    #expect(book.withdrawal == nil, "the key is back")
+    BackupBook.withdrawKey(in: &shared, at: 5)
+    #expect(copies() == ["host2", "host3"])
+  }
+
   @Test func theFileOfAnEarlierReleaseIsTakenOver() throws {
     let file = """
       {"schedule":{"minute":60,"folder":"/b","keep":3,"logs":false},"scheduled_at":"2026-01-01T00:00:00.000Z",

@@ -19,7 +19,7 @@ extension NodeTests.SetupTests {
       let (tree, admin) = (scene.folder + "/restored game", try scene.administratorFile())
       func restore(into tree: String, _ more: String...) throws -> SetupScene.Outcome {
         let words = ["restore", backup, tree, "--yes", "--address", "10.77.0.3", "--client-options", admin]
-        return try scene.run(scene.command(2, words) + more)
+        return try scene.run(scene.command(2, words) + ["--operator-key", scene.folder + "/withdrawn"] + more)
       }
       try scene.powerOff(0)
       #expect(try restore(into: tree).errors.contains("the database ragnarok has tables"))
@@ -44,8 +44,10 @@ extension NodeTests.SetupTests {
       #expect((scene.ask(2, .world(.show)) as WorldReply?)?.active ?? 0 > 10)
       #expect(try restore(into: tree).errors.contains("belongs to a mesh"))
 
-      let again = try scene.succeed(2, "invite", "--class", "0").token
+      let again = try scene.succeed(2, "invite", "--class", "0", "--operator-key", scene.folder + "/withdrawn").token
       try scene.expect(.setupBlocked, 1, "join", again, "--no-maps")
+      #expect(try scene.succeed(1, "setup", "--undo", "--yes").errors.contains("To delete them"))
+      #expect(FileManager.default.fileExists(atPath: backup))
       try scene.powerOff(1)
       try FileManager.default.removeItem(atPath: scene.node(1) + "/data")
       try scene.succeed(1, "join", again, "--no-maps")
@@ -80,12 +82,47 @@ extension NodeTests.SetupTests {
       return last != nil && last?.path != first
     }
     let daily = try #require(last?.path, "\(last?.problem ?? "")")
-    #expect(daily != first && !FileManager.default.fileExists(atPath: first))
+    #expect(daily != first && FileManager.default.fileExists(atPath: first), "a backup by hand stays")
     #expect(!warnings().contains { $0.hasPrefix("M43") })
     try #require(LabClock.wait(upTo: 60) { status(0)?.copies?.first?.at == last?.at })
     let copy = try #require(status(0)?.copies?.first?.path, "\(status(0)?.text ?? "")")
     try scene.succeed(2, "backup", "verify", copy)
     #expect(copy.hasPrefix(scene.node(1)))
+
+    try FileManager.default.removeItem(atPath: copy)
+    #expect(LabClock.wait(upTo: 60) { FileManager.default.fileExists(atPath: copy) }, "a lost copy is fetched again")
+    try withdrawKey(scene, from: [daily, copy], butNot: first)
+    try scene.write("", to: daily + "/map-state")
+    #expect(LabClock.wait(upTo: 60) { status(1)?.flaws?.contains { $0.path == daily } == true })
+    #expect(warnings().contains(ErrorCode.dailyBackupFailed.rawValue))
     return copy
+  }
+
+  private func withdrawKey(_ scene: SetupScene, from backups: [String], butNot byHand: String) throws {
+    let sealed = try Data(contentsOf: URL(fileURLWithPath: scene.node(0) + "/keys/operator"))
+    func hasKey(_ backup: String) throws -> Bool {
+      let unpacked = scene.folder + "/records"
+      let tar = try LabProcess(
+        name: "tar", executable: "/usr/bin/tar", arguments: ["-xOf", backup + "/records.tar.gz"],
+        logPath: unpacked + "-\(UInt64.random(in: 0 ... .max))")
+      try #require(tar.waitForEnding(within: 60) == .exited(0))
+      return try Data(contentsOf: URL(fileURLWithPath: tar.logPath)).range(of: sealed) != nil
+        || FileManager.default.fileExists(atPath: backup + "/operator-key")
+    }
+    func withdraw(to file: String, passphrase: String = "/passphrase") throws -> SetupScene.Outcome {
+      try scene.run(
+        scene.command(0, ["backup", "withdraw-key", file]) + ["--passphrase-file", scene.folder + passphrase])
+    }
+    let file = scene.folder + "/withdrawn"
+    try scene.write("another passphrase\n", to: scene.folder + "/wrong", mode: 0o600)
+    #expect(try withdraw(to: file, passphrase: "/wrong").errors.contains("has not been withdrawn"))
+    for unsafe in [scene.node(0) + "/keys/operator", backups[0] + "/operator-key"] {
+      #expect(try withdraw(to: unsafe).errors.contains("must not be in"))
+    }
+    #expect(try backups.allSatisfy(hasKey) && !FileManager.default.fileExists(atPath: file))
+    let outcome = try withdraw(to: file)
+    #expect(outcome.code == 3 && outcome.output.contains(byHand), outcome.comment)
+    #expect(try !backups.contains(where: hasKey) && hasKey(byHand))
+    for backup in backups { try scene.succeed(2, "backup", "verify", backup) }
   }
 }

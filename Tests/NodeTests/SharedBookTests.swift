@@ -68,7 +68,11 @@ extension NodeTests.PlacementTests {
       try run(at: last, "renew", volunteer.name, "--passphrase-file", lab.folder + "/passphrase")
       try run(at: last, "undrain", lab.members[2].name)
       try run(at: lab.members[1], "config", "unset", "clients.packet_rate")
-      try run(at: last, "backup", "withdraw-key", lab.folder + "/withdrawn")
+      let withdrawal = try lab.runControl([
+        "backup", "withdraw-key", lab.folder + "/withdrawn", "--passphrase-file", lab.folder + "/passphrase", "--dir",
+        last.folder,
+      ])
+      #expect(withdrawal.status == 3 && withdrawal.output.contains("key remains  \(first.name) has not confirmed"))
       try lab.start(first)
       expectEverywhere("what the first host has missed", among: own) {
         !has("operator", at: $0) && rate(at: $0).isEmpty

@@ -35,6 +35,11 @@ package enum BookKey {
   package static let backupSchedule: String = "backup/schedule"
   package static let backupResults: String = "backup/results"
   package static let backupCopies: String = "backup/copy/"
+  /// These two are JSON, and followed by a host's id: what it has found in its backups, and where it has written some.
+  package static let backupFindings: String = "backup/findings/"
+  package static let backupFolders: String = "backup/folders/"
+  /// The stamp, as text, of a deletion of the operator key that also concerns the backups.
+  package static let backupWithdrawal: String = "backup/withdrawal"
 }
 
 extension Book {

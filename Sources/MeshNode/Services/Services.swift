@@ -87,7 +87,7 @@ final class Services: ShellServices {
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
       secrets, aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
-      HomeEnrolment(shell, home: home),
+      HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
     ]
     routes = ControlDesk.Routes(
       status: StatusService(

@@ -66,7 +66,10 @@ package struct Archive {
       try process.finish(within: Tool.timeLimit)
     } catch {
       // Status 1 says that a file has grown or gone meanwhile, as logs do.
-      guard process.status == 1 else { throw error }
+      guard process.status != 1 else { return }
+      var fault: Fault = error
+      fault.sentence = fault.sentence.replacing("nice", with: "tar", maxReplacements: 1)
+      throw fault
     }
   }
 

@@ -35,12 +35,6 @@ package struct Backup {
   package func path(of part: BackupPart) -> String { "\(folder)/\(part.rawValue)" }
   package func has(_ part: BackupPart) -> Bool { manifest[part.rawValue] != nil }
 
-  /// Reads the key's file, which may have been moved away or damaged.
-  var hasIntactOperatorKey: Bool {
-    guard let listed = manifest[BackupPart.operatorKey.rawValue] else { return false }
-    return (try? BackupManifest.File(measuring: listed.name, in: folder))?.checksum == listed.checksum
-  }
-
   /// Reads every file.
   package func verify() throws(Fault) {
     for listed in manifest.files {

@@ -56,13 +56,13 @@ package struct BackupCopy: Sendable {
   package private(set) var offset: UInt64 = 0
   private let shelf: BackupShelf
   private let draft: String
-  private let keep: Int
+  private let retention: BackupRetention
   /// Nil until the manifest has come.
   private var missing: ArraySlice<BackupManifest.File>?
 
-  package init(on shelf: BackupShelf, keeping keep: Int) throws(Fault) {
+  package init(on shelf: BackupShelf, keeping retention: BackupRetention) throws(Fault) {
     try PrivateFile.makeFolder(shelf.folder)
-    (self.shelf, self.keep, draft) = (shelf, keep, try shelf.begin("-copy"))
+    (self.shelf, self.retention, draft) = (shelf, retention, try shelf.begin("-copy"))
   }
 
   /// Of which the piece at `offset` is wanted.
@@ -98,21 +98,31 @@ package struct BackupCopy: Sendable {
     // The next reading must come from the disk.
     _ = try BackupManifest.File(measuring: file, in: draft)
     missing = if let missing { missing.dropFirst() } else { try plan()[...] }
-    if missing?.isEmpty == true { result = try shelf.admit(draft, keeping: keep).folder }
+    if missing?.isEmpty == true { result = try finish().folder }
+  }
+
+  /// A copy that is fetched again replaces the damaged one.
+  private func finish() throws(Fault) -> Backup {
+    let fetched: Backup = try Backup(at: draft)
+    if let earlier = shelf.managed.first(where: { $0.manifest.at == fetched.manifest.at }) {
+      try fetched.verify()
+      try shelf.remove(earlier)
+    }
+    return try shelf.admit(draft, keeping: retention)
   }
 
   private func plan() throws(Fault) -> [BackupManifest.File] {
     var wanted: [BackupManifest.File] = []
-    let earlier: Backup? = shelf.backups.first
-    for file in try Backup(at: draft).manifest.files {
+    let (earlier, manifest): (Backup?, BackupManifest) = (shelf.own.first, try Backup(at: draft).manifest)
+    for file in manifest.files {
       if let earlier, earlier.manifest[file.name]?.checksum == file.checksum,
-        try shelf.share(file, of: earlier, with: draft)
+        shelf.share(file, of: earlier, with: draft)
       {
         continue
       }
       wanted.append(file)
     }
-    try shelf.makeRoom(for: wanted.reduce(0) { $0 &+ min($1.size, 1 << 50) })
+    try shelf.makeRoom(for: manifest, bytes: wanted.reduce(0) { $0 &+ min($1.size, 1 << 50) }, keeping: retention)
     return wanted
   }
 }

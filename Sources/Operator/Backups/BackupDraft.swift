@@ -2,6 +2,7 @@ package import Control
 import GameFiles
 import Glibc
 import KeyStore
+import SystemPackage
 
 /// A backup that is being written. Its folder gets its final name only when it is whole. All methods block.
 package final class BackupDraft {
@@ -17,7 +18,7 @@ package final class BackupDraft {
   private let previous: Backup?
 
   package init(_ manifest: BackupManifest, on shelf: BackupShelf) throws(Fault) {
-    (self.manifest, self.shelf, previous, folder) = (manifest, shelf, shelf.backups.first, try shelf.begin())
+    (self.manifest, self.shelf, previous, folder) = (manifest, shelf, shelf.own.first, try shelf.begin())
     scratch = folder + "/scratch"
     try PrivateFile.makeFolder(scratch)
   }
@@ -34,7 +35,7 @@ package final class BackupDraft {
     let (name, listing) = (part.rawValue, try archive.list(in: scratch))
     omissions += listing.omissions
     if let previous, let known = previous.manifest[name], known.stamp == listing.stamp,
-      try shelf.share(known, of: previous, with: folder)
+      shelf.share(known, of: previous, with: folder)
     {
       return manifest.files.append(known)
     }
@@ -56,10 +57,21 @@ package final class BackupDraft {
     try PrivateFile.makeDurable(PrivateFile.folder(of: path))
   }
 
-  /// - Parameter count: how many backups of this network stay in the parent folder; `nil` for all.
-  package func finish(keeping count: Int?) throws(Fault) -> Backup {
+  /// - Parameter retention: `nil` keeps all earlier backups.
+  package func finish(keeping retention: BackupRetention?) throws(Fault) -> Backup {
     try FolderRemoval.remove(scratch)
-    try PrivateFile.replace("\(folder)/\(BackupManifest.fileName)", with: manifest.bytes)
-    return try shelf.admit(folder, keeping: count)
+    try manifest.write(in: folder)
+    return try shelf.admit(folder, keeping: retention)
+  }
+
+  /// Names a full disk as the cause of a program's failure. Its log is on that disk too, and may therefore be empty.
+  package func explain(_ fault: Fault, space: (String) throws(Fault) -> DiskSpace = DiskSpace.init) -> Fault {
+    guard fault.code == ErrorCode.programFailed.rawValue, let disk = try? space(folder) else { return fault }
+    let causes: [String] = ["\(Errno.noSpace)", "\(Errno.diskQuotaExceeded)", "errno \(ENOSPC)"]
+    let isNamed: Bool = fault.evidence.contains { line in causes.contains { line.contains($0) } }
+    guard isNamed || disk.free < (fault.evidence.isEmpty ? disk.reserve : 1) else { return fault }
+    return Fault(
+      .backupFailed, ["reason": "the disk of \(shelf.folder) is full"],
+      notes: ["Free some space there, or choose another folder."])
   }
 }

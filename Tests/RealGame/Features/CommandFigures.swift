@@ -105,7 +105,7 @@ struct CommandFigures {
     try run("backup verify \(backup.path)")
     game.meshed.dismissAll()
     try mesh.restore(backup.path)
-    if removes { try run("backup withdraw-key operator-key; setup --undo --yes") }
+    if removes { try run("backup withdraw-key operator-key \(key); setup --undo --yes") }
   }
 
   /// Commands are separated by semicolons or lines, and `Player_2` is a character. A command after `?` needs an incident

@@ -13,6 +13,8 @@ final class BackupCopyService: Service {
   private struct Fetch {
     let backup: Timestamp
     let source: HostID
+    /// Of the operator key. A new one changes the backup while it is being fetched.
+    let withdrawal: UInt64?
     /// Nil while the pool has it.
     var copy: BackupCopy?
     var silentSeconds: Int = 0
@@ -92,10 +94,9 @@ final class BackupCopyService: Service {
       $0.status == .alive && $0.host != source && sharesBook($0.host) && rank($0.host) < rank(identity.host)
     }
     guard ahead < BackupCopyService.keepers else { return }
-    fetch = Fetch(backup: backup.at, source: source)
-    let shelf = BackupShelf(settings.backupFolder, network: identity.network.name, networkID: "\(identity.network.id)")
-    let keep: Int = (book.schedule ?? .standard).keep
-    work { () throws(Fault) in try BackupCopy(on: shelf, keeping: keep) }
+    fetch = Fetch(backup: backup.at, source: source, withdrawal: book.withdrawal)
+    let (shelf, retention): (BackupShelf, BackupRetention) = (backupShelf, BackupRetention(book.schedule ?? .standard))
+    work { () throws(Fault) in try BackupCopy(on: shelf, keeping: retention) }
   }
 
   private func work(_ step: @escaping @Sendable () throws(Fault) -> BackupCopy) {
@@ -121,8 +122,11 @@ final class BackupCopyService: Service {
   }
 
   private func end(_ path: String?, problem: String?) {
-    guard let backup = fetch.take()?.backup else { return }
-    if path == nil { failure = (backup, loop.now.monotonic &+ Nanoseconds.seconds(BackupCopyService.rest)) }
+    guard let fetch = fetch.take() else { return }
+    let backup: Timestamp = fetch.backup
+    if path == nil, fetch.withdrawal == BackupBook(shared.book).withdrawal {
+      failure = (backup, loop.now.monotonic &+ Nanoseconds.seconds(BackupCopyService.rest))
+    }
     var result = BackupResult(at: backup, path: path, problem: problem.map { "\(identity.name): \($0)" })
     result.host = hostName(identity.host)
     shared.set(BookKey.backupCopies + identity.host.description, to: JSONLine.encode(result))

@@ -1,3 +1,4 @@
+import Backups
 import Configuration
 import Control
 import EventLoop
@@ -24,7 +25,10 @@ final class BackupService: Service {
 
   init(_ shell: Shell, shared: BookService) { (self.shell, self.shared) = (shell, shared) }
 
-  private var book: BackupBook { BackupBook(shared.book) }
+  private var book: BackupBook {
+    let names: [String] = [BookKey.backupCopies, BookKey.backupFindings].flatMap(shared.book.values).map(\.name)
+    return BackupBook(shared.book, revoked: Set(names.filter { HostID($0).map(identity.roster.isRevoked) == true }))
+  }
   private var now: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
   private var isHome: Bool {
     shell.rathena?.duties.bridge != nil && !settings.operatorTree.isEmpty && shell.rathena?.homeRole != .replica
@@ -35,7 +39,8 @@ final class BackupService: Service {
     guard PrivateFile.exists(path) else { return }
     guard let file = try? Files.read(path, atMost: 1 << 20), let entries = BackupBook.entries(ofStored: file, at: now)
     else {
-      return announce("failed", .error, "\(path) cannot be read; check `mesh-ctl backup status`, and delete the file")
+      return announceBackup(
+        "failed", .error, "\(path) cannot be read; check `mesh-ctl backup status`, and delete the file")
     }
     shared.change { book in
       for entry in entries where book.entries(under: entry.key).allSatisfy({ $0.stamp < entry.stamp }) {
@@ -58,7 +63,7 @@ final class BackupService: Service {
     if secondsAsHome >= min(late, BackupService.settling),
       book.isDue(since: Timestamp(seconds: now.seconds - late), at: now)
     {
-      run()
+      run(isExtra: false)
     }
   }
 
@@ -70,12 +75,12 @@ final class BackupService: Service {
     case let request as BackupResultRequest: note(request.result, isDaily: request.daily == true)
     case is WithdrawKeyRequest:
       try requireOperatorsHost()
-      shared.set(BookKey.operatorKey, to: [])
+      shared.change { BackupBook.withdrawKey(in: &$0, at: loop.now.wall / 1_000_000) }
       shared.whenFiled { [unowned self] in connection.send($0?.line() ?? reply.line()) }
       return .later
     case is BackupNowRequest:
       guard isHome else { throw Fault(.backupFailed, ["reason": "home cannot be reached from this host"]) }
-      if child == nil { run() }
+      if child == nil { run(isExtra: true) }
       guard child != nil else { break }
       waiting = waiting.filter(\.isOpen) + [connection]
       return .later
@@ -90,7 +95,15 @@ final class BackupService: Service {
     var reply = BackupStatusReply()
     reply.schedule = (book.hasPlan || !isHome ? book.schedule : .standard)?.resolved(in: settings.backupFolder)
     (reply.lastAttempt, reply.lastBackup) = (book.results.lastAttempt, book.results.lastBackup)
-    reply.copies = book.copies
+    (reply.copies, reply.flaws) = (book.copies, book.flaws)
+    let members: [HostID] =
+      [identity.host] + identity.roster.hosts.filter { identity.roster.certificate(of: $0)?.trustClass == 0 }
+    reply.keyCopies = book.keyCopies(among: members.map(hostName))
+    reply.isWithdrawing = book.withdrawal.map { _ in
+      members.contains {
+        ($0 == identity.host || memberState(of: $0) == .alive) && !book.hasWithdrawnKey(at: hostName($0))
+      }
+    }
     reply.hasOperatorKey = PrivateFile.exists(settings.nodeFolder.operatorKey)
     return reply
   }
@@ -108,12 +121,12 @@ final class BackupService: Service {
 
   func stop() { child.take()?.close() }
 
-  private func run() {
+  private func run(isExtra: Bool) {
     let options: RunOptions = shell.options
     let words: [String] = NodeSetup.options(
       directory: options.folder, configuration: options.configuration, options.assignments)
-    var plan = ChildPlan(
-      ProgramFolder.path + "/mesh-ctl", ["backup", "run", "--scheduled", "--quiet", "--no-input"] + words)
+    let cause: String = isExtra ? "--requested" : "--scheduled"
+    var plan = ChildPlan(ProgramFolder.path + "/mesh-ctl", ["backup", "run", cause, "--quiet", "--no-input"] + words)
     plan.output = .null
     let earlier: BackupResult? = book.results.dailyAttempt
     do throws(UVError) {
@@ -136,14 +149,22 @@ final class BackupService: Service {
     var result: BackupResult = result
     result.host = hostName(identity.host)
     shared.set(BookKey.backupResults, to: book.value(noting: result, isDaily: isDaily))
+    if let path = result.path, let host = result.host, PrivateFile.exists(settings.nodeFolder.operatorKey) {
+      shared.set(
+        BookKey.backupFolders + host.id, to: book.value(adding: PrivateFile.folder(of: path), toFoldersOf: host))
+    }
     switch (result.path, result.problem) {
-    case (let path?, nil): announce("made", .notice, "made the backup \(path)")
-    case (let path?, let problem?): announce("incomplete", .warning, "the backup \(path) \(problem)")
-    case (nil, let problem): announce("failed", .warning, "a backup has failed: \(problem ?? "no reason")")
+    case (let path?, nil): announceBackup("made", .notice, "made the backup \(path)")
+    case (let path?, let problem?): announceBackup("incomplete", .warning, "the backup \(path) \(problem)")
+    case (nil, let problem): announceBackup("failed", .warning, "a backup has failed: \(problem ?? "no reason")")
     }
   }
+}
 
-  private func announce(_ name: String, _ level: Logger.Level, _ text: String) {
+extension Service {
+  var backupShelf: BackupShelf { BackupShelf(settings.backupFolder, of: identity.network) }
+
+  func announceBackup(_ name: String, _ level: Logger.Level, _ text: String) {
     tell(
       Announcement(
         name: EventName(rawValue: "backup." + name), level: level, subject: identity.host,

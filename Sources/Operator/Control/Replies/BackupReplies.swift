@@ -10,8 +10,10 @@ package struct BackupSchedule: Codable, Hashable, Sendable {
   package private(set) var folder: String
   /// The folder was on a disk of its own when it was chosen.
   package var mounted: Bool?
-  /// How many backups stay in the folder.
+  /// For how many days a backup stays.
   package let keep: Int
+  /// The operator has chosen `keep`, so no weekly backups stay besides.
+  package var isKeepChosen: Bool?
   /// Whether backups have the rows of log tables.
   package let logs: Bool
   /// A MariaDB option file with another account.
@@ -21,6 +23,9 @@ package struct BackupSchedule: Codable, Hashable, Sendable {
     (self.minute, self.folder, self.keep) = (minute, folder, keep)
     (self.logs, self.options) = (logs, options)
   }
+
+  /// Nil if backups are kept by age. A schedule of release 0.5.0 shows a choice only by its number.
+  package var days: Int? { isKeepChosen == true || keep != BackupSchedule.standard.keep ? keep : nil }
 
   package func resolved(in standardFolder: String) -> BackupSchedule {
     var schedule: BackupSchedule = self
@@ -43,6 +48,21 @@ package struct BackupResult: Codable, Hashable, Sendable {
   }
 }
 
+/// Something about a host's backups that the operator should know.
+package struct BackupFinding: Codable, Hashable, Sendable {
+  package let host: HostName
+  /// `nil` if it concerns the whole host.
+  package let path: String?
+  /// Completes a sentence that begins with the path or the host.
+  package let problem: String
+
+  package init(host: HostName, path: String?, problem: String) {
+    (self.host, self.path, self.problem) = (host, path, problem)
+  }
+
+  package var text: String { host.shown + (path.map { ":" + $0 } ?? "") + " " + problem }
+}
+
 /// `mesh-ctl backup status`, `backup schedule` and `backup withdraw-key`
 package struct BackupStatusReply: Reply, Hashable {
   package static let schemaName: String = "mesh.backup-status/1"
@@ -52,7 +72,13 @@ package struct BackupStatusReply: Reply, Hashable {
   package var lastBackup: BackupResult?
   /// Each other host's last attempt to copy a daily backup, with that backup's time.
   package var copies: [BackupResult]?
+  /// Backups that are damaged or gone.
+  package var flaws: [BackupFinding]?
   package var hasOperatorKey: Bool?
+  /// After `withdraw-key`: where the key may still be.
+  package var keyCopies: [BackupFinding]?
+  /// A host that is up has not yet removed the key from its backups.
+  package var isWithdrawing: Bool?
 
   package init() {}
 
@@ -61,9 +87,12 @@ package struct BackupStatusReply: Reply, Hashable {
       "\(result.at)  "
         + (result.path.map { path in result.host.map { "\($0.shown):\(path)" } ?? path } ?? result.problem ?? "")
     }
+    func kept(_ schedule: BackupSchedule) -> String {
+      schedule.days.map { Plural.of($0, "day") } ?? "a week of days and a month of weeks"
+    }
     var lines = [
       "last backup  " + (lastBackup.map(place) ?? "none"),
-      schedule.map { "daily        at \(DrillScreen.time($0.minute)) to \($0.folder), keeping \($0.keep)" }
+      schedule.map { "daily        at \(DrillScreen.time($0.minute)) to \($0.folder), keeping \(kept($0))" }
         ?? "daily        off",
     ]
     lines += (copies ?? []).map { ($0.path == nil ? "copy failed  " : "copy         ") + place($0) }
@@ -73,7 +102,9 @@ package struct BackupStatusReply: Reply, Hashable {
     if let attempt = lastAttempt, let problem = attempt.problem {
       lines.append("problem      \(attempt.at)  \(problem)")
     }
+    lines += (flaws ?? []).map { "problem      " + $0.text }
     if hasOperatorKey == false { lines.append("operator key is not on this host, so backups made here lack it") }
+    lines += (keyCopies ?? []).map { "key remains  " + $0.text }
     return lines.map { $0.printable() + "\n" }.joined()
   }
 }

@@ -84,7 +84,7 @@ package struct BackupNowRequest: ServiceRequest {
   package init() {}
 }
 
-/// Deletes the operator key on all hosts. Answered by `BackupStatusReply`.
+/// Deletes the operator key on all hosts, and in their backups. Answered by `BackupStatusReply`.
 package struct WithdrawKeyRequest: ServiceRequest {
   package static let verb: String = "backup.withdraw-key"
   package static let changesSomething: Bool = true
@@ -123,6 +123,8 @@ extension ErrorCode {
     """
     Home repeats a failed daily backup every hour, and makes up for a missed one. If the schedule's folder is missing \
     or its disk is not mounted, the backup goes to the node's data folder. Remove the cause, and run `mesh-ctl backup`. \
-    The warning ends with the next complete backup, or when another class 0 host has a copy.
+    The warning ends with the next complete backup, or when another class 0 host has a copy. Each class 0 host also \
+    reads its backups every day. It fetches a lost copy again, and repairs a damaged file if another backup has it \
+    intact. Otherwise delete the damaged backup, and check the disk.
     """)
 }

@@ -27,7 +27,8 @@ struct BackupOptions: ParsableArguments {
   @Option(
     name: .long,
     help: ArgumentHelp(
-      "Remove older backups from the folder, so that this many stay (default: all, or 7 for a schedule).",
+      "How many stay: days of the schedule (default: a week, and weekly ones for a month), or "
+        + " your own backups in a named folder (default: all).",
       valueName: "count"))
   var keep: Int?
 
@@ -80,9 +81,12 @@ struct BackupRunCommand: ParsableCommand {
   @Argument(help: "The backup becomes a new folder in this one (default: as the daily backup, with its copies).")
   var folder: String?
 
-  /// Home's node has started the command, and must not be asked in turn.
+  /// With these two, home's node has started the command, and must not be asked in turn.
   @Flag(name: .customLong("scheduled"), help: .private)
   var isScheduled: Bool = false
+
+  @Flag(name: .customLong("requested"), help: .private)
+  var isRequested: Bool = false
 
   /// This is the default command, so it also gets a mistyped one.
   func validate() throws {
@@ -103,7 +107,7 @@ struct BackupRunCommand: ParsableCommand {
       var reply: BackupReply
       let problem: String?
       do throws(Fault) {
-        (reply, problem) = try BackupRun(console).make(BackupTarget(folder, options, console))
+        (reply, problem) = try BackupRun(console).make(BackupTarget(folder, options, isScheduled: isScheduled, console))
       } catch {
         try? tellNode(path: nil, problem: ([error.sentence] + error.evidence.suffix(1)).joined(separator: ": "))
         var fault = error
@@ -125,7 +129,7 @@ struct BackupRunCommand: ParsableCommand {
 
   private func askHome(_ console: Console) throws(Fault) -> Control.ExitCode {
     let isWithoutOptions: Bool = options.keep == nil && !options.noLogs && options.clientOptions == nil
-    guard folder == nil, isWithoutOptions, !isScheduled else {
+    guard folder == nil, isWithoutOptions, !isScheduled, !isRequested else {
       let advice: String = "Without a folder or options, `mesh-ctl backup` works on every class 0 host."
       throw Fault(.backupFailed, ["reason": "this host is not home"], notes: [advice] + console.homeAdvice)
     }
@@ -149,7 +153,8 @@ struct BackupScheduleCommand: ParsableCommand {
         mesh-ctl backup schedule off
 
       Uses home's clock; the default is 04:30. With failover of home, each home candidate needs the folder. \
-      `mesh-ctl status` warns when the daily backup has failed, has not run, or has gone elsewhere.
+      `mesh-ctl status` warns when the daily backup has failed, has not run, or has gone elsewhere. In a folder that \
+      you name, only the schedule's own backups expire. To keep one of those, rename it.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -176,6 +181,7 @@ struct BackupScheduleCommand: ParsableCommand {
         schedule = try BackupSchedule(
           minute: minute, folder: path ?? "", keep: options.keep ?? BackupSchedule.standard.keep, logs: !options.noLogs,
           options: options.clientOptions.map(PrivateFile.whole))
+        schedule?.isKeepChosen = options.keep.map { _ in true }
         if let path { schedule?.mounted = try BackupTarget.isMounted(path, console) }
       }
       return console.show(try client.ask(.service(BackupScheduleRequest(schedule)), for: BackupStatusReply.self))
@@ -213,34 +219,6 @@ struct BackupVerifyCommand: ParsableCommand {
       console.say("checking \(folder.printable()) ...")
       try backup.verify()
       return console.show(backup.reply)
-    }
-  }
-}
-
-struct WithdrawKeyCommand: ParsableCommand {
-  static let configuration: CommandConfiguration = CommandConfiguration(
-    commandName: "withdraw-key", abstract: "Move the operator key off all hosts, into a file.",
-    discussion: """
-        mesh-ctl backup withdraw-key /media/usb/operator-key
-
-      Commands that sign then need --operator-key FILE, and so does `restore`. Earlier backups still have the key. To \
-      bring it back, install the file as keys/operator on one class 0 host.
-      """)
-
-  @OptionGroup var global: GlobalOptions
-
-  @Argument(help: ArgumentHelp("A new file. It may become the only copy.", valueName: "file"))
-  var file: String
-
-  func run() throws {
-    try Console.run(global) { console throws(Fault) in
-      let client = try console.connect()
-      let sealed: [UInt8] = try Keyring(console).files.withOperatorFile { [UInt8]($0) }
-      try Account.root.run { () throws(Fault) in
-        guard !PrivateFile.exists(file) else { throw Fault(.cannotWrite, ["file": file, "reason": "it exists"]) }
-        try PrivateFile.replace(file, with: sealed)
-      }
-      return console.show(try client.ask(.service(WithdrawKeyRequest()), for: BackupStatusReply.self))
     }
   }
 }

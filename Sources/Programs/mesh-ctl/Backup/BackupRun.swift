@@ -42,11 +42,28 @@ struct BackupRun {
 
   /// Also returns what `status` should warn of, which completes the sentence "the backup …".
   func make(_ target: BackupTarget) throws(Fault) -> (reply: BackupReply, problem: String?) {
-    let shelf = BackupShelf(target.folder, network: network.name, networkID: "\(network.id)")
-    let manifest = BackupManifest(
+    let own = BackupShelf(try LocalNode.absolute("\(setup.folder.data)/\(NodeFolder.backups)"), of: network)
+    let shelf: BackupShelf = own.moved(to: target.folder)
+    var manifest = BackupManifest(
       network: network.name, host: try keyring.files.certificate().name, at: console.now, settings: explicitSettings)
+    manifest.origin = BackupOrigin(installation: network.installation, kind: target.kind)
     let draft = try BackupDraft(manifest, on: shelf)
-    if target.isDaily { try shelf.makeRoom() }
+    if target.kind != .named { try shelf.makeRoom(for: manifest, keeping: target.retention ?? .byAge) }
+    let made: (reply: BackupReply, problem: String?)
+    do throws(Fault) {
+      made = try write(draft, to: target)
+    } catch {
+      throw draft.explain(error)
+    }
+    // What the node's folder has from before the schedule moved, or from days without its disk, ages too.
+    if target.kind == .scheduled, !shelf.isNodes {
+      try own.expire(by: .byAge, after: Backup(at: made.reply.path), besides: shelf.managed)
+    }
+    return made
+  }
+
+  private func write(_ draft: BackupDraft, to target: BackupTarget) throws(Fault) -> (BackupReply, String?) {
+    let manifest: BackupManifest = draft.manifest
     let sharesLogin = SharedLogin.isUsed(by: root)
     // The file is opened only if a database needs it. A schedule may name one that only the first home has.
     let clientOptions: String? = try target.clientOptions.map(LocalNode.absolute)
@@ -63,7 +80,7 @@ struct BackupRun {
     try draft.add(.entries(BackupRun.records, of: setup.folder.data), as: .records)
     console.say("copying the logs and compressing ...")
     for dump in dumps { try dump.finish(withLogRows: target.logs) }
-    let backup = try draft.finish(keeping: target.keep)
+    let backup = try draft.finish(keeping: target.retention)
 
     var reply = backup.reply
     (reply.holdSeconds, reply.lockSeconds, reply.notes) = (snapshot.state.holdSeconds, snapshot.lockSeconds, notes)

@@ -1,3 +1,4 @@
+import Backups
 import Control
 import Glibc
 import KeyStore
@@ -6,24 +7,27 @@ import SystemPackage
 /// Where a backup goes, and with which options.
 struct BackupTarget {
   let folder: String
-  let isDaily: Bool
-  let keep: Int?
+  let kind: BackupOrigin.Kind
+  /// Nil keeps all earlier backups.
+  let retention: BackupRetention?
   let logs: Bool
   let clientOptions: String?
   /// Why a daily backup does not go to the schedule's folder. Completes the sentence "the backup …".
   let detour: String?
 
   /// - Parameter named: nil follows the schedule.
-  init(_ named: String?, _ options: BackupOptions, _ console: Console) throws(Fault) {
-    isDaily = named == nil
+  init(_ named: String?, _ options: BackupOptions, isScheduled: Bool, _ console: Console) throws(Fault) {
+    kind = named != nil ? .named : isScheduled ? .scheduled : .extra
     if let named {
-      (folder, keep, logs) = (try BackupOptions.prepare(folder: named), options.keep, !options.noLogs)
+      (folder, logs) = (try BackupOptions.prepare(folder: named), !options.noLogs)
+      retention = options.keep.map(BackupRetention.newest)
       (clientOptions, detour) = (options.clientOptions, nil)
       return
     }
     let status: BackupStatusReply = try console.connect().ask(.service(BackupStatusRequest()))
     let schedule: BackupSchedule = status.schedule ?? .standard
-    (keep, logs) = (options.keep ?? schedule.keep, schedule.logs && !options.noLogs)
+    retention = options.keep.map(BackupRetention.days) ?? BackupRetention(schedule)
+    logs = schedule.logs && !options.noLogs
     clientOptions = options.clientOptions ?? schedule.options
     let own: String = try BackupOptions.prepare(folder: "\(console.setup().folder.data)/\(NodeFolder.backups)")
     // A missing folder is never created: it is probably on a disk that is not mounted.

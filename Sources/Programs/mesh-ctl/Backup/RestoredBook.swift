@@ -10,13 +10,8 @@ enum RestoredBook {
   static func adopt(in dataFolder: String, by host: HostID) throws(Fault) {
     let path: String = StateFolder.path(of: .book, in: dataFolder)
     guard let bytes = try PrivateFile.read(path, limit: StateFile.book.sizeLimit, { [UInt8]($0) }) else { return }
-    func unwrap(of owner: HostID) -> Result<[UInt8], StateEnvelope.Damage> {
-      bytes.withUnsafeBytes { bytes in
-        Result { () throws(StateEnvelope.Damage) in try StateEnvelope.unwrap(.book, of: owner, bytes) }
-      }
-    }
     // The node reports a damaged book at its start.
-    guard case .failure(.ofAnotherHost(let earlier)) = unwrap(of: host), let book = try? Book(unwrap(of: earlier).get())
+    guard let (earlier, content) = StateEnvelope.open(.book, bytes), earlier != host, let book = try? Book(content)
     else { return }
     try PrivateFile.replace(
       path, with: StateEnvelope.wrap(.book, of: host, book.restored(from: earlier, on: host).bytes))
