@@ -43,7 +43,7 @@ struct RevokeCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let client = try console.connect()
-      let (key, name) = try resolve(client)
+      let (key, name, mayHaveBackups) = try resolve(client)
       try askOrCheck(name, console)
       let revocation = try keyring.withOperator(operatorOptions, of: network, command: "revoke", console) { signer in
         Revocation(of: key, in: network.id, reason: reasonCode, issued: console.now.seconds, by: signer)
@@ -56,6 +56,7 @@ struct RevokeCommand: ParsableCommand {
         ? "\(name) is revoked; every host that is reachable refuses it from now on"
         : "\(name) was revoked already"
       console.show(reply, text: sentence + "\n", plain: sentence + "\n", verdict: sentence + "\n")
+      if mayHaveBackups { console.say("note: " + LeftBackups.advice(for: name)) }
       return .ok
     }
   }
@@ -66,8 +67,8 @@ struct RevokeCommand: ParsableCommand {
   }
 
   /// The node knows the certificates; a host that it has never met can be named by its key.
-  private func resolve(_ client: ControlClient) throws(Fault) -> (HostKey, name: String) {
-    if let key = HostKey(host) { return (key, key.hostID.description) }
+  private func resolve(_ client: ControlClient) throws(Fault) -> (HostKey, name: String, mayHaveBackups: Bool) {
+    if let key = HostKey(host) { return (key, key.hostID.description, true) }
     let reply: CertificatesReply = try client.ask(.certificates(of: [host]))
     let current = reply.certificates.filter { $0.state != .revoked }
     let found = (current.isEmpty ? reply.certificates : current).compactMap { $0.parsed }
@@ -77,7 +78,7 @@ struct RevokeCommand: ParsableCommand {
         .hostUnknown, ["name": host.printable(limit: 40)],
         evidence: found.map { "\($0.hostID) is called `\($0.name)`" }, notes: ["Several hosts have it; give the id."])
     }
-    return (certificate.key, certificate.name)
+    return (certificate.key, certificate.name, certificate.trustClass == 0)
   }
 
   private func askOrCheck(_ name: String, _ console: Console) throws(Fault) {

@@ -95,7 +95,9 @@ struct SetupCommand: ParsableCommand {
       if node.settings.bridge.isEnabled { try console.requireRunningGame(command: "setup") }
       let plan: any SetupPlan =
         undo ? try SetupRemoval(self, node, console) : try HomeSetup(wishes(console), node, console)
-      return try plan.run(order, command: "setup", console)
+      let code: ExitCode = try plan.run(order, command: "setup", console)
+      if undo { try LeftBackups.offerDeletion(order, node, console) }
+      return code
     }
   }
 

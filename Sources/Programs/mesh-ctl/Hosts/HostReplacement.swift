@@ -105,6 +105,7 @@ private struct HostReplacement: SetupPlan {
       "Open rAthena's ports on \(successor.name), and give players its address: in clientinfo.xml, and with a new "
         + "`mesh-ctl connect-config`."
     ]
-    return ("\(successor.name) has replaced \(lost.name)", homes == nil ? [] : notes)
+    let leftovers: [String] = lost.trustClass == 0 ? [LeftBackups.advice(for: lost.name)] : []
+    return ("\(successor.name) has replaced \(lost.name)", (homes == nil ? [] : notes) + leftovers)
   }
 }
