@@ -3,6 +3,7 @@ import Glibc
 import Hashing
 import KeyStore
 import SystemPackage
+import WorldData
 
 /// Finds damaged backups by reading them a little at a time, and repairs what another backup has intact.
 /// All methods block, and only one thread may use it at a time.

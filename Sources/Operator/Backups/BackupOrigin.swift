@@ -1,5 +1,6 @@
 import Hashing
 package import SecureChannel
+import WorldData
 
 /// Who has made a backup, and why. That decides who may remove it.
 package struct BackupOrigin: Codable, Hashable, Sendable {
