@@ -32,7 +32,7 @@ struct RestoredProgram {
       guard try !ExtensionCheck.awaitsUpgrade(in: root, extensionFolder: ExtensionSources.shippedFolder) else {
         return [RestoredProgram.note]
       }
-      return try Deploy(command, signer: signer, console).run().notes
+      return try Deploy(command, signer: signer, console)?.run().notes ?? [RestoredProgram.note]
     } catch {
       return [
         "warning: " + ([error.sentence] + error.evidence.suffix(1)).joined(separator: ": "), RestoredProgram.note,
