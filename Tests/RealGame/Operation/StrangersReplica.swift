@@ -67,8 +67,8 @@ final class StrangersReplica {
     let script: String = #"tar -xOf "$1"/*/records.tar.gz ./book >"$1.book""#
     try Command.demand(["sh", "-c", script, "sh", backups], folder: home.machine.folder)
     let folder: String = home.nodeFolder + "/keys/shard-secrets"
-    let secrets: [[UInt8]] = try Files.names(in: folder).map { try Files.bytes("\(folder)/\($0)") }
-    guard secrets.count == 1, try Files.bytes(backups + ".book").contains(secrets[0]) else {
+    let secrets: [[UInt8]] = Files.names(in: folder).map { Files.bytes("\(folder)/\($0)") }
+    guard secrets.count == 1, Files.bytes(backups + ".book").contains(secrets[0]) else {
       throw LabError("the backup lacks the shards' secret")
     }
   }
