@@ -96,8 +96,8 @@ extension ErrorCode {
   package static let backupFailed: ErrorCode = ErrorCode(
     "M430", "backup failed", "no backup was made: {reason}", help: "mesh-ctl backup run --help",
     """
-    A backup is made at home, while home is the serving bridge. It needs the programs `mariadb-dump` (package \
-    mariadb-client) or `mysqldump`, `tar` and `gzip`, and room in its folder. The game and earlier backups are unchanged. \
+    A backup is made at home, while home is the serving bridge. It needs the programs `tar` and `gzip`, \
+    and room in its folder. The game and earlier backups are unchanged. \
     If rAthena's database account may not lock or read every table, name another account with `--client-options`.
     """)
 

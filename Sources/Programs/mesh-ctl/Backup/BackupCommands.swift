@@ -230,8 +230,8 @@ struct RestoreCommand: ParsableCommand {
         mesh-ctl restore /mnt/backups/rathena-2027-01-15-043000Z /srv/rathena
         mesh-ctl restore BACKUP /srv/rathena --address ro.example.org
 
-      Shows a plan and asks once. Needs a running database server without the game's databases, and the packages with \
-      which rAthena was built. Overwrites nothing. The earlier hosts cannot reach the new home, and join it with a new \
+      Shows a plan and asks once. Needs a running database server without the game's databases, and the libraries with \
+      which rAthena runs. Overwrites nothing. The earlier hosts cannot reach the new home, and join it with a new \
       invitation. The command can be repeated after an interruption.
       """)
 
