@@ -42,7 +42,8 @@ extension Node {
   private var doorDistance: DoorDistance {
     if rathena.duties.isDoor, channel.isReachable(membership.host) { return .none }
     let roundTrips = (hosts?.admitted ?? []).lazy.filter { host in
-      hosts?.certified(host)?.roles.contains(.door) == true && membership.status(of: host) == .alive
+      host != membership.host && hosts?.certified(host)?.roles.contains(.door) == true
+        && membership.status(of: host) == .alive
         && channel.isReachable(host)
     }.compactMap(membership.shortRoundTrip)
     return roundTrips.min().map { DoorDistance(milliseconds: Int($0 / Nanoseconds.milliseconds(1))) } ?? .none
@@ -166,12 +167,13 @@ extension Node {
     if drainedDoors.contains(host) { stewardship.doors.note(clearance, of: host) }
   }
 
-  /// The living doors that this host drains as the steward.
+  /// The living doors of other hosts that this one drains as the steward.
   private var drainedDoors: [HostID] {
     guard !stewardship.orders.drained.isEmpty, stewardship.stewardHost(seenBy: membership.host) == membership.host
     else { return [] }
     return stewardship.orders.drained.sorted().filter { host in
-      hosts?.certified(host)?.roles.contains(.door) == true && membership.status(of: host) == .alive
+      host != membership.host && hosts?.certified(host)?.roles.contains(.door) == true
+        && membership.status(of: host) == .alive
     }
   }
 
