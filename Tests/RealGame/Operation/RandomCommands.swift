@@ -148,8 +148,7 @@ final class RandomCommands {
   private func interrupt(_ words: [String], at host: Host, within seconds: Double) throws -> Bool {
     let time: Double = seconds * chance.unit()
     let isKilled: Bool = try InterruptedCommand(host: host, words: words, loop: game.loop).run(for: time)
-    Report.note(
-      "`\(words[0]) \(words.dropFirst().first ?? "")` \(isKilled ? "is killed at" : "ends before") \(time.shown) s")
+    Report.note("the command \(isKilled ? "is killed at" : "has ended before") \(time.shown) s")
     return isKilled
   }
 

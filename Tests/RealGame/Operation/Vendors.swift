@@ -24,6 +24,10 @@ final class Vendors {
   init(_ stage: Stage, places: [Stage.Place]) throws {
     self.stage = stage
     for (index, town) in places.enumerated() { try open(in: town, isBuying: index % 2 == 1) }
+    for shop in shops {
+      try shop.keeper.awaitDisconnect()
+      stage.dismiss(shop.keeper)
+    }
   }
 
   private var characters: String { "char_id IN (\(shops.map { "\($0.keeper.character)" }.joined(separator: ", ")))" }
@@ -69,7 +73,6 @@ final class Vendors {
     // Stock group 1 may use @autotrade. The skills are Pushcart and Vending.
     let keeper: GameClient = try stage.newPlayer(
       .init(place: .init(town.map, town.x + 2, town.y + 1), group: 1, skills: [39, 41], items: [Vendors.item: 60]))
-    defer { stage.dismiss(keeper) }
     try keeper.ask(isBuying ? "buyingstore" : "cart")
     if isBuying {
       try keeper.openBuyingStore("Buying", buying: Vendors.stock, of: Vendors.item, at: Vendors.price)
@@ -77,7 +80,6 @@ final class Vendors {
       try keeper.openShop("Selling", selling: Vendors.stock, of: Vendors.item, at: Vendors.price)
     }
     keeper.say("@autotrade")
-    try keeper.awaitDisconnect()
     shops.append(Shop(keeper: keeper, town: town, isBuying: isBuying))
   }
 }
