@@ -44,6 +44,8 @@ final class RandomCommands {
 
   init(_ game: Game) throws {
     (self.game, homes, chance) = (game, try ThreeHomes(game), Chance(seed: mix64(game.options.seed)))
+    // The players must find home after the loss of the first host too.
+    game.meshed.loginDoors = homes.doors
     earners = try Earners(game.meshed, places: [.prontera, .geffen, .payon, .prontera, .geffen, .payon])
     vendors = try Vendors(game.meshed, places: [.prontera, .geffen])
     volunteer = try PaidVolunteer(game, contributor: game.meshed.players[0])
@@ -198,6 +200,10 @@ final class RandomCommands {
     if hasFailover {
       homes.doors.set(mesh.ownHosts.map(\.machine.address))
       try homes.awaitHome(among: mesh.ownHosts)
+    }
+    // The same for a client that is still sent to the lost door.
+    try mesh.wait(for: "the loss to be noticed") {
+      (try mesh.home.ask(.status) as StatusReply).hosts.alive <= mesh.hosts.count
     }
     try earners.earn()
     let successor: Host = try mesh.join(game.network.addMachine("new\(steps)"), trustClass: 0)
