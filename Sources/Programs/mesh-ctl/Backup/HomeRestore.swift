@@ -144,7 +144,7 @@ struct HomeRestore: SetupPlan {
       notes.append("This is a single home. Repeat `mesh-ctl home enable` when hosts have joined.")
     }
     let renewal = RestoredProgram(root: root, console: console)
-    return (result, setupNotes + notes + renewal.renew(with: signer, command.operatorOptions, after: notes))
+    return (result, renewal.renew(with: signer, command.operatorOptions, after: setupNotes + notes))
   }
 
   // MARK: Checks
