@@ -56,7 +56,7 @@ package struct TreeUpdate {
   }
 
   /// Returns the folder that keeps the workspace's earlier files in `replaced`, and the game's colliding ones in
-  /// `deployed`. Nil if there was nothing to do.
+  /// `deployed`. Nil if there are none.
   package func apply() throws(Fault) -> String? {
     guard try TreeUpdate(trees).actions == actions else {
       throw Fault(.deployBlocked, ["reason": "\(trees.workspace) has changed since the plan; repeat the command"])
@@ -77,7 +77,7 @@ package struct TreeUpdate {
       try TreeWriter.write(content, to: own.place, mode: 0o644)
     }
     try trees.recordBase()
-    return kept
+    return rmdir(kept) == 0 ? nil : kept
   }
 
   private func paths(where isWanted: (Action) -> Bool) -> [String] {
