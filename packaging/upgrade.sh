@@ -143,8 +143,8 @@ await_drain() {
     progress=$(timeout --foreground 15 "$1" drain --yes --json --dir "$2" 2>/dev/null) && return 0
     # The last part of a single home cannot move (3).
     case $? in 3) return 0 ;; 124) ;; *) return 1 ;; esac
-    # 0.5.0 waits for ever for a replica that only class 2 hosts are left to take, although they may not.
-    printf '%s\n' "$progress" | tail -n 1 | grep -E '"shards": ?0\b' | grep -qvE '"(players|waits_for)"' && return 0
+    # The drain of 0.5.0 waits for ever for a replica that no other host may take, and for the steward's own door.
+    printf '%s\n' "$progress" | tail -n 1 | grep -E '"shards": ?0\b' | grep -qvE '"players"|being copied' && return 0
     sleep 1
   done
   return 1

@@ -42,8 +42,7 @@ extension Node {
   private var doorDistance: DoorDistance {
     if rathena.duties.isDoor, channel.isReachable(membership.host) { return .none }
     let roundTrips = (hosts?.admitted ?? []).lazy.filter { host in
-      host != membership.host && hosts?.certified(host)?.roles.contains(.door) == true
-        && membership.status(of: host) == .alive
+      hosts?.certified(host)?.roles.contains(.door) == true && membership.status(of: host) == .alive
         && channel.isReachable(host)
     }.compactMap(membership.shortRoundTrip)
     return roundTrips.min().map { DoorDistance(milliseconds: Int($0 / Nanoseconds.milliseconds(1))) } ?? .none
