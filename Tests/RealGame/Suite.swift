@@ -398,6 +398,7 @@ struct Suite {
         try JointUpgrade.play(game, withFailover: true)
       },
       Suite("replica-mixed", .full, plan: { _ in StrangersReplica.plan }, play: { try StrangersReplica($0).play() }),
+      Suite("released-restore", .full, plan: { _ in ReleasedRestore.plan }, play: { try ReleasedRestore($0).play() }),
       Suite("smoke-mixed", .full, plan: { _ in MixedSmokeGame.plan }, play: { try MixedSmokeGame($0).play() }),
       Suite("shops-alone", .full) { _ in
         ShopSurvival.plan(hosts: [], shards: false)
