@@ -17,8 +17,21 @@ struct StoredDataTests {
         try release.record(data.open(with: programs), as: "data.txt")
       }
       let facts: Set<String> = try data.open(with: Release.currentPrograms).union(StoredData.factsOfPrograms)
-      #expect(try release.lines(of: "data.txt", missingFrom: facts) == [])
+      let recorded: Set<String> = try Set(release.lines(of: "data.txt", missingFrom: []))
+      let lost: [String] = byKey(recorded).subtracting(byKey(facts)).filter { !$0.contains(StoredData.laterMapState) }
+        .sorted()
+      #expect(lost == [], "of \(release.rawValue)")
     }
+  }
+
+  /// Names the entries of `state list` by key instead of position, because a recording node has already removed some saves.
+  private func byKey(_ facts: Set<String>) -> Set<String> {
+    let pattern = /(?<entry>(?<list>state list \w+): \$\.entries\[\d+\])(?<field>.*)/
+    var keys: [Substring: Substring] = [:]
+    for match in facts.compactMap({ $0.wholeMatch(of: pattern) }) where match.field.hasPrefix(".key.") {
+      keys[match.entry] = match.field
+    }
+    return Set(facts.map { $0.replacing(pattern) { "\($0.list): \(keys[$0.entry] ?? $0.entry) \($0.field)" } })
   }
 }
 
@@ -27,6 +40,8 @@ struct StoredDataTests {
 private struct StoredData {
   /// Removed fields that described the recording node, and not its data.
   static let factsOfPrograms: [String] = ["world show: $.newest_format = 2", "world show: $.reads_large_maps = 1"]
+  /// The archives hold epoch 1. A map-server wrote these keys, of epoch 2, while `data.txt` was recorded.
+  static let laterMapState: String = #"@map/\x0\x0\x0\x0\x0\x0\x0\x2"#
 
   let release: Release
   private var archive: String { release.fixtures + "/data.tar.gz" }
@@ -41,10 +56,26 @@ private struct StoredData {
 
   init(release: Release) { self.release = release }
 
-  func open(with programs: String) throws -> Set<String> {
+  private func unpack(for programs: String) throws -> Workspace {
     let space = try Workspace(programs: programs, minutesAfterRecording: 10)
     try space.run("tar --no-same-owner -xpzf", [archive])
-    var facts = try summaries(space)
+    return space
+  }
+
+  /// From a node without map-servers, because one with them replaces the game's plain values by sealed ones.
+  private func storedEntries(with programs: String) throws -> [String] {
+    let space = try unpack(for: programs)
+    let node = try startNode(space, ports: Lab.freePorts(6), hasMapServers: false)
+    defer { node.kill() }
+    return try shards.flatMap { shard in
+      try space.waitFor("state get \(shard) kept", at: node)
+      return try flatten(space.json("mesh-ctl state list \(shard) --json"), at: "state list \(shard): $", ignoring: [])
+    }
+  }
+
+  func open(with programs: String) throws -> Set<String> {
+    let space = try unpack(for: programs)
+    var facts = try summaries(space) + storedEntries(with: programs)
     func ask(_ command: String, ignoring volatile: Set<String> = []) throws {
       facts += try flatten(space.json("mesh-ctl \(command) --json"), at: command + ": $", ignoring: volatile)
     }
@@ -54,11 +85,13 @@ private struct StoredData {
     try space.run("mesh-ctl world verify 1.world --rathena rathena")
 
     let ports = try Lab.freePorts(6)
-    let node = try startNode(space, ports: ports)
+    let node = try startNode(space, ports: ports, hasMapServers: plays)
     defer { node.kill() }
     for shard in shards {
       try space.waitFor("state get \(shard) kept", at: node)
-      try ask("state list \(shard)")
+      if plays, programs == Release.currentPrograms {
+        try space.waitFor("state list \(shard)", printing: "@sealed/", at: node)
+      }
       for key in ["kept", "changed", "logged"] { try ask("state get \(shard) \(key)", ignoring: ["epoch"]) }
       try ask("state get \(shard) 00ff --hex", ignoring: ["epoch"])
       #expect(try !space.run("mesh-ctl state list \(shard)").contains("deleted"))
@@ -148,12 +181,12 @@ private struct StoredData {
     return list.enumerated().flatMap { flatten($0.element, at: "\(path)[\($0.offset)]", ignoring: volatile) }
   }
 
-  private func startNode(_ space: Workspace, ports: [UInt16]) throws -> LabProcess {
+  private func startNode(_ space: Workspace, ports: [UInt16], hasMapServers: Bool) throws -> LabProcess {
     var settings = [
       "network.port_range=\(ports[0])-\(ports[0] + 3)", "bridge.char_server=127.0.0.1:\(ports[4])",
       "bridge.char_door=127.0.0.1:\(ports[5])",
     ]
-    if plays {
+    if hasMapServers {
       // Map-servers get no PATH, and the archive has no absolute paths.
       try space.run("ln -sf \(Release.currentPrograms)/mesh-standin fake")
       settings += ["supervisor.rathena_dir=\(space.folder)/rathena", "supervisor.sandbox=off"]
@@ -181,7 +214,7 @@ private struct StoredData {
     try space.write("base_exp_rate: 200\n", to: "rathena/conf/import/battle_conf.txt")
 
     let ports = try Lab.freePorts(6)
-    let node = try startNode(space, ports: ports)
+    let node = try startNode(space, ports: ports, hasMapServers: plays)
     defer { node.kill() }
     try space.waitFor("members", at: node)
     try space.run("mesh-ctl world build --rathena rathena --shards per-map --output 1.world")
