@@ -92,7 +92,12 @@ extension NodeTests.SetupTests {
     try FileManager.default.removeItem(atPath: copy)
     #expect(LabClock.wait(upTo: 60) { FileManager.default.fileExists(atPath: copy) }, "a lost copy is fetched again")
     try withdrawKey(scene, from: [daily, copy], butNot: first)
-    try scene.write("", to: daily + "/map-state")
+    let world = FileManager.default.contents(atPath: daily + "/world")
+    try scene.write("", to: daily + "/world")
+    #expect(
+      LabClock.wait(upTo: 60) { FileManager.default.contents(atPath: daily + "/world") == world },
+      "the earlier backup has that file intact")
+    try FileManager.default.removeItem(atPath: daily + "/map-state")
     #expect(LabClock.wait(upTo: 60) { status(1)?.flaws?.contains { $0.path == daily } == true })
     #expect(warnings().contains(ErrorCode.dailyBackupFailed.rawValue))
     return copy
