@@ -65,7 +65,9 @@ struct WaitingWrites {
   }
 
   /// Writes as much as the logs take. Returns the moves that no longer wait, or nil when nothing was written.
-  mutating func flush(keys: [ShardID: OwnerKeys], in shards: inout ShardHost, now: Now, into effects: inout ShardEffects)
+  mutating func flush(
+    keys: [ShardID: OwnerKeys], in shards: inout ShardHost, now: Now, into effects: inout ShardEffects
+  )
     -> [ShardMove]?
   {
     defer { shards.sendStaged(now: now, into: &effects) }

@@ -70,7 +70,8 @@ final class Mesh {
   /// - Parameter key: the options that unlock the operator key, if it is not in home's folder.
   func invite(_ host: Host, key: [String]? = nil) throws {
     let number = contributors[host.name] ?? 3_000_000 + (hosts.firstIndex { $0 === host } ?? 0)
-    let terms = host.trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(number)", "--class", "\(host.trustClass)"]
+    let terms =
+      host.trustClass == 0 ? ["--class", "0"] : ["--contributor", "\(number)", "--class", "\(host.trustClass)"]
     let count: [String] = plan.hasOneToken ? ["--hosts", "\(plan.hosts.count)"] : []
     let token: String =
       try sharedToken ?? (home.control(json: ["invite"] + terms + count + (key ?? passphrase)) as InviteReply).token

@@ -137,7 +137,8 @@ final class MapServerService: Service {
 
   func follow(_ event: NodeEvent) {
     switch event {
-    case .directoryChanged, .shardUnlocked, .world(.whole), .world(.activated), .shard(.acting), .shard(.held), .shard(.lost),
+    case .directoryChanged, .shardUnlocked, .world(.whole), .world(.activated), .shard(.acting), .shard(.held),
+      .shard(.lost),
       .rathena(.mapHost(.mayInherit)):
       wishMapServers()
     case .rathena(.mapHost(.mapServer(let shard, .serving))):
