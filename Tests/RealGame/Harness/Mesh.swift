@@ -85,14 +85,19 @@ final class Mesh {
     hosts.removeAll { $0 === host }
   }
 
-  /// Wipes every machine, and restores the backup on home's.
-  func restore(_ backup: String, options: [String]? = nil, isInterrupted: Bool = false) throws {
+  /// Leaves only an empty database server on home's machine. Returns its administrator's option file.
+  func wipe() throws -> String {
     for host in hosts { try host.machine.powerOff() }
     for host in hosts {
-      try Command.demand(["rm", "-r", host.nodeFolder], folder: host.machine.folder)
+      try Command.demand(["rm", "-rf", host.nodeFolder], folder: host.machine.folder)
       try host.machine.reconnect()
     }
-    let administrator = try rathena.wipe()
+    return try rathena.wipe()
+  }
+
+  /// Wipes every machine, and restores the backup on home's.
+  func restore(_ backup: String, options: [String]? = nil, isInterrupted: Bool = false) throws {
+    let administrator = try wipe()
     let words =
       ["restore", backup, rathena.tree.root, "--yes", "--client-options", administrator] + (options ?? passphrase)
     if isInterrupted { try InterruptedRestore(mesh: self, loop: loop).play(words) } else { try home.control(words) }
