@@ -466,6 +466,7 @@ struct Suite {
       Suite(
         "crowd-figures", .benchmark, plan: { _ in Street.plan(settings: []) }, play: { try CrowdFigures($0).measure() }),
       Suite("home-figures", .benchmark, plan: { _ in Hunters.plan }, play: HomeFigures.measure),
+      Suite("memory-figures", .benchmark, plan: { _ in MemoryFigures.plan }, play: MemoryFigures.measure),
       Suite("restore-figures", .benchmark, plan: { _ in RestoreFigures.plan }, play: RestoreFigures.measure),
       Suite("stop-figures", .benchmark, plan: { _ in StopFigures.plan }, play: StopFigures.measure),
       Suite("war-figures", .benchmark, plan: { _ in WarFigures.plan }, play: WarFigures.measure),
