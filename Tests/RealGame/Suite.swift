@@ -174,7 +174,7 @@ struct Suite {
         GamePlan(
           hosts: hosts, shards: options.isFull ? ShardLayout.twelve : ShardLayout.towns,
           contents: [scene.content], hasWholeWorld: options.isFull,
-          settings: options.isFull ? [GamePlan.withoutStandbys] : [], blindsAnalysis: false)
+          settings: options.isFull ? [GamePlan.withoutStandbys] : [])
       } play: { game in
         // Whatever a volunteer may run, it runs.
         let world: World = try game.mesh.world()

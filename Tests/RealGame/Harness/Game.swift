@@ -28,7 +28,7 @@ final class Game {
   init(_ plan: GamePlan, options: RunOptions, report: Report, folder: String) throws {
     (self.plan, self.options, self.report) = (plan, options, report)
     let seeded: [String] = try SeededDraws.environment(seed: "\(options.seed)", in: folder)
-    draws = seeded + (plan.isAnalysisBlind ? ["MESH_BLIND_ANALYSIS=1"] : [])
+    draws = seeded + (plan.blindsAnalysis ? ["MESH_BLIND_ANALYSIS=1"] : [])
     let profile = try options.measureTree()
     network = try GameNetwork(plan.network, folder: folder)
     func install(on machine: Machine, sources: GameTree.Sources, loop: GameLoop) throws -> Rathena {

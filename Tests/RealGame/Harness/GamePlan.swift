@@ -34,14 +34,12 @@ struct GamePlan {
   /// As in the quickstart, one token admits all of `hosts`.
   var hasOneToken: Bool = false
   /// The analysis keeps no shard on class 0, except for SQL. Volunteers then run every scene, under the bridge's checks.
-  /// `nil`: if `hosts` has a volunteer.
-  var blindsAnalysis: Bool?
+  /// No user has this mode.
+  var blindsAnalysis: Bool = false
   /// Only the mesh gets it. Its first use builds the whole map-server.
   var mod: SourceMod?
 
   static let withoutStandbys: String = "supervisor.warm_standby=0"
-
-  var isAnalysisBlind: Bool { blindsAnalysis ?? hosts.contains { $0 > 0 } }
 
   /// Whether every shard gets one.
   var hasStandbys: Bool { !settings.contains(GamePlan.withoutStandbys) && memoryLimit == nil }

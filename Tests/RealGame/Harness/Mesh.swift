@@ -133,10 +133,11 @@ final class Mesh {
 
   /// Prontera is on home. Geffen and Payon are on one other host each.
   func pinTowns() throws {
-    for (town, host) in zip(ShardLayout.townNames, hosts) where host !== distrusted {
-      try order(["pin", town, host.name, "--yes"])
-    }
+    let pins: [(String, Host)] = zip(ShardLayout.townNames, hosts).filter { $1 !== distrusted }
+    for (town, host) in pins { try order(["pin", town, host.name, "--yes"]) }
     try settle()
+    // The trust analysis may keep a town from a volunteer.
+    for (town, host) in pins { try wait(for: "\(town) to move to \(host.name)") { serving(town) === host } }
   }
 
   func unpin(_ shard: String) throws { try order(["unpin", shard]) }

@@ -23,7 +23,7 @@ struct TrustTests {
         "starts": "return $starts;",
       ])
     return GamePlan(
-      hosts: [0, 1, 1], shards: ShardLayout.towns, contents: [content], hasSingle: false, blindsAnalysis: false)
+      hosts: [0, 1, 1], shards: ShardLayout.towns, contents: [content], hasSingle: false)
   }
 
   let game: Game
