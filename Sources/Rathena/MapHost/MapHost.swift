@@ -127,7 +127,7 @@ package struct MapHost {
   ) -> [ShardID: MapServerSeat] {
     standbys.seats(
       beside: links.seats.mapValues { MapServerSeat(isOwner: true, isHeld: !$0.mayAct) }, count: count,
-      except: Set(links.joins.map(\.shard) + [.bridge]), mayLoad: mayLoad, hasStandby: hasStandby, mesh)
+      except: Set(links.joining.joins.map(\.shard) + [.bridge]), mayLoad: mayLoad, hasStandby: hasStandby, mesh)
   }
 
   package mutating func handle(_ input: MapHostInput, in mesh: any MeshView, into effects: inout RathenaEffects) {
@@ -145,7 +145,7 @@ package struct MapHost {
     case .permits(let permits): links.permits = permits
     case .joins(let joins): links.use(joins, &effects)
     case .handOver(let shard):
-      guard links.joins.contains(where: { $0.shard == shard }), links.seats[shard] != nil else { return }
+      guard links.joining.joins.contains(where: { $0.shard == shard }), links.seats[shard] != nil else { return }
       links.handOver(shard)
       if links.serves(shard) { effects.actions.append(.stop(shard)) }
     case .inherit(let join, let records): links.inherit(records, by: join, mesh, &effects)

@@ -10,7 +10,7 @@ package struct MapServerLinks {
   /// One map-server for each shard, and links of theirs that are just being replaced.
   package static let limit: Int = 1_024
 
-  private struct Entry {
+  struct Entry {
     var link: HostLink
     var extensionLink: ExtensionLink = ExtensionLink()
     var refunds: HostRefunds = HostRefunds()
@@ -47,13 +47,13 @@ package struct MapServerLinks {
   /// During a fresh start, the shards whose earlier state is gone.
   private(set) var erased: Set<ShardID>?
   /// What a fresh start takes from a backup, until the shard's first map-server has it.
-  private var restored: [ShardID: SavedGame.Shard] = [:]
+  var restored: [ShardID: SavedGame.Shard] = [:]
   package private(set) var outbox: SaveOutbox = SaveOutbox()
   private let host: HostID
-  private var entries: [PlainConnectionID: Entry] = [:]
+  var entries: [PlainConnectionID: Entry] = [:]
   private(set) var seats: [ShardID: Seat] = [:]
   /// One for each seat.
-  private var states: [ShardID: MapState] = [:]
+  var states: [ShardID: MapState] = [:]
   /// Shards that this host owns, and whose journal it is still reading.
   private var replays: [ShardID: (reign: Reign, replay: MapJournal.Replay)] = [:]
   private var outlet: BridgeOutlet = BridgeOutlet()
@@ -62,19 +62,11 @@ package struct MapServerLinks {
   package private(set) var extensionState: ExtensionState?
   package private(set) var isBridgeThere: Bool = false
   /// Of map-servers that have lost their link, and may make a new one.
-  private var unlinked: [ShardID: (process: ProcessNumber, link: HostLink)] = [:]
+  var unlinked: [ShardID: (process: ProcessNumber, link: HostLink)] = [:]
   private var dialect: LinkDialect = .stock
   var permits: PermitTable?
   private var templates: Set<LinkMapName> = []
-  private(set) var joins: [ShardJoin] = []
-  /// Map-servers of heirs that the bridge must not admit yet.
-  private var withheld: Set<PlainConnectionID> = []
-  /// The joins whose records a map-server of this host is waiting for.
-  package private(set) var awaitedJoins: [ShardJoin] = []
-  /// This host has written their marks, which the log may not show yet.
-  private var markedJoins: Set<ShardJoin> = []
-  /// Their heirs have asked this host for the records.
-  private var askedJoins: [ShardJoin] = []
+  var joining: Joining = Joining()
   private var lastNumber: UInt32 = 0
   private var isEnding: Bool = false
   private var isGameStopped: Bool = false
@@ -105,7 +97,7 @@ package struct MapServerLinks {
 
   /// Reigns of this host without a linked map-server.
   package var unserved: [Reign] {
-    let served = Set(entries.values.filter { $0.link.state != .gone }.map(\.link.reign.shard) + joins.map(\.shard))
+    let served = Set(entries.values.filter { $0.link.state != .gone }.map(\.link.reign.shard) + joining.joins.map(\.shard))
     return seats.values.map(\.reign).filter { !served.contains($0.shard) }.sorted { $0.shard < $1.shard }
   }
 
@@ -356,7 +348,7 @@ package struct MapServerLinks {
     replays[shard] = nil
     guard seats.removeValue(forKey: shard) != nil else { return }
     (unlinked[shard], states[shard]) = (nil, nil)
-    markedJoins = markedJoins.filter { $0.heir != shard }
+    joining.marked = joining.marked.filter { $0.heir != shard }
     outlet.abandon(shard, into: &effects)
     handle(.lost(shard), mesh, &effects)
     for id in links(of: shard) {
@@ -379,7 +371,7 @@ package struct MapServerLinks {
     readWaiting(of: shard, mesh, &effects)
   }
 
-  private mutating func takeEvents(of shard: ShardID) {
+  mutating func takeEvents(of shard: ShardID) {
     guard let taken = states[shard]?.events, !taken.isEmpty else { return }
     events += taken.map { .mapState(shard, $0) }
     states[shard]?.events = []
@@ -424,83 +416,8 @@ package struct MapServerLinks {
     for shard in seats.keys.sorted() where seats[shard]?.mayAct == true { states[shard]?.tick(now: mesh.now, &effects) }
   }
 
-  private func links(of shard: ShardID) -> [PlainConnectionID] {
+  func links(of shard: ShardID) -> [PlainConnectionID] {
     entries.keys.filter { entries[$0]?.link.reign.shard == shard }.sorted()
-  }
-
-  // MARK: Joins
-
-  mutating func use(_ new: [ShardJoin], _ effects: inout RathenaEffects) {
-    for join in joins where !new.contains(join) { states[join.shard]?.forgetRecords(&effects) }
-    joins = new
-    markedJoins.formIntersection(new)
-    askedJoins.removeAll { !new.contains($0) }
-  }
-
-  /// The heir asks for the records. The event `marked` has them once the shard's map-server has ended.
-  mutating func handOver(_ shard: ShardID) {
-    askedJoins += joins.filter { $0.shard == shard && !askedJoins.contains($0) }
-  }
-
-  mutating func inherit(
-    _ records: [MapRecordChange], by join: ShardJoin, _ mesh: any MeshView, _ effects: inout RathenaEffects
-  ) {
-    guard awaitedJoins.contains(join), seats[join.heir]?.mayAct == true, servingProcess(of: join.heir) == nil else {
-      return
-    }
-    states[join.heir]?.join(records, of: join.shard, now: mesh.now, &effects)
-    mark(join, &effects)
-    takeEvents(of: join.heir)
-  }
-
-  private mutating func inheritFromBackup(_ join: ShardJoin, _ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    if let saved = restored[join.shard] {
-      states[join.heir]?.join(saved.records, of: join.shard, now: mesh.now, &effects)
-      let own: SavedGame.Shard? = restored[join.heir]
-      restored[join.heir] = SavedGame.Shard(
-        id: join.heir, authorClass: max(saved.authorClass, own?.authorClass ?? 0),
-        isDistrusted: saved.isDistrusted || own?.isDistrusted == true, records: own?.records ?? [])
-    }
-    mark(join, &effects)
-  }
-
-  private mutating func mark(_ join: ShardJoin, _ effects: inout RathenaEffects) {
-    effects.writes.append((join.heir, join.mark.key, join.mark.value))
-    markedJoins.insert(join)
-    awaitedJoins.removeAll { $0 == join }
-  }
-
-  mutating func advanceJoins(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
-    guard !withheld.isEmpty || !askedJoins.isEmpty || !awaitedJoins.isEmpty else { return }
-    for join in askedJoins {
-      // The bridge gets the shard's last saves before the records, as it does before the admission of a successor.
-      guard let seat = seats[join.shard], seat.mayAct, links(of: join.shard).isEmpty, unlinked[join.shard] == nil,
-        isBridgeThere, !outbox.handsIn(seat.reign), let records = states[join.shard]?.legacy
-      else { continue }
-      events.append(.marked(join.shard, cut: join.version, records: records))
-      askedJoins.removeAll { $0 == join }
-    }
-    var awaited: [ShardJoin] = []
-    for id in withheld.sorted() {
-      guard let shard = entries[id]?.link.reign.shard else {
-        withheld.remove(id)
-        continue
-      }
-      guard seats[shard]?.mayAct == true, let maps = entries[id]?.link.loadedMaps, !maps.isEmpty else { continue }
-      let open = joins.filter {
-        $0.heir == shard && maps.contains($0.map) && !markedJoins.contains($0) && !$0.isDone(mesh)
-      }
-      // A fresh start takes the state of all shards from its backup, if any.
-      guard open.isEmpty || erased != nil else {
-        awaited += open
-        continue
-      }
-      for join in open { inheritFromBackup(join, mesh, &effects) }
-      withheld.remove(id)
-      if isBridgeThere, let entry = entries[id] { sendLogState(of: entry, &effects) }
-    }
-    if awaited != awaitedJoins { events.append(.awaitsJoins) }
-    awaitedJoins = awaited
   }
 
   // MARK: The bridge
@@ -535,14 +452,14 @@ package struct MapServerLinks {
   /// The bridge admits no map-server before it has heard this.
   private mutating func describeLog(of id: PlainConnectionID, _ effects: inout RathenaEffects) {
     guard isBridgeThere, let entry = entries[id], entry.extensionLink.isAnnounced else { return }
-    if entry.link.state != .serving, joins.contains(where: { $0.heir == entry.link.reign.shard }) {
-      withheld.insert(id)
+    if entry.link.state != .serving, joining.joins.contains(where: { $0.heir == entry.link.reign.shard }) {
+      joining.withheld.insert(id)
     } else {
       sendLogState(of: entry, &effects)
     }
   }
 
-  private func sendLogState(of entry: Entry, _ effects: inout RathenaEffects) {
+  func sendLogState(of entry: Entry, _ effects: inout RathenaEffects) {
     effects.sendToBridge(.extended(stream: entry.number, isLogged: states[entry.link.reign.shard]?.isLogged ?? true))
   }
 
