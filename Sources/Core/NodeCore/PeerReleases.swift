@@ -7,14 +7,7 @@ package import Wire
 /// A member that is too old stays in gossip, which also brings the news of its upgrade. Its links and heartbeats reach no
 /// core, so its shards fail over.
 extension Node {
-  /// Absent members count too, because they may return with a replica.
-  package var protocolLevel: ProtocolLevel {
-    guard let hosts else { return .oldest }
-    let members: [HostID] = hosts.admitted.filter {
-      !refusedHosts.contains($0) && membership.status(of: $0) != .revoked
-    }
-    return members.map { hosts.release(of: $0)?.level ?? .oldest }.min() ?? .oldest
-  }
+  package var protocolLevel: ProtocolLevel { ProtocolLevel(hosts: hosts, except: refusedHosts, in: membership) }
 
   mutating func noteRelease(_ event: MembershipEvent, now: Now, into effects: inout NodeEffects) {
     if case .forgotten(let host) = event { refusedHosts.remove(host) }
@@ -50,5 +43,15 @@ extension Node {
     case .linkUp(let host), .linkFrame(let host, _, _), .linkReady(let host, _): refusedHosts.contains(host)
     default: false
     }
+  }
+}
+
+extension ProtocolLevel {
+  /// The lowest of a mesh. Absent members count too, because they may return with a replica.
+  init(hosts: (any CertifiedHosts)?, except refused: Set<HostID>, in membership: Membership) {
+    let members: [HostID] = (hosts?.admitted ?? []).filter {
+      !refused.contains($0) && membership.status(of: $0) != .revoked
+    }
+    self = members.map { hosts?.release(of: $0)?.level ?? .oldest }.min() ?? .oldest
   }
 }

@@ -67,114 +67,9 @@ extension Node {
   package mutating func playersToMove(now: Now) -> Int { withRoles(now) { $0.playersToMove($1) } }
   package mutating func playersToLogOut(now: Now) -> Int { withRoles(now) { $0.playersToLogOut($1) } }
 
-  // MARK: The game's health
-
-  /// Nil without a game.
-  package func gameHealth(now: Now) -> GameHealth? {
-    guard let world = worlds.store.active?.world else { return health.recentReport(now: now) }
-    // As long as a probe of the char-server may take.
-    if let since = rathena.bridgePausedSince, now.monotonic &- since >= Nanoseconds.seconds(2) {
-      return GameHealth(troubles: [.noBridge])
-    }
-    guard var evidence = rathena.healthEvidence else {
-      let hasLeft = health.reporter.flatMap(membership.status) == .left
-      return (hasLeft ? nil : health.recentReport(now: now))
-        ?? (expectsHealthReports ? GameHealth(troubles: [.noBridge]) : nil)
-    }
-    evidence.shards = world.shards.filter { !$0.maps.isEmpty }.map(\.id)
-    evidence.doors = (hosts?.admitted ?? []).filter { host in
-      let status = membership.status(of: host)
-      return hosts?.certified(host)?.roles.contains(.door) == true
-        && (host == membership.host || status == .alive || status == .suspect || status == .dead)
-    }
-    evidence.pulses = health.recentPulses(now: now)
-    evidence.pulses[membership.host] = pulse(now: now)
-    return evidence.health
-  }
-
   var bridgeHost: HostID? { rathena.bridge }
   var servesBridge: Bool { rathena.isActive }
   func alias(of peer: Endpoint) -> AddressAlias { rathena.alias(of: peer) }
-  func hearsBridge(now: Now) -> Bool { rathena.isActive || health.recentReport(now: now) != nil }
-
-  /// Doors exist in meshes without a game too. A host without a duty keeps links only to the voters.
-  private var expectsHealthReports: Bool {
-    let keepsLink = rathena.duties.isDoor || rathena.bridge.map(stewardship.voters.contains) ?? true
-    return rathena.duties.runsMapServers || rathena.duties.bridge != nil || health.hasHeardBridge && keepsLink
-  }
-
-  private func pulse(now: Now) -> HostPulse {
-    health.meter.pulse(guests: rathena.unsortedGuests, links: rathena.links) {
-      shards.acts(for: $0, at: now)
-    }
-  }
-
-  private mutating func exchangeHealth(now: Now, into effects: inout NodeEffects) {
-    health.forgetOldPulses(now: now)
-    let peers = linkQueues.hosts
-    let owners = health.meter.tick(guests: rathena.unsortedGuests, links: rathena.links, echoes: peers.contains)
-    for owner in owners { send(.echo(isAnswer: false), to: owner, now: now, into: &effects) }
-    if rathena.isActive, let report = gameHealth(now: now) {
-      for host in peers { send(.health(report), to: host, now: now, into: &effects) }
-    } else if let bridge = rathena.bridge, linkQueues.isLinked(to: bridge), expectsHealthReports {
-      send(.pulse(pulse(now: now)), to: bridge, now: now, into: &effects)
-    }
-    // Without the bridge's counts, `status` adds up the play reports, which are otherwise several seconds old.
-    let announced = stewardship.play.current(of: membership.host, now: now)
-    if health.isReportLate(now: now) || announced?.lacksBridge == true, playReport(now: now) != announced {
-      announcePlay(now: now, into: &effects)
-    }
-    watchBridge(now: now, into: &effects)
-    shards.handle(.command(.lineWorked(at: rathena.playerHeardAt)), now: now, into: &effects.shards)
-  }
-
-  mutating func note(_ pulse: HostPulse, from host: HostID, now: Now) {
-    if rathena.duties.bridge != nil { health.note(pulse, from: host, now: now) }
-  }
-
-  mutating func note(_ report: GameHealth, from host: HostID, now: Now) {
-    if host == rathena.bridge, hosts?.certified(host)?.roles.contains(.bridge) == true {
-      health.note(report, from: host, now: now)
-    }
-  }
-
-  // MARK: Drains of other doors
-
-  /// Whether the steward cannot tell yet how many players are left at the door of a host that it drains.
-  package func awaitsClearance(ofDoor host: HostID) -> Bool {
-    drainedDoors.contains(host) && stewardship.doors.clearance(of: host) == nil
-  }
-
-  /// At the steward, every second and after each order.
-  mutating func orderDoorsClosed(now: Now, into effects: inout NodeEffects) {
-    let linked = drainedDoors.filter(linkQueues.isLinked)
-    stewardship.doors.keep(only: linked)
-    for host in linked { send(.closeDoor, to: host, now: now, into: &effects) }
-  }
-
-  mutating func closeDoor(orderedBy host: HostID, now: Now, into effects: inout NodeEffects) {
-    guard host == stewardship.stewardHost(seenBy: membership.host) else {
-      stewardship.counters.notFromSteward &+= 1
-      return
-    }
-    stewardship.doors.noteOrder(now: now)
-    guard let clearance = clearance(ofDoor: membership.host, now: now) else { return }
-    send(.clearance(clearance), to: host, now: now, into: &effects)
-  }
-
-  mutating func note(_ clearance: DoorClearance, ofDoor host: HostID) {
-    if drainedDoors.contains(host) { stewardship.doors.note(clearance, of: host) }
-  }
-
-  /// The living doors of other hosts that this one drains as the steward.
-  private var drainedDoors: [HostID] {
-    guard !stewardship.orders.drained.isEmpty, stewardship.stewardHost(seenBy: membership.host) == membership.host
-    else { return [] }
-    return stewardship.orders.drained.sorted().filter { host in
-      host != membership.host && hosts?.certified(host)?.roles.contains(.door) == true
-        && membership.status(of: host) == .alive
-    }
-  }
 
   // MARK: Into the roles
 
@@ -305,9 +200,10 @@ extension Node {
     }
   }
 
-  /// The view reads the node through a pointer, so the node is not copied. It never reads `rathena`, which `body` changes.
   private mutating func withRoles<Result>(_ now: Now, _ body: (inout RathenaRoles, any MeshView) -> Result) -> Result {
-    withUnsafeMutablePointer(to: &self) { body(&$0.pointee.rathena, NodeView(node: $0, now: now)) }
+    NodeView.lend(
+      channel: &channel, membership: &membership, shards: &shards, stewardship: &stewardship, linkQueues: &linkQueues,
+      sealing: &sealing, refusedHosts: &refusedHosts, hosts: hosts, now: now, to: &rathena, body)
   }
 
   // MARK: Out of the roles
@@ -521,89 +417,5 @@ extension Node {
       }
     }
     return hasWrites || released != nil || !outcomes.isEmpty
-  }
-}
-
-private struct NodeView<Channel: PeerChannel>: MeshView {
-  let node: UnsafeMutablePointer<Node<Channel>>
-  let now: Now
-
-  var ownHost: HostID { node.pointee.membership.host }
-  var protocolLevel: ProtocolLevel { node.pointee.protocolLevel }
-  var linkedHosts: [HostID] { node.pointee.linkQueues.hosts }
-  var placements: [ShardPlacement] { node.pointee.stewardship.directory.all.map(ShardPlacement.init) }
-
-  /// A node without certificates, as in small simulations, trusts every host.
-  func host(_ id: HostID) -> MeshHost {
-    let (roles, trustClass): (Roles, UInt8) =
-      node.pointee.hosts.map { $0.certified(id).map { ($0.roles, $0.trustClass) } ?? ([], 2) } ?? (.all, 0)
-    return MeshHost(id: id, roles: roles, trustClass: trustClass)
-  }
-
-  func hosts(withRole role: Roles) -> [MeshHost] {
-    (node.pointee.hosts?.admitted ?? []).map(host).filter { $0.roles.contains(role) }
-  }
-
-  func isAdmitted(_ host: HostID) -> Bool { node.pointee.hosts.map { $0.certified(host) != nil } ?? true }
-  func isAlive(_ host: HostID) -> Bool { host == ownHost || node.pointee.membership.status(of: host) == .alive }
-
-  func generation(of host: HostID) -> UInt64? {
-    if host == ownHost { return node.pointee.membership.incarnation.generation }
-    guard let member = node.pointee.membership.member(host), member.silence != nil, isAlive(host) else { return nil }
-    return member.incarnation.generation
-  }
-
-  func endpoint(of host: HostID) -> Endpoint? {
-    host == ownHost ? node.pointee.membership.endpoint : node.pointee.membership.member(host)?.endpoint
-  }
-
-  func roundTrip(to host: HostID) -> UInt64? { node.pointee.membership.shortRoundTrip(to: host) }
-  func isLinked(to host: HostID) -> Bool { node.pointee.linkQueues.isLinked(to: host) }
-  func isCongested(_ host: HostID) -> Bool { node.pointee.linkQueues.isCongested(host) }
-  func playUnderWay(to host: HostID) -> Int {
-    LinkChannel.players.credit - borrow(&node.pointee.channel) { $0.linkRoom(.players, to: host) }
-  }
-  func placement(of shard: ShardID) -> ShardPlacement? {
-    node.pointee.stewardship.directory[shard].map(ShardPlacement.init)
-  }
-
-  func record(of shard: ShardID) -> (reign: Reign, members: [HostID])? {
-    node.pointee.shards.newestRecord(of: shard).map {
-      (Reign(shard: shard, host: $0.owner.host, epoch: $0.epoch), $0.members.map(\.host))
-    }
-  }
-
-  func mayAct(for shard: ShardID) -> Bool { borrow(&node.pointee.shards) { $0.acts(for: shard, at: now) } }
-  func hasLeaseLapsed(of shard: ShardID) -> Bool {
-    borrow(&node.pointee.shards) { $0.hasLeaseLapsed(of: shard, at: now) }
-  }
-
-  func holdsCopy(of shard: ShardID) -> Bool { node.pointee.shards.holds(shard) }
-
-  func entries(of shard: ShardID, prefix: [UInt8]) -> [(key: [UInt8], value: [UInt8])] {
-    guard mayAct(for: shard), let keys = node.pointee.sealing.owned[shard], keys.isUnlocked,
-      let state = borrow(&node.pointee.shards, { $0.committedState(of: shard) })
-    else { return [] }
-    return keys.values(in: state).entries(prefix: prefix)
-  }
-
-  func seal(_ bytes: [UInt8], for host: HostID) -> [UInt8]? { node.pointee.channel.sealed(bytes, for: host) }
-  func unseal(_ bytes: [UInt8]) -> [UInt8]? { node.pointee.channel.opened(bytes) }
-  func verify(_ signature: Signature, of message: [UInt8], key: [UInt8]) -> Bool {
-    message.withUnsafeBytes { SigningKeyPair.verify(signature, $0, publicKey: key) }
-  }
-
-  /// A call through the pointer would copy the whole part, and retain each of its tables.
-  @inline(never)
-  private func borrow<Part, Result>(_ part: inout Part, _ read: (Part) -> Result) -> Result { read(part) }
-}
-
-extension ShardPlacement {
-  fileprivate init(_ entry: DirectoryEntry) {
-    self.init(
-      shard: entry.shard, owner: entry.owner.map { Reign(shard: entry.shard, host: $0, epoch: entry.epoch) },
-      members: entry.members, succession: entry.replicas.filter(entry.members.contains),
-      absentees: entry.replicas.filter { !entry.members.contains($0) })
-    pin = entry.pin
   }
 }
