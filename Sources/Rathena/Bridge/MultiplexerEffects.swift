@@ -144,6 +144,8 @@ package enum MultiplexerEvent: Hashable, Sendable {
   /// A volunteer serves, and the world's profile does not describe the members of structs.
   case fieldsNotMeasured
   case limitHit(MultiplexerLimit)
+  /// A rule of the bridge's own state does not hold, which is a bug. The text names the rule and its place.
+  case brokenInvariant(String)
 }
 
 package enum MultiplexerLimit: Hashable, Sendable {

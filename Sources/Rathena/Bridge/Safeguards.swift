@@ -43,7 +43,7 @@ struct Safeguards {
     case .inherit(.ending(let player, let relation, _)): edits.restore(relation, of: player, &step)
     case .inherit(.quarantine(let host, let since?)): handle(.firewall(.inherit(host, since: since)), &scene, &step)
     case .inherit(.economy(let economy)): handle(.firewall(.economy(economy)), &scene, &step)
-    default: invariant(false, "the input is for no safeguard")
+    default: step.invariant(false, "the input is for no safeguard")
     }
   }
 

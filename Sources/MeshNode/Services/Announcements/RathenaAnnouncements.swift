@@ -198,6 +198,10 @@ struct RathenaAnnouncer {
       Announcement(
         name: .bridgeLimit, level: .warning, health: .degraded, subject: own,
         text: "a limit of the bridge is hit: \(limit)")
+    case .brokenInvariant(let rule):
+      Announcement(
+        name: .bridgeLimit, level: .error, health: .degraded, subject: own,
+        text: "the bridge has found a bug in itself, and goes on. Please report that this does not hold: \(rule)")
     }
   }
 

@@ -250,7 +250,7 @@ struct CharacterEdits {
       }
     case .repeatEnd(let relation): relation.write(for: entry.player.character, &step)
     case .atCharacterSelect: permissions.set(true, for: entry.player.account)
-    case .load: invariant(false, "`takeDueLoads` ends a load")
+    case .load: step.invariant(false, "`takeDueLoads` ends a load")
     }
   }
 

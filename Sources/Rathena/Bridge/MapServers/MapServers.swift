@@ -260,7 +260,7 @@ struct MapServers {
     }
     step.wakesDoors = true
     streams[stream.id]?.phase = .serving
-    assert(!serving.contains(stream.id), "a listed map-server does not serve")
+    step.invariant(!serving.contains(stream.id), "a listed map-server does not serve")
     serving.insert(stream.id, at: serving.firstIndex { $0 > stream.id } ?? serving.count)
   }
 

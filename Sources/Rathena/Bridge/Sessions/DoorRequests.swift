@@ -108,7 +108,7 @@ struct DoorRequests {
       lost.expire(account)
       sessions.logins.endKeeping(account)
       sessions.forgetLogin(account, &backend, &step)
-    default: assertionFailure("not a timer of sessions")
+    default: step.invariant(false, "not a timer of sessions")
     }
   }
 

@@ -67,10 +67,12 @@ package struct Presence: Sendable {
   }
 
   /// Nil when the table is full: the player is not taken in.
-  mutating func apply(_ transition: PresenceTransition, to player: PlayerKey, at reign: Reign) -> PresenceRow? {
+  mutating func apply(
+    _ transition: PresenceTransition, to player: PlayerKey, at reign: Reign, _ step: inout Step
+  ) -> PresenceRow? {
     let account = player.account
     let row = PresenceRow(
-      player: player, reign: reign, state: transition.state(of: player, at: reign, after: rows[account]))
+      player: player, reign: reign, state: transition.state(of: player, at: reign, after: rows[account], &step))
     if let old = rows[account] {
       if accounts[old.player.character] == account { accounts[old.player.character] = nil }
     } else if rows.count >= Presence.limit {

@@ -20,29 +20,29 @@ enum PresenceTransition {
   /// The same host has the shard in a later epoch.
   case followedOwner
 
-  func state(of player: PlayerKey, at reign: Reign, after old: PresenceRow?) -> PresenceRow.State {
+  func state(of player: PlayerKey, at reign: Reign, after old: PresenceRow?, _ step: inout Step) -> PresenceRow.State {
     switch self {
     case .inherited(let state): return state
     case .loaded(let isServed): return isServed ? .playing : .atDoor
     case .enteredFromCache:
-      invariant(old?.state == .crossing && old?.reign == reign, "the cache serves only an expected player")
+      step.invariant(old?.state == .crossing && old?.reign == reign, "the cache serves only an expected player")
       return .playing
     case .listed:
-      invariant((old?.player ?? player) == player, "a list of users replaces no other character")
+      step.invariant((old?.player ?? player) == player, "a list of users replaces no other character")
       return .playing
     case .beganCrossing:
-      invariant(old?.player == player && old?.reign == reign, "the row stays with the host that has the saves")
+      step.invariant(old?.player == player && old?.reign == reign, "the row stays with the host that has the saves")
       return .crossing
     case .expected: return .crossing
     case .savedFinally:
-      invariant(old?.state != .playing || old?.reign == reign, "a final save ends no stay elsewhere")
+      step.invariant(old?.state != .playing || old?.reign == reign, "a final save ends no stay elsewhere")
       return .leaving
     case .lostServer:
-      invariant(old?.state != .atDoor, "the player had a map-server")
+      step.invariant(old?.state != .atDoor, "the player had a map-server")
       return .atDoor
     case .keptForSave: return .atDoor
     case .followedOwner:
-      invariant(
+      step.invariant(
         old?.reign.shard == reign.shard && old?.reign.host == reign.host && old?.reign.epoch ?? .none < reign.epoch,
         "only the epoch rises")
       return old?.state ?? .playing

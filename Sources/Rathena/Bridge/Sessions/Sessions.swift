@@ -66,7 +66,7 @@ struct Sessions {
     for row in rows {
       shards.awaitResending(of: row.reign)
       let reign: Reign = shards.reignToday(row.reign)
-      if presence.apply(.inherited(row.state), to: row.player, at: reign) == nil { step.hitLimit(.players) }
+      if presence.apply(.inherited(row.state), to: row.player, at: reign, &step) == nil { step.hitLimit(.players) }
       shards.update(row.reign.shard) { $0.isUnlisted = true }
       if row.state == .crossing { awaitReturn(of: row.player.account, &step) }
     }
@@ -106,7 +106,7 @@ struct Sessions {
   ) {
     let account = player.account
     let old = presence.row(account: account)
-    guard let row = presence.apply(transition, to: player, at: reign) else { return step.hitLimit(.players) }
+    guard let row = presence.apply(transition, to: player, at: reign, &step) else { return step.hitLimit(.players) }
     if let old, old.reign.shard != row.reign.shard || old.player != row.player { departures.note(old, at: step.time) }
     if let old, old.reign != row.reign || old.player != row.player { step.leftShards.append(old.reign.shard) }
     step.effects.entries.append(.player(account: account, row))
@@ -127,7 +127,7 @@ struct Sessions {
       return
     }
     guard let row = presence.remove(account: account) else { return }
-    invariant(
+    step.invariant(
       isWithdrawn || !custody.awaitsSaves(of: row, shards: backend.shards) || settings.breaks(.savesNotAwaited),
       "a row outlives the saves that a shard's log may have")
     backend.cache.doubt(row.player)

@@ -45,7 +45,7 @@ struct UpstreamLink {
   func isNeighbour(_ address: LinkAddress?) -> Bool { neighbours.contains { $0.address == address } }
 
   mutating func open(_ step: inout Step) {
-    assert(phase == .down, "the previous connection is closed first")
+    step.invariant(phase == .down, "the previous connection is closed first")
     let next = life &+ 1
     self = UpstreamLink(settings: settings)
     (phase, life, heardAt) = (.loggingIn, next, step.time)
