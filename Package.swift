@@ -322,7 +322,9 @@ let package = Package(
     tests("RathenaMapHostTests", rathenaModules + ["MapShard", "RathenaTestSupport", "AllocationCounter"]),
     tests(
       "RathenaBridgeTests",
-      rathenaModules + ["GeneratedFrames", "ScriptAnalysis", "WorldData", "RathenaFirewall", "RathenaTestSupport"]),
+      rathenaModules + [
+        "GeneratedFrames", "ScriptAnalysis", "WorldData", "RathenaFirewall", "RathenaTestSupport", "NodeCore",
+      ]),
     tests("RathenaFirewallTests", ["RathenaFirewall", "RathenaProtocol", "Wire"]),
     tests(
       "StandInTests",

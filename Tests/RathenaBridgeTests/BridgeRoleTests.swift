@@ -278,22 +278,22 @@ struct BridgeRig {
   @Test func requestsNeedTheHostRole() {
     var rig = BridgeRig(doors)
     for host in [BridgeRig.owner, HostID(rawValue: 3)] {
-      [UInt8(5)].withUnsafeBytes { rig.receive(.request(topic: 1, $0), from: host) }
+      [UInt8(5)].withUnsafeBytes { rig.receive(.request(topic: .logRows, $0), from: host) }
     }
-    let senders = rig.bridge.events.compactMap { if case .request(1, let host, [5]) = $0 { host } else { nil } }
+    let senders = rig.bridge.events.compactMap { if case .request(.logRows, let host, [5]) = $0 { host } else { nil } }
     #expect(senders == [BridgeRig.owner] && rig.missingRoles == [.host])
   }
 
   @Test func aStandbyTakesOnlyItsOwnTopicFromHosts() {
     var rig = BridgeRig(serves: false, doors)
-    for topic in [1, CharLinkMessage.standbyTopic] {
+    for topic in [Topic.logRows, .standbyLogRows] {
       [UInt8(5)].withUnsafeBytes {
         rig.receive(.request(topic: topic, $0), from: BridgeRig.owner)
         rig.receive(.request(topic: topic, $0), from: HostID(rawValue: 3))
       }
     }
     let topics = rig.bridge.events.compactMap { if case .request(let topic, _, _) = $0 { topic } else { nil } }
-    #expect(topics == [CharLinkMessage.standbyTopic] && rig.missingRoles == [.host])
+    #expect(topics == [.standbyLogRows] && rig.missingRoles == [.host])
   }
 
   @Test func onlyBridgesReportChoices() {

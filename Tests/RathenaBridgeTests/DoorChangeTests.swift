@@ -144,7 +144,7 @@ private struct DoorsRig {
     let route: [UInt8]? = doors.rig.effects.takeToHosts().first { message in
       message.withUnsafeBytes {
         switch try? CharLinkMessage.FromBridge($0) {
-        case .reply(AliasOrder.topic, let body)?: if let order = try? AliasOrder(body) { orders.append(order) }
+        case .reply(.alias, let body)?: if let order = try? AliasOrder(body) { orders.append(order) }
         case .verdict(_, .route)?: return true
         default: break
         }

@@ -82,7 +82,7 @@ import Wire
     #expect(rig.bridge.multiplexer.presence.row(account: Made.player(1).account)?.state == .leaving)
     _ = rig.effects.takeToHosts()
     rig.handle(.site(DoorSite()))
-    #expect(sent(.reply(topic: GameClosure.topic, UnsafeRawBufferPointer(start: nil, count: 0)), rig))
+    #expect(sent(.reply(topic: .gameClosure, UnsafeRawBufferPointer(start: nil, count: 0)), rig))
   }
 
   @Test func aClosureLastsUntilItsBridgeIsBackAndSilent() {

@@ -100,10 +100,10 @@ package enum RathenaInput {
   case fetched(PlainConnectionID, ClientObject, [UInt8]?)
   /// For the shell of the serving bridge; at most `CharLinkMessage.requestLimit` bytes. Dropped unless `canSendRequest`,
   /// and lost with a link, so the sender repeats it until a reply comes.
-  case request(topic: UInt8, [UInt8])
-  /// The same for one bridge, which takes only `CharLinkMessage.standbyTopic` unless it serves.
-  case toBridge(HostID, topic: UInt8, [UInt8])
-  case reply(topic: UInt8, to: HostID, [UInt8])
+  case request(topic: Topic, [UInt8])
+  /// The same for one bridge, which takes only `Topic.standbyLogRows` unless it serves.
+  case toBridge(HostID, topic: Topic, [UInt8])
+  case reply(topic: Topic, to: HostID, [UInt8])
 }
 
 package enum RathenaEvent: Sendable {
@@ -116,7 +116,7 @@ package enum RathenaEvent: Sendable {
   case hostTooSlow(HostID)
   /// The count of messages refused for lack of a role has reached a power of two. The host sent the latest.
   case missingRole(HostID, Roles, count: UInt64)
-  case reply(topic: UInt8, [UInt8])
+  case reply(topic: Topic, [UInt8])
   /// From a class 0 host with the roles `bridge` and `home`, or an answer to one.
   case fromHome(HostID, [UInt8])
   /// This bridge has closed the game.

@@ -409,7 +409,7 @@ package struct RathenaRoles {
     door.handle(.catalogue(version: world.mark.version, root: root), in: mesh, into: &effects)
   }
 
-  mutating func placementChanged(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
+  package mutating func placementChanged(_ mesh: any MeshView, _ effects: inout RathenaEffects) {
     if ownBridge != nil { for entry in mesh.placements { tellBridge(.ownerChanged(entry.shard), mesh, &effects) } }
     findBridge(mesh, &effects)
     door.handle(.placementChanged, in: mesh, into: &effects)
@@ -500,7 +500,7 @@ package struct RathenaRoles {
     }
   }
 
-  mutating func receiveCharLinkMessage(
+  package mutating func receiveCharLinkMessage(
     _ bytes: UnsafeRawBufferPointer, from host: HostID, _ mesh: any MeshView, _ effects: inout RathenaEffects
   ) {
     do throws(WireError) {
@@ -546,8 +546,8 @@ package struct RathenaRoles {
       introduced = reign
       return findBridge(mesh, &effects)
     }
-    if case .reply(CharLinkMessage.standbyTopic, let body) = message, mesh.host(host).roles.contains(.bridge) {
-      return events.append(.reply(topic: CharLinkMessage.standbyTopic, [UInt8](body)))
+    if case .reply(.standbyLogRows, let body) = message, mesh.host(host).roles.contains(.bridge) {
+      return events.append(.reply(topic: .standbyLogRows, [UInt8](body)))
     }
     guard host == bridge else { return }
     switch message {
@@ -560,13 +560,13 @@ package struct RathenaRoles {
     case .serving:
       tell(.bridgeClosed(isLost: false), mesh, &effects)
       bridgeReached(host, mesh, &effects)
-    case .reply(GameClosure.topic, _):
+    case .reply(.gameClosure, _):
       if !closure.isClosed { events.append(.gameClosed(by: host)) }
       changeClosure(&effects) { $0.note(from: host, now: mesh.now) }
-    case .reply(AliasOrder.topic, let body):
+    case .reply(.alias, let body):
       guard let order = try? AliasOrder(body) else { return effects.commands.append(.report(host)) }
       door.handle(.alias(order), in: mesh, into: &effects)
-    case .reply(let topic, let body): events.append(.reply(topic: topic, [UInt8](body)))
+    case .reply(let topic, let body): if let topic { events.append(.reply(topic: topic, [UInt8](body))) }
     default: tell(.bridge(message), mesh, &effects)
     }
   }

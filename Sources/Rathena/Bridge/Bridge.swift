@@ -270,7 +270,7 @@ package struct Bridge {
     isClosedForGood = true
     close(mesh, &effects)
     for host in mesh.linkedHosts {
-      effects.send(.reply(topic: GameClosure.topic, UnsafeRawBufferPointer(start: nil, count: 0)), to: host)
+      effects.send(.reply(topic: .gameClosure, UnsafeRawBufferPointer(start: nil, count: 0)), to: host)
     }
   }
 
@@ -393,8 +393,8 @@ package struct Bridge {
       doors.directory.note(offer, of: id)
       return vacate(mesh.host(id), mesh, &effects)
     }
-    if case .request(let topic, let body) = message, isActive || topic == CharLinkMessage.standbyTopic {
-      guard isAllowed(message, from: mesh.host(id), mesh, &effects) else { return }
+    if case .request(let topic, let body) = message, isActive || topic == .standbyLogRows {
+      guard isAllowed(message, from: mesh.host(id), mesh, &effects), let topic else { return }
       return events.append(.request(topic: topic, from: id, [UInt8](body)))
     }
     // A standby could not act on the message. Hosts repeat everything for a bridge that begins to serve.

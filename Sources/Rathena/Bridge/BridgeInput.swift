@@ -63,7 +63,7 @@ package enum BridgeEvent: Sendable {
   /// A host has sent a message that its certificate does not allow.
   case missingRole(HostID, Roles)
   /// For the shell, from a host with the host role.
-  case request(topic: UInt8, from: HostID, [UInt8])
+  case request(topic: Topic, from: HostID, [UInt8])
   case doorPort(HostID, isOpen: Bool)
   /// The count of players who were sent to a door that is not known to work for them has reached a power of two.
   case unprovenDoor(LinkAddress, count: UInt64)

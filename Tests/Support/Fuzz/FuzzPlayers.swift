@@ -91,7 +91,7 @@ enum FuzzPlayers {
         .frame(stream: 1, home.epoch, sequence: 1, frame), .left(home, by: home.epoch, sequence: 1, frame),
         .caughtUp(home.shard, home.epoch), .close(stream: 1), .gone(home.shard, home.epoch),
         .moving(home.shard, home.epoch, to: stranger.host), .leaving(home.shard, home.epoch), .prepare(home.shard),
-        .chosen(player.key, map, isExposed: false), .hello, .request(topic: 1, frame),
+        .chosen(player.key, map, isExposed: false), .hello, .request(topic: .logRows, frame),
         .door(number: 1, .enter(player)), .door(number: 1, .closed),
         .door(number: 1, .movable(.lan(1))), .door(number: 1, .tookOver(player)),
         .door(number: 1, .claim(player, from: DoorID(host: stranger.host, number: 1))),
@@ -115,7 +115,7 @@ enum FuzzPlayers {
         .kill(home.shard, home.epoch), .stop(home.shard, home.epoch),
         .empty(home.shard, home.epoch), .successor(home.shard, home.epoch, stranger.host), .reign(home), .serving,
         .blocks(BlockList(acknowledged: 1, blocks: ClientsFuzz.report.blocks)),
-        .reply(topic: 1, frame),
+        .reply(topic: .logRows, frame),
       ].map { (message: CharLinkMessage.FromBridge) in message.encoded() }
     }
     let players = frame.withUnsafeBytes { frame in

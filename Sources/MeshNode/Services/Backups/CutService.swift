@@ -46,7 +46,7 @@ final class CutService: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     case .rathena(.bridge(.cut(cut, let event))): follow(event)
-    case .rathena(.bridge(.request(RecordExports.topic, let host, let bytes))):
+    case .rathena(.bridge(.request(.records, let host, let bytes))):
       guard case .collecting(_, let collection) = phase else { return }
       collection.receive(bytes, from: host)
       finishCollecting()
@@ -83,7 +83,7 @@ final class CutService: Service {
       (hold.end, phase) = (loop.now.monotonic, nil)
       guard collects else { return connection.send(CutStateReply(holdSeconds: holdSeconds).line()) }
       let collection = RecordCollection(content, of: cut) { [unowned self] question, host in
-        gather(.rathena(.reply(topic: RecordExports.topic, to: host, question.bytes)))
+        gather(.rathena(.reply(topic: .records, to: host, question.bytes)))
       }
       phase = .collecting(connection, collection)
       finishCollecting()

@@ -7,7 +7,6 @@ import Wire
 
 /// Keeps the records that this host's shards had at the last cut or at their join, and gives them to the bridge.
 final class RecordExports: Service {
-  static let topic: UInt8 = 26
   /// Seconds. Other hosts' shards may be downloaded first.
   private static let lifetime: UInt64 = 900
 
@@ -33,7 +32,7 @@ final class RecordExports: Service {
         lists[shard] = (cut, bytes, second + RecordExports.lifetime)
         answerQuestion(about: shard)
       }
-    case .rathena(.reply(RecordExports.topic, let bytes)):
+    case .rathena(.reply(.records, let bytes)):
       guard let question = bytes.withUnsafeBytes({ try? RecordPiece($0) }) else { return }
       openQuestions[question.shard] = question
       answerQuestion(about: question.shard)
@@ -46,6 +45,6 @@ final class RecordExports: Service {
     // Only a shard that is being joined can make its list now.
     guard let list = lists[shard], list.cut == question.cut else { return gather(.rathena(.handOver(shard))) }
     openQuestions[shard] = nil
-    gather(.rathena(.request(topic: RecordExports.topic, question.answer(from: list.bytes).bytes)))
+    gather(.rathena(.request(topic: .records, question.answer(from: list.bytes).bytes)))
   }
 }

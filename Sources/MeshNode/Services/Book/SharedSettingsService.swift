@@ -3,15 +3,13 @@ import Control
 import EventLoop
 import NodeCore
 import NodeRuntime
+import RathenaProtocol
 import SharedBook
 import Wire
 
 /// Answers `mesh-ctl config set`. The serving bridge repeats to volunteers the settings that they need, and
 /// whether the game is stopped.
 final class SharedSettingsService: Service {
-  /// Among the replies of the serving bridge.
-  private static let topic: UInt8 = 46
-
   unowned let shell: Shell
   private let shared: BookService
   private var repeater: HomeRepeater = HomeRepeater()
@@ -45,7 +43,7 @@ final class SharedSettingsService: Service {
     let volunteers: [HostID] = entries.isEmpty ? [] : shell.linkedHosts.filter { !sharesBook($0) }
     for host in repeater.due(among: volunteers, at: loop.now.monotonic) {
       let needed: [Book.Entry] = needsClientRules(host) ? entries : sharedEntries(\.isMeshWide)
-      gather(.rathena(.reply(topic: SharedSettingsService.topic, to: host, Book(needed).bytes)))
+      gather(.rathena(.reply(topic: .sharedSettings, to: host, Book(needed).bytes)))
     }
   }
 
@@ -56,7 +54,7 @@ final class SharedSettingsService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    guard case .rathena(.reply(SharedSettingsService.topic, let bytes)) = event, let told = try? Book(bytes) else {
+    guard case .rathena(.reply(.sharedSettings, let bytes)) = event, let told = try? Book(bytes) else {
       return
     }
     shared.change { book in

@@ -15,7 +15,6 @@ final class LimitService: Service {
     let isBeyond: Bool
   }
 
-  private static let topic: UInt8 = 40
   /// An extension repeats a report that still holds every ten minutes.
   private static let nearLife: UInt64 = Nanoseconds.seconds(900)
   private static let beyondLife: UInt64 = Nanoseconds.seconds(3_600)
@@ -29,8 +28,8 @@ final class LimitService: Service {
     switch event {
     case .rathena(.mapHost(.mapState(_, .limit(let report)))):
       note(report, of: identity.host)
-      if shell.canSendRequest { gather(.rathena(.request(topic: LimitService.topic, report.bytes))) }
-    case .rathena(.bridge(.request(LimitService.topic, let host, let bytes))):
+      if shell.canSendRequest { gather(.rathena(.request(topic: .limits, report.bytes))) }
+    case .rathena(.bridge(.request(.limits, let host, let bytes))):
       if let report = LimitReport(bytes) { note(report, of: host) }
     default: break
     }

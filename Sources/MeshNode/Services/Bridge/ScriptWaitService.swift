@@ -17,7 +17,6 @@ final class ScriptWaitService: Service {
     let until: UInt64
   }
 
-  private static let topic: UInt8 = 44
   /// One of the extension's reports may be missed.
   private static let life: UInt64 = Nanoseconds.seconds(11)
   /// Shards per host.
@@ -38,8 +37,8 @@ final class ScriptWaitService: Service {
             text: fault(report.subject, of: shard).sentence, code: .scriptsWait))
       }
       guard shell.canSendRequest else { return }
-      gather(.rathena(.request(topic: ScriptWaitService.topic, written(8) { $0.u64(shard.rawValue) } + report.bytes)))
-    case .rathena(.bridge(.request(ScriptWaitService.topic, let host, let bytes))) where host != identity.host:
+      gather(.rathena(.request(topic: .scriptWaits, written(8) { $0.u64(shard.rawValue) } + report.bytes)))
+    case .rathena(.bridge(.request(.scriptWaits, let host, let bytes))) where host != identity.host:
       let shard: ShardID? = try? Array(bytes.prefix(8)).decoded { reader throws(WireError) in try reader.shardID() }
       if let shard, let report = WaitReport(bytes.dropFirst(8)) { _ = note(report, of: shard, on: host) }
     default: break

@@ -5,14 +5,13 @@ import HostReports
 import NodeCore
 import NodeRuntime
 import RathenaBridge
+import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData
 
 /// Brings each host's console lines, events and crashes to the serving bridge, and answers `mesh-ctl console`.
 final class ConsoleService: Service {
-  private static let topic: UInt8 = 24
-
   unowned let shell: Shell
   private let witness: MapServerWitness
   private let crashes: CrashService
@@ -79,14 +78,14 @@ final class ConsoleService: Service {
     if canSend { queue.nextCrash().map(send) }
   }
 
-  private func send(_ upload: Upload) { gather(.rathena(.request(topic: Self.topic, upload.bytes))) }
+  private func send(_ upload: Upload) { gather(.rathena(.request(topic: .console, upload.bytes))) }
 
   func follow(_ event: NodeEvent) {
     switch event {
-    case .rathena(.reply(Self.topic, let receipt)):
+    case .rathena(.reply(.console, let receipt)):
       queue.acknowledge(receipt)
       if canSend { queue.nextCrash().map(send) }
-    case .rathena(.bridge(.request(Self.topic, let host, let bytes))): receive(bytes, from: host)
+    case .rathena(.bridge(.request(.console, let host, let bytes))): receive(bytes, from: host)
     default: break
     }
   }
@@ -101,7 +100,7 @@ final class ConsoleService: Service {
     for event in upload.events { shell.output.events.append(event) }
     if !upload.events.isEmpty { shell.output.control?.eventHappened() }
     if let crash = upload.crash { crashes.take(crash, of: host) }
-    gather(.rathena(.reply(topic: Self.topic, to: host, upload.receipt)))
+    gather(.rathena(.reply(topic: .console, to: host, upload.receipt)))
   }
 
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {

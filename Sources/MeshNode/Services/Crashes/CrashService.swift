@@ -15,7 +15,6 @@ import WorldData
 
 /// Keeps the reports of crashes. At the serving bridge, it decides on measures and tells all hosts.
 final class CrashService: Service {
-  private static let topic: UInt8 = 25
   /// A report may arrive after its shard has failed over.
   private static let ownerGrace: UInt64 = Nanoseconds.seconds(60)
 
@@ -60,7 +59,7 @@ final class CrashService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    guard case .rathena(.reply(Self.topic, let bytes)) = event,
+    guard case .rathena(.reply(.crashes, let bytes)) = event,
       let list = JSONLine.decode(MeasureList.self, from: bytes)
     else { return }
     witness.measures = list
@@ -112,7 +111,7 @@ final class CrashService: Service {
     let due = repeater.due(among: shell.linkedHosts.filter(mayOwnShards), at: loop.now.monotonic)
     guard !due.isEmpty else { return }
     let bytes = JSONLine.encode(list)
-    for host in due { gather(.rathena(.reply(topic: Self.topic, to: host, bytes))) }
+    for host in due { gather(.rathena(.reply(topic: .crashes, to: host, bytes))) }
   }
 
   private func lifted(_ measure: CrashMeasure) {

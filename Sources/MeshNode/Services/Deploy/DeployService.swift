@@ -13,8 +13,6 @@ import WorldData
 
 /// This host's part in a deploy: carries out what `DeployMachine` decides.
 final class DeployService: Service {
-  private static let topic: UInt8 = 3
-
   unowned let shell: Shell
   /// Called when this host begins or ceases to be able to serve maps.
   var readinessChanged: () -> Void = {}
@@ -63,13 +61,13 @@ final class DeployService: Service {
       treeWasRead()
       advance()
     case .world(.whole): advance()
-    case .rathena(.bridge(.request(DeployService.topic, let host, let bytes))):
+    case .rathena(.bridge(.request(.deploy, let host, let bytes))):
       guard let message = FileMessage(bytes) else { return }
       sender.received(message, from: host, now: loop.now.monotonic) { [weak self] answer in
         guard let self, !shell.ending.hasBegun else { return }
-        gather(.rathena(.reply(topic: DeployService.topic, to: host, answer.bytes)))
+        gather(.rathena(.reply(topic: .deploy, to: host, answer.bytes)))
       }
-    case .rathena(.reply(DeployService.topic, let bytes)):
+    case .rathena(.reply(.deploy, let bytes)):
       if let message = FileMessage(bytes) { receiver?.received(message) }
     default: break
     }
@@ -239,7 +237,7 @@ extension DeployService: TreeKeeper {
 extension DeployService: ReleaseReceiverNode {
   func askBridge(_ message: FileMessage) -> Bool {
     guard !shell.ending.hasBegun, shell.canSendRequest else { return false }
-    gather(.rathena(.request(topic: DeployService.topic, message.bytes)))
+    gather(.rathena(.request(topic: .deploy, message.bytes)))
     return true
   }
 

@@ -15,7 +15,6 @@ final class JoinService: Service {
     var seconds: Int = 0
   }
 
-  private static let topic: UInt8 = 45
   /// Seconds without a piece. A stopping map-server may wait 20 s for dialogues.
   private static let patience: Int = 30
 
@@ -36,13 +35,13 @@ final class JoinService: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     case .rathena(.mapHost(.awaitsJoins)): askAll()
-    case .rathena(.reply(JoinService.topic, let bytes)): receive(bytes)
-    case .rathena(.bridge(.request(JoinService.topic, let host, let bytes))):
+    case .rathena(.reply(.join, let bytes)): receive(bytes)
+    case .rathena(.bridge(.request(.join, let host, let bytes))):
       guard let owners = owners(concerning: bytes), host == owners.heir else { return }
-      gather(.rathena(.reply(topic: RecordExports.topic, to: owners.shard, bytes)))
-    case .rathena(.bridge(.request(RecordExports.topic, let host, let bytes))):
+      gather(.rathena(.reply(topic: .records, to: owners.shard, bytes)))
+    case .rathena(.bridge(.request(.records, let host, let bytes))):
       guard let owners = owners(concerning: bytes), host == owners.shard else { return }
-      gather(.rathena(.reply(topic: JoinService.topic, to: owners.heir, bytes)))
+      gather(.rathena(.reply(topic: .join, to: owners.heir, bytes)))
     default: break
     }
   }
@@ -88,7 +87,7 @@ final class JoinService: Service {
   private func advance(_ join: ShardJoin) {
     guard let download = waits[join]?.download else { return }
     if let question = download.question {
-      gather(.rathena(.request(topic: JoinService.topic, question.bytes)))
+      gather(.rathena(.request(topic: .join, question.bytes)))
     } else if let records = download.bytes.withUnsafeBytes({ try? RecordList.records(in: $0) }) {
       gather(.rathena(.inherit(join, records)))
     }

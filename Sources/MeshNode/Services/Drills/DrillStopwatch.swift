@@ -10,9 +10,6 @@ import Wire
 
 /// At a door: tells the bridge when each player has been answered again after the start of a drill.
 final class DrillStopwatch: Service {
-  /// An empty reply starts the stopwatch. Requests are of type `DrillAnswers.Report`.
-  static let topic: UInt8 = 41
-
   unowned let shell: Shell
   private var start: UInt64?
   private var unsent: DrillAnswers.Report = DrillAnswers.Report()
@@ -22,7 +19,7 @@ final class DrillStopwatch: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     // The bridge takes requests only from a host with this role.
-    case .rathena(.reply(DrillStopwatch.topic, _)) where identity.certificate.roles.contains(.host):
+    case .rathena(.reply(.drill, _)) where identity.certificate.roles.contains(.host):
       (start, unsent) = (loop.now.monotonic, DrillAnswers.Report())
       // The empty report tells the bridge to wait for this door's players.
       send()
@@ -42,7 +39,7 @@ final class DrillStopwatch: Service {
 
   private func send() {
     guard shell.canSendRequest else { return }
-    gather(.rathena(.request(topic: DrillStopwatch.topic, unsent.bytes)))
+    gather(.rathena(.request(topic: .drill, unsent.bytes)))
     unsent = DrillAnswers.Report()
   }
 }

@@ -61,7 +61,7 @@ final class DrillService: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     case .rathena(.bridge(.drilled(let drill))): run?.takeover = drill
-    case .rathena(.bridge(.request(DrillStopwatch.topic, let host, let bytes))):
+    case .rathena(.bridge(.request(.drill, let host, let bytes))):
       if let report = DrillAnswers.Report(bytes) { run?.answers.note(report, from: host, door: door) }
     default: break
     }
@@ -99,7 +99,7 @@ final class DrillService: Service {
       let players = shell.roles.multiplexer?.players(of: reign.shard).filter { $0.row?.state == .playing } ?? []
       run = Run(start: loop.now.monotonic, answers: DrillAnswers(accounts: players.map(\.player.account)))
       for host in shell.linkedHosts + [identity.host] {
-        gather(.rathena(.reply(topic: DrillStopwatch.topic, to: host, [])))
+        gather(.rathena(.reply(topic: .drill, to: host, [])))
       }
       gather(.rathena(.drill(reign)))
     } catch {

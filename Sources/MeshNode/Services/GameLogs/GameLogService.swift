@@ -12,8 +12,7 @@ import WorldData
 
 /// Carries log forwarding over the links between hosts and the bridge.
 final class GameLogService: Service {
-  private static let topic: UInt8 = 1
-  private static let topics: [UInt8] = [topic, CharLinkMessage.standbyTopic]
+  private static let topics: [Topic] = [.logRows, .standbyLogRows]
 
   unowned let shell: Shell
   private let placement: PlacementService
@@ -37,9 +36,9 @@ final class GameLogService: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     case .rathena(.bridge(.request(let topic, let host, let bytes))) where GameLogService.topics.contains(topic):
-      forwarding?.receivedUpload(bytes, from: host, asStandby: topic != GameLogService.topic)
+      forwarding?.receivedUpload(bytes, from: host, asStandby: topic != .logRows)
     case .rathena(.reply(let topic, let bytes)) where GameLogService.topics.contains(topic):
-      forwarding?.receivedReceipt(bytes, fromStandby: topic != GameLogService.topic)
+      forwarding?.receivedReceipt(bytes, fromStandby: topic != .logRows)
     default: break
     }
   }
@@ -68,16 +67,16 @@ extension GameLogService: LogForwardingNode {
 
   func sendLogUpload(_ bytes: [UInt8], to bridge: HostID) -> Bool {
     guard bridge == servingBridge, shell.canSendRequest else { return false }
-    gather(.rathena(.toBridge(bridge, topic: GameLogService.topic, bytes)))
+    gather(.rathena(.toBridge(bridge, topic: .logRows, bytes)))
     return true
   }
 
   func sendLogUpload(_ bytes: [UInt8], toStandby bridge: HostID) {
-    gather(.rathena(.toBridge(bridge, topic: CharLinkMessage.standbyTopic, bytes)))
+    gather(.rathena(.toBridge(bridge, topic: .standbyLogRows, bytes)))
   }
 
   func sendLogReceipt(_ bytes: [UInt8], for delivery: LogDelivery) {
-    let topic: UInt8 = delivery.isForStandby ? CharLinkMessage.standbyTopic : GameLogService.topic
+    let topic: Topic = delivery.isForStandby ? .standbyLogRows : .logRows
     gather(.rathena(.reply(topic: topic, to: delivery.host, bytes)))
   }
 }

@@ -3,6 +3,7 @@ import Control
 import GameLogs
 import NodeCore
 import NodeRuntime
+import RathenaProtocol
 import Wire
 import WorldData
 
@@ -38,7 +39,7 @@ final class TableFollower: Service {
     if count >= nextRequest, shell.canSendRequest {
       nextRequest = count + TableFollower.period
       let request = TableRequest(having: wanted, problem: helper.trouble?.problem ?? "")
-      gather(.rathena(.request(topic: TablePublisher.topic, request.bytes)))
+      gather(.rathena(.request(topic: .tables, request.bytes)))
     }
     guard helper.tick(), !wanted.isEmpty, mapServers.hasTreeAndDatabase else { return }
     helper.ask(wanted) { [unowned self, unowned helper] report in
@@ -53,7 +54,7 @@ final class TableFollower: Service {
 
   func follow(_ event: NodeEvent) {
     switch event {
-    case .rathena(.reply(TablePublisher.topic, let bytes)) where bytes != wanted && (try? TableReport(bytes)) != nil:
+    case .rathena(.reply(.tables, let bytes)) where bytes != wanted && (try? TableReport(bytes)) != nil:
       wanted = bytes
       helper?.reset()
     // Its settings may name other tables.

@@ -4,12 +4,12 @@ import GameLogs
 import NodeCore
 import NodeRuntime
 import RathenaBridge
+import RathenaProtocol
 import SecureChannel
 import Wire
 
 /// At the serving bridge, tells hosts the definitions of the operator's tables.
 final class TablePublisher: Service {
-  static let topic: UInt8 = 19
   /// In ticks.
   private static let (period, silenceLimit): (UInt64, UInt64) = (5, 30)
 
@@ -50,11 +50,11 @@ final class TablePublisher: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    guard case .rathena(.bridge(.request(TablePublisher.topic, let host, let bytes))) = event, !published.isEmpty,
+    guard case .rathena(.bridge(.request(.tables, let host, let bytes))) = event, !published.isEmpty,
       mayOwnShards(host), hosts[host]?.heardAt != second, let request = try? TableRequest(bytes)
     else { return }
     hosts[host] = (second, request.problem)
-    if !request.has(published) { gather(.rathena(.reply(topic: TablePublisher.topic, to: host, published))) }
+    if !request.has(published) { gather(.rathena(.reply(topic: .tables, to: host, published))) }
   }
 
   /// Another host's command is not shown here, because that host may lie.

@@ -10,8 +10,6 @@ import Wire
 /// Keeps this host's copy of home's time zone, IP rules and proxy: home reads them, and the others hear them from the
 /// serving bridge.
 final class HomeSettingsHost {
-  /// Among the replies of the serving bridge.
-  static let topic: UInt8 = 9
   private static let readPeriod: UInt64 = Nanoseconds.seconds(3)
   private static let event: EventName = EventName(rawValue: "home.settings")
 

@@ -58,7 +58,7 @@ final class SiteService: Service {
       let linked = shell.isActiveBridge ? shell.linkedHosts : []
       home?.tick(at: now.monotonic, linked: linked) { host, all in
         let needed: HomeSettings = needsClientRules(host) ? all : all.withoutAddresses
-        gather(.rathena(.reply(topic: HomeSettingsHost.topic, to: host, needed.bytes)))
+        gather(.rathena(.reply(topic: .homeSettings, to: host, needed.bytes)))
       }
       let isServed = shell.roles.isGameServed
       if let failure = rathena.stockPort?.keep(isServed: isServed, at: now.monotonic, rathena.sockets) {
@@ -77,7 +77,7 @@ final class SiteService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    if case .rathena(.reply(HomeSettingsHost.topic, let bytes)) = event { home?.received(bytes) }
+    if case .rathena(.reply(.homeSettings, let bytes)) = event { home?.received(bytes) }
   }
 
   func reloaded() { applyClientRules() }

@@ -31,7 +31,6 @@ protocol TreeKeeper: AnyObject {
 final class MapServerService: Service {
   /// In seconds. Reading a stock tree takes a fraction of a second of a pool thread.
   private static let treePeriod: UInt64 = 60
-  private static let inquiryTopic: UInt8 = 43
 
   unowned let shell: Shell
   weak var treeKeeper: (any TreeKeeper)?
@@ -124,7 +123,7 @@ final class MapServerService: Service {
   }
 
   private func send(_ inquiry: StandbyInquiry) {
-    gather(.rathena(.request(topic: MapServerService.inquiryTopic, inquiry.bytes)))
+    gather(.rathena(.request(topic: .mapServerInquiry, inquiry.bytes)))
   }
 
   private func receive(_ inquiry: StandbyInquiry) {
@@ -147,13 +146,13 @@ final class MapServerService: Service {
       let servers = shell.rathena?.mapServers ?? [:]
       for server in servers.values where server.shard == shard { supervisor?.note(.serving, of: server) }
     case .rathena(.mapHost(.reloaded(let shard, let answer))): supervisor?.note(answer, of: shard)
-    case .rathena(.bridge(.request(MapServerService.inquiryTopic, let sender, let bytes))):
+    case .rathena(.bridge(.request(.mapServerInquiry, let sender, let bytes))):
       guard let inquiry = StandbyInquiry(bytes: bytes),
         inquiry.peer == identity.host || shell.linkedHosts.contains(inquiry.peer)
       else { return }
       let passed = StandbyInquiry(inquiry.kind, peer: sender, shard: inquiry.shard)
-      gather(.rathena(.reply(topic: MapServerService.inquiryTopic, to: inquiry.peer, passed.bytes)))
-    case .rathena(.reply(MapServerService.inquiryTopic, let bytes)):
+      gather(.rathena(.reply(topic: .mapServerInquiry, to: inquiry.peer, passed.bytes)))
+    case .rathena(.reply(.mapServerInquiry, let bytes)):
       if let inquiry = StandbyInquiry(bytes: bytes) { receive(inquiry) }
     default: break
     }

@@ -4,6 +4,7 @@ import Gossip
 import MapShard
 import NodeCore
 import NodeRuntime
+import RathenaProtocol
 import SecureChannel
 import Summary
 import Wire
@@ -19,7 +20,6 @@ struct HostStanding: Codable {
 final class RatingService: Service {
   typealias Verdicts = (observer: HostID, standings: [HostID: HostStanding])
 
-  private static let topic: UInt8 = 58
   /// Of the hosts in one message, each of which takes up to 500 bytes.
   private static let hostLimit: Int = 500
   /// The records are written at every so many reports to the steward.
@@ -53,7 +53,7 @@ final class RatingService: Service {
   func follow(_ event: NodeEvent) {
     switch event {
     case .channel(.violation(let host, let violation, _)): records.noteViolation(of: host, points: violation.points)
-    case .rathena(.reply(RatingService.topic, let bytes)):
+    case .rathena(.reply(.rating, let bytes)):
       guard let bridge = shell.roles.bridge, let list = JSONLine.decode([HostStanding].self, from: bytes) else {
         return
       }
@@ -89,7 +89,7 @@ final class RatingService: Service {
     for host in shell.linkedHosts + [identity.host] {
       let isTrusted: Bool = identity.roster.certificate(of: host)?.trustClass == 0
       let bytes: [UInt8] = isTrusted ? all : JSONLine.encode([standings[host]].compactMap(\.self))
-      gather(.rathena(.reply(topic: RatingService.topic, to: host, bytes)))
+      gather(.rathena(.reply(topic: .rating, to: host, bytes)))
     }
   }
 

@@ -20,7 +20,6 @@ final class SQLService: Service {
     var count: Int = 0
   }
 
-  private static let topic: UInt8 = 16
   /// Seconds for which `status` shows a failed statement.
   private static let troubleMemory: UInt64 = 60
   /// Seconds. Only a proxy that has died or hangs takes so long.
@@ -81,11 +80,11 @@ final class SQLService: Service {
 
   func follow(_ event: NodeEvent) {
     switch event {
-    case .rathena(.bridge(.request(SQLService.topic, let host, let packet))):
+    case .rathena(.bridge(.request(.scriptSQL, let host, let packet))):
       guard let certificate = identity.roster.certificate(of: host), host != identity.host, process?.isBehind == false
       else { return }
       process?.send(.fromHost(host, isTrusted: certificate.trustClass == 0, packet))
-    case .rathena(.reply(SQLService.topic, let packet)): process?.send(.fromBridge(packet))
+    case .rathena(.reply(.scriptSQL, let packet)): process?.send(.fromBridge(packet))
     case .rathena(.bridge(.cut(_, .began))): process?.send(.pause(milliseconds: UInt32(CutLimits.host / 1_000_000)))
     case .rathena(.bridge(.cut(_, .ended))): process?.send(.pause(milliseconds: 0))
     default: break
@@ -182,8 +181,8 @@ final class SQLService: Service {
   private func hear(_ report: ProxyReport) {
     switch report {
     case .listening: becameReady()
-    case .toBridge(let packet): gather(.rathena(.request(topic: SQLService.topic, packet)))
-    case .toHost(let host, let packet): gather(.rathena(.reply(topic: SQLService.topic, to: host, packet)))
+    case .toBridge(let packet): gather(.rathena(.request(topic: .scriptSQL, packet)))
+    case .toHost(let host, let packet): gather(.rathena(.reply(topic: .scriptSQL, to: host, packet)))
     case .check(let id, let host, let shard, let isLog, let text):
       process?.send(.verdict(id: id, callSites.statement(for: text, isLog: isLog, from: host, shard: shard)))
     case .activity(let number, let statements, let hasBlocked):

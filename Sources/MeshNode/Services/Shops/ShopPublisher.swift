@@ -9,7 +9,6 @@ import WorldData
 
 /// At the serving bridge, keeps all shards' shops in the operator's own tables.
 final class ShopPublisher: Service {
-  static let topic: UInt8 = 17
   /// Ticks between two checks of unchanged tables.
   private static let checkPeriod: UInt64 = 60
 
@@ -51,11 +50,11 @@ final class ShopPublisher: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    guard case .rathena(.bridge(.request(ShopPublisher.topic, let host, let bytes))) = event, helper != nil,
+    guard case .rathena(.bridge(.request(.shops, let host, let bytes))) = event, helper != nil,
       reporters.insert(host).inserted, let report = try? ShopReport(bytes)
     else { return }
     let receipt = board?.take(report, from: host, owners: owners, now: loop.now.monotonic) ?? ShopReceipt()
-    gather(.rathena(.reply(topic: ShopPublisher.topic, to: host, receipt.bytes)))
+    gather(.rathena(.reply(topic: .shops, to: host, receipt.bytes)))
   }
 
   func stop() { helper.take()?.stop() }

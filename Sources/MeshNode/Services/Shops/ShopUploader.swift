@@ -40,12 +40,12 @@ final class ShopUploader: Service {
     helper.ask(request.bytes) { [unowned self] report in
       guard !report.shards.isEmpty else { return }
       ticksToWait = ShopUploader.receiptLimit
-      gather(.rathena(.request(topic: ShopPublisher.topic, report.bytes)))
+      gather(.rathena(.request(topic: .shops, report.bytes)))
     }
   }
 
   func follow(_ event: NodeEvent) {
-    guard case .rathena(.reply(ShopPublisher.topic, let bytes)) = event, let answer = try? ShopReceipt(bytes) else {
+    guard case .rathena(.reply(.shops, let bytes)) = event, let answer = try? ShopReceipt(bytes) else {
       return
     }
     (receipt, ticksToWait) = (answer, ShopUploader.period)

@@ -9,7 +9,6 @@ import WorldData
 
 /// Gives every host the serving bridge's count of players and list of standbys for each shard.
 final class CensusService: Service {
-  private static let topic: UInt8 = 42
   /// Shards in each second's message, which keeps it near one kilobyte. A world with more sends them in turn.
   private static let pageSize: Int = 64
   /// Two messages may be late.
@@ -38,12 +37,12 @@ final class CensusService: Service {
     }
     let bytes = ShardCensus(Dictionary(uniqueKeysWithValues: counted)).bytes
     for host in shell.linkedHosts + [identity.host] {
-      gather(.rathena(.reply(topic: CensusService.topic, to: host, bytes)))
+      gather(.rathena(.reply(topic: .census, to: host, bytes)))
     }
   }
 
   func follow(_ event: NodeEvent) {
-    guard case .rathena(.reply(CensusService.topic, let bytes)) = event, let page = ShardCensus(bytes: bytes) else {
+    guard case .rathena(.reply(.census, let bytes)) = event, let page = ShardCensus(bytes: bytes) else {
       return
     }
     let known = Set(worldShards)

@@ -63,7 +63,7 @@ struct BridgeDoors {
       let stated: AddressAlias? = known.flatMap { $0.player == player ? $0.alias : nil }
       guard let alias = stated ?? arrivals.source(of: player.key.account) else { continue }
       AliasOrder(session: answer.door.number, alias: alias).bytes.withUnsafeBytes {
-        effects.send(.reply(topic: AliasOrder.topic, $0), to: answer.door.host)
+        effects.send(.reply(topic: .alias, $0), to: answer.door.host)
       }
     }
   }

@@ -4,9 +4,6 @@ package import Wire
 ///
 /// The door cannot ask for the alias of an address, or it could try them all. Layout: {session 8, alias 4}.
 package struct AliasOrder: Hashable, Sendable {
-  /// Among the replies of the serving bridge.
-  package static let topic: UInt8 = 201
-
   package let session: UInt64
   package let alias: AddressAlias
 

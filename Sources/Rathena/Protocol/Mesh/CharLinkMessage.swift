@@ -35,7 +35,7 @@ package enum CharLinkMessage {
     /// Ignored. A node of 0.5.0 begins each link with it.
     case hello
     /// For the bridge's shell.
-    case request(topic: UInt8, UnsafeRawBufferPointer)
+    case request(topic: Topic?, UnsafeRawBufferPointer)
     /// A `frame` that is a save, as a difference.
     case update(stream: UInt32, Epoch, sequence: UInt64, SaveUpdate)
     /// Follows the map-server's login, and precedes its admission. It is repeated when `isLogged` changes, which is false
@@ -73,8 +73,8 @@ package enum CharLinkMessage {
     case stop(ShardID, Epoch)
     /// The sender has begun to serve, or has room again: what it was told before and has not taken is lost.
     case serving
-    /// Answers a `request`.
-    case reply(topic: UInt8, UnsafeRawBufferPointer)
+    /// Answers a `request`. In both, the topic of a later release is nil.
+    case reply(topic: Topic?, UnsafeRawBufferPointer)
     /// The shard's map state may be forged or outdated. Precedes the map-server's admission.
     case distrust(stream: UInt32)
     case relay(stream: UInt32, RelayMessage)
@@ -85,8 +85,6 @@ package enum CharLinkMessage {
 
   /// The largest body of a request or reply.
   package static let requestLimit: Int = 256 << 10
-  /// The only topic of requests that a standby takes and answers: lines of log files from the time when it served.
-  package static let standbyTopic: UInt8 = 201
 
   /// 0x46 and 0x4b are retired.
   fileprivate enum Kind: UInt8 {
@@ -182,7 +180,7 @@ extension CharLinkMessage.FromHost {
     case .hello:
       _ = try reader.u16()
       self = .hello
-    case .request: self = try .request(topic: reader.u8(), reader.requestBody())
+    case .request: self = try .request(topic: Topic(rawValue: reader.u8()), reader.requestBody())
     case .update:
       self = try .update(
         stream: reader.u32(), reader.epoch(), sequence: reader.u64(),
@@ -256,7 +254,7 @@ extension CharLinkMessage.FromHost {
       writer.u16(0)
     case .request(let topic, let body):
       writer.start(.request)
-      writer.u8(topic)
+      writer.u8(topic?.rawValue ?? 0)
       writer.append(body)
     case .update(let stream, let epoch, let sequence, let update):
       writer.start(.update, stream)
@@ -303,7 +301,7 @@ extension CharLinkMessage.FromBridge {
     case .distrust: self = try .distrust(stream: reader.u32())
     case .mark: self = try .mark(stream: reader.u32(), cut: reader.u64())
     case .endCut: self = try .endCut(reader.u64())
-    case .reply: self = try .reply(topic: reader.u8(), reader.requestBody())
+    case .reply: self = try .reply(topic: Topic(rawValue: reader.u8()), reader.requestBody())
     default: throw .invalid
     }
     try reader.expectEnd()
@@ -365,7 +363,7 @@ extension CharLinkMessage.FromBridge {
       writer.hostID(host)
     case .reply(let topic, let body):
       writer.start(.reply)
-      writer.u8(topic)
+      writer.u8(topic?.rawValue ?? 0)
       writer.append(body)
     }
   }

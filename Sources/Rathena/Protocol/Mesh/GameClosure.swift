@@ -5,8 +5,6 @@ package import Wire
 /// The bridge repeats its notice every second until its node ends. The closure lasts while that host is away, and lapses
 /// when it is back and silent, so no host depends on a message that reopens the game.
 package struct GameClosure: Sendable {
-  /// The topic of the notice, a `reply` without a body.
-  package static let topic: UInt8 = 200
   /// Longer than a stopping node takes from its last notice to its goodbye.
   package static let patience: UInt64 = Nanoseconds.seconds(8)
 
