@@ -236,14 +236,14 @@ struct ArchitectureTests {
     }
   }
 
-  @Test("one folder connects Node to rAthena")
+  @Test("only the adapter connects Node to rAthena")
   func oneAdapter() throws {
     let connecting = try sources(of: "NodeCore").filter { source in
       let lines = source.lines.map(code)
       let hasNode = lines.contains { $0.contains(/\b(extension|struct) Node\b|\bNode<|: (inout )?Node\b/) }
       return hasNode && lines.contains { importedModule($0)?.hasPrefix("Rathena") == true || $0.contains("rathena.") }
     }
-    #expect(!connecting.isEmpty && connecting.allSatisfy { $0.path.hasPrefix("NodeCore/Adapter/") })
+    #expect(connecting.map(\.path) == ["DrainedDoors", "HealthReports", "RathenaAdapter"].map { "NodeCore/\($0).swift" })
   }
 
   @Test("Shell stays small, and no service extends it")

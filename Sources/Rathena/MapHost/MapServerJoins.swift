@@ -1,4 +1,4 @@
-package import RathenaProtocol
+import RathenaProtocol
 import Wire
 
 /// When a deploy joins two shards, the heir's map-server is admitted only once it has the other shard's records.
