@@ -150,7 +150,10 @@ struct Suite {
       let checks: [String] = hasChecks ? ["at-commands", "handlers", "stray-member", "permits."] : []
       let part = Part(name: subject.rawValue, tests: scenes.map { $0.name + "." } + checks)
       return Suite("shards", .quick, part: part) { _ in
-        GamePlan(hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.scene.content })
+        // The analysis would keep most of these scenes from volunteers, and so from the bridge's checks.
+        GamePlan(
+          hosts: volunteers, shards: ShardLayout.towns, contents: ShardRun.townScenes.map { $0.scene.content },
+          blindsAnalysis: true)
       } play: { game in
         if hasChecks {
           AtCommandTests(game: game).check()
@@ -246,9 +249,11 @@ struct Suite {
       Suite("purchases", .quick, plan: { _ in PurchaseSuite.plan }, play: { PurchaseSuite(game: $0).play() }),
       Suite("waits", .quick, plan: { _ in WaitSuite.plan }, play: WaitSuite.play),
       Suite("volunteers", .quick) { _ in
+        // It tests the bridge's checks of what the analysis would keep from volunteers.
         GamePlan(
           hosts: volunteers, shards: ShardLayout.towns,
-          contents: [PlayScript.content, ActionScript.content, NameScene.content, PermitScene.content])
+          contents: [PlayScript.content, ActionScript.content, NameScene.content, PermitScene.content],
+          blindsAnalysis: true)
       } play: { game in
         try PlayRun(game: game).play()
         PermitScene.expectNoRefusal(in: game)
