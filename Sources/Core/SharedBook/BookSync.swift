@@ -50,6 +50,9 @@ package struct BookSync {
 
   package mutating func linkDown(_ host: HostID) { peers[host] = nil }
 
+  /// Of this copy, since the link came up.
+  package func revision(takenBy host: HostID) -> UInt64 { peers[host]?.taken ?? 0 }
+
   /// Returns the answer.
   package mutating func receive(_ message: BookMessage, from host: HostID, into book: inout Book) -> BookMessage? {
     switch message {

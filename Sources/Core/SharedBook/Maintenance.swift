@@ -30,9 +30,13 @@ package struct Maintenance: Equatable, Sendable {
 
   package func isClosed(at seconds: UInt64) -> Bool { isStopped || closingTime.map { $0 <= seconds } == true }
 
-  /// A game that is closed already stays so.
+  /// A game that is closed already stays so. Its order is written again, to overrule a start that this copy has missed.
   package static func stop(in book: inout Book, after delay: UInt64, message: String, at milliseconds: UInt64) {
-    guard !Maintenance(book).isClosed(at: milliseconds / 1_000) else { return }
+    let present: Maintenance = Maintenance(book)
+    guard !present.isClosed(at: milliseconds / 1_000) else {
+      if present.isStopped { noteEmptied(in: &book, at: milliseconds) }
+      return book.set(orderKey, to: book[orderKey] ?? [], at: milliseconds)
+    }
     book.set(orderKey, to: Array("\(milliseconds / 1_000 + delay) \(message)".utf8), at: milliseconds)
   }
 
@@ -44,9 +48,10 @@ package struct Maintenance: Equatable, Sendable {
     book.set(savedKey, to: book[orderKey] ?? [], at: milliseconds)
   }
 
+  /// Also overrules an earlier stop that this copy has missed.
   package static func start(in book: inout Book, at milliseconds: UInt64) {
     let present = Maintenance(book)
     if present.isStopped { book.set(startKey, to: Array("\(milliseconds)".utf8), at: milliseconds) }
-    if present.closingTime != nil { book.set(orderKey, to: [], at: milliseconds) }
+    book.set(orderKey, to: [], at: milliseconds)
   }
 }

@@ -38,13 +38,6 @@ extension Service {
     isOperators && identity.roster.certificate(of: host)?.trustClass == 0
   }
 
-  /// By the newest world, because a host needs that world's files before it can activate it.
-  func mayOwnShards(_ host: HostID) -> Bool {
-    let certificate: Certificate? = host == identity.host ? identity.certificate : identity.roster.certificate(of: host)
-    return certificate.map { $0.trustClass <= shell.worlds.store.newestWhole?.world.settings.ownersTrustClass ?? 0 }
-      ?? false
-  }
-
   /// Whether the host needs the rules for players' connections, which name addresses.
   func needsClientRules(_ host: HostID) -> Bool {
     identity.roster.certificate(of: host).map { $0.trustClass == 0 || !$0.roles.isDisjoint(with: [.door, .bridge]) }
@@ -57,5 +50,14 @@ extension Service {
 
   func send(_ body: [UInt8], about topic: HomeTopic, to host: HostID) {
     gather(.rathena(.toHome(host, [topic.rawValue] + body)))
+  }
+}
+
+extension Service where ShellType == Shell {
+  /// By the newest world, because a host needs that world's files before it can activate it.
+  func mayOwnShards(_ host: HostID) -> Bool {
+    let certificate: Certificate? = host == identity.host ? identity.certificate : identity.roster.certificate(of: host)
+    return certificate.map { $0.trustClass <= shell.worlds.store.newestWhole?.world.settings.ownersTrustClass ?? 0 }
+      ?? false
   }
 }

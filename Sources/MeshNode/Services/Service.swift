@@ -1,15 +1,20 @@
 import Configuration
-import Control
+package import Control
 import EventLoop
 import Gossip
-import NodeCore
-import NodeRuntime
+package import NodeCore
+package import NodeRuntime
 import Wire
 import WorldData
 
 /// One feature of the node. A service keeps its state private, and knows only the services that `Services` hands to it.
-protocol Service: AnyObject {
-  var shell: Shell { get }
+package protocol Service: AnyObject {
+  /// `any ServiceShell` if the simulator can run the service, and otherwise `Shell`.
+  associatedtype ShellType
+
+  var shell: ShellType { get }
+  /// The same as `shell`. Services get it from the extensions below.
+  var serviceShell: any ServiceShell { get }
   /// Before the first event.
   func start()
   /// Once a second. The first count is 1.
@@ -40,18 +45,30 @@ extension Service {
 
 /// What almost every service needs from the shell.
 extension Service {
+  var identity: NodeIdentity { serviceShell.identity }
+  var settings: Settings { serviceShell.settings }
+
+  func tell(_ announcement: Announcement) { serviceShell.tell(announcement) }
+  func gather(_ input: NodeInput) { serviceShell.gather(input) }
+  func name(of host: HostID) -> String { serviceShell.name(of: host) }
+  func hostName(_ host: HostID) -> HostName { serviceShell.hostName(host) }
+  func memberState(of host: HostID) -> MemberState { serviceShell.memberState(of: host) }
+}
+
+/// For services that the simulator can run.
+extension Service where ShellType == any ServiceShell {
+  var serviceShell: any ServiceShell { shell }
+  var loop: any ServiceLoop { shell.loop }
+}
+
+/// For services that need a real machine.
+extension Service where ShellType == Shell {
+  var serviceShell: any ServiceShell { shell }
   var loop: Loop { shell.loop }
-  var identity: NodeIdentity { shell.identity }
-  var settings: Settings { shell.settings }
   var memberViews: [MemberView] { shell.memberViews }
 
-  func tell(_ announcement: Announcement) { shell.tell(announcement) }
   func command(_ command: NodeCommand) { shell.command(command) }
-  func gather(_ input: NodeInput) { shell.gather(input) }
-  func name(of host: HostID) -> String { shell.name(of: host) }
   func name(of shard: ShardID) -> String { shell.name(of: shard) }
-  func hostName(_ host: HostID) -> HostName { shell.hostName(host) }
-  func memberState(of host: HostID) -> MemberState { shell.memberState(of: host) }
   func activeWorld() -> (world: World, names: ShardNames)? { shell.activeWorld() }
 
   /// A shard may be called like one of its maps: then the map is meant.

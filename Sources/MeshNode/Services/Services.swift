@@ -16,6 +16,7 @@ final class Services: ShellServices {
   let home: HomeService
   private let mapServers: MapServerService
   private let variables: VariableService
+  private let book: BookServices
   private let all: [any Service]
   private let routes: ControlDesk.Routes
   private let orders: OrderFile
@@ -34,7 +35,14 @@ final class Services: ShellServices {
     let crashes = CrashService(shell, witness: witness)
     supervisor?.witness = witness
 
-    let (shared, forwarding) = (BookService(shell, parts.book), ForwardingService(shell))
+    let firewall = try FirewallService(shell)
+    variables = VariableService(shell, mapServers: mapServers)
+    let game = BridgedGame(shell, variables: variables, firewall: firewall)
+    book = BookServices(shell, book: parts.book, game: game, entropy: parts.entropy)
+    let (shared, maintenance) = (book.shared, book.maintenance)
+    mapServers.isStopped = { [unowned maintenance] in maintenance.isStopped }
+
+    let forwarding = ForwardingService(shell)
     let orders = OrderFile(shell, shared, stored: parts.storedOrders)
     let (waits, machine) = (ControlWaits(shell), MachineService(shell))
     let reporter = StewardReporter(
@@ -50,23 +58,17 @@ final class Services: ShellServices {
     let hours = HoursService(shell, shared: shared)
     let rating = RatingService(shell, hours: hours, attendance: parts.attendance, records: parts.records)
     let doctor = DoctorService(shell, machine: HostFindings(shell, machine: machine, mapServers: mapServers))
-    let (bridge, firewall) = (BridgeService(shell, mapServers: mapServers), try FirewallService(shell))
+    let bridge = BridgeService(shell, mapServers: mapServers)
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
     let extensions = ExtensionReports(shell, mapServers: mapServers)
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
     let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
-    variables = VariableService(shell, mapServers: mapServers)
-    let maintenance = MaintenanceService(
-      shell, shared: shared, mapServers: mapServers, variables: variables, firewall: firewall)
-    let aliases = AliasService(shell, shared: shared, entropy: parts.entropy)
     let secrets = ShardSecretService(shell, shared: shared, entropy: parts.entropy)
-    shared.changed = { [unowned orders, unowned reporter, unowned maintenance, unowned aliases, unowned secrets] in
+    book.changed = { [unowned orders, unowned reporter, unowned secrets] in
       secrets.tellNode()
-      aliases.tellDoor()
       if orders.review() { reporter.reportToSteward() }
-      maintenance.tellBridge()
     }
     let site = SiteService(shell, orders: orders, mapServers: mapServers, machine: machine, tree: tree)
     let (health, backups) = (HealthService(shell), BackupService(shell, shared: shared))
@@ -85,8 +87,8 @@ final class Services: ShellServices {
       health, InterfaceService(shell),
       hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
-      maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
-      secrets, aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
+      maintenance, JoinService(shell), shared, book.settings, forwarding,
+      secrets, book.aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
       HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
     ]
     routes = ControlDesk.Routes(

@@ -1,5 +1,5 @@
 import Configuration
-import Control
+package import Control
 import EventLoop
 import Gossip
 import KeyStore
@@ -10,7 +10,7 @@ import SecureChannel
 
 /// Reads the configuration again. All of it is checked before any of it counts; what needs a restart is named.
 extension Shell {
-  func reloadBySignal() {
+  package func reloadBySignal() {
     guard !ending.hasBegun else { return }
     do throws(Fault) {
       _ = try reload()
@@ -19,7 +19,7 @@ extension Shell {
     }
   }
 
-  func reload() throws(Fault) -> ReloadReply {
+  package func reload() throws(Fault) -> ReloadReply {
     guard !ending.hasBegun else { throw Fault(.actionGoesOn, ["action": "leaving", "time": "a moment"]) }
     output.notice.reloading(at: SystemClock.monotonic)
     defer { output.notice.ready(services?.verdict.sentence ?? "") }

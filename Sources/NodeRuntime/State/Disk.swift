@@ -37,7 +37,7 @@ package final class Disk {
   private var slots: [Slot]
   private var isWriting = false
   /// Called once nothing waits and nothing is in flight.
-  private var whenIdle: (() -> Void)?
+  private var whenIdle: [() -> Void] = []
 
   /// All revocations that this host has adopted: a file holds them all.
   private var revocations: [[UInt8]]
@@ -119,8 +119,8 @@ package final class Disk {
     guard !isWriting else { return }
     guard let index = slots.firstIndex(where: { $0.content != nil }), let content = slots[index].content else {
       let idle = whenIdle
-      whenIdle = nil
-      idle?()
+      whenIdle = []
+      for done in idle { done() }
       return
     }
     let tokens = slots[index].waiting
@@ -166,7 +166,7 @@ package final class Disk {
 
   /// Calls back once everything that was asked for is durable or has failed.
   package func whenIdle(_ done: @escaping () -> Void) {
-    whenIdle = done
+    whenIdle.append(done)
     writeNext()
   }
 }

@@ -1,4 +1,3 @@
-import EventLoop
 import NodeCore
 import NodeRuntime
 import SecureChannel
@@ -9,17 +8,17 @@ import Wire
 final class AliasService: Service {
   private static let secretSize: Int = 32
 
-  unowned let shell: Shell
+  unowned let shell: any ServiceShell
   private let shared: BookService
   private let entropy: any Entropy
   private var told: [UInt8]?
 
-  init(_ shell: Shell, shared: BookService, entropy: any Entropy) {
+  init(_ shell: any ServiceShell, shared: BookService, entropy: any Entropy) {
     (self.shell, self.shared, self.entropy) = (shell, shared, entropy)
   }
 
   func start() {
-    guard shell.rathena != nil else { return }
+    guard shell.hasGame else { return }
     var secret: [UInt8] = Array(repeating: 0, count: AliasService.secretSize)
     secret.withUnsafeMutableBytes { entropy.fill($0) }
     // A clock that is behind at the first start must not make this secret look old.
@@ -30,7 +29,7 @@ final class AliasService: Service {
 
   /// After each change of the book.
   func tellDoor() {
-    guard shell.rathena != nil, let secret = shared.book.aliasSecret, secret != told else { return }
+    guard shell.hasGame, let secret = shared.book.aliasSecret, secret != told else { return }
     told = secret
     gather(.rathena(.aliasSecret(secret)))
   }

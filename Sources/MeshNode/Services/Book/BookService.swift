@@ -1,6 +1,5 @@
 import Configuration
 import Control
-import EventLoop
 import KeyStore
 import NodeCore
 import NodeRuntime
@@ -18,14 +17,21 @@ final class BookService: Service {
     var fault: Fault?
   }
 
+  private struct Wait {
+    let revision: UInt64
+    /// Monotonic.
+    let until: UInt64
+    let done: (_ late: [HostID]) -> Void
+  }
+
   /// Seconds between two looks at the keys folder.
   private static let filePeriod: UInt64 = 5
 
-  unowned let shell: Shell
+  unowned let shell: any ServiceShell
   private(set) var book: Book
   /// After each change, whoever has made it.
   var changed: () -> Void = {}
-  private let lane: Lane
+  private let lane: any WorkLane
   private let files: BookFiles
   private var sync: BookSync = BookSync()
   /// The book with which the files last agreed.
@@ -35,9 +41,15 @@ final class BookService: Service {
   private var hasReadFiles: Bool = false
   private var fault: Fault?
   private var waiting: [(Fault?) -> Void] = []
+  /// The last revision whose write has ended.
+  private var storedRevision: UInt64
+  /// Each is sent when that revision is stored, because the other host counts on the disk.
+  private var answers: [HostID: (message: BookMessage, revision: UInt64)] = [:]
+  private var waits: [Wait] = []
 
-  init(_ shell: Shell, _ book: Book) {
+  init(_ shell: any ServiceShell, _ book: Book) {
     (self.shell, self.book, filed) = (shell, book, book)
+    storedRevision = book.revision
     let network: Network = shell.identity.network
     files = BookFiles(shell.settings.nodeFolder, network: network.id, operators: network.operators)
     lane = shell.loop.lane(atOnce: 1, waiting: 0)
@@ -67,6 +79,15 @@ final class BookService: Service {
     exchangeFiles()
   }
 
+  /// Calls back when this host and every linked class 0 host have stored the changes so far, so that no crash loses
+  /// them. After `limit`, it names the hosts that have not.
+  func whenShared(within limit: Duration, _ done: @escaping (_ late: [HostID]) -> Void) {
+    guard !breaks(.answersBeforeStored) else { return done([]) }
+    let until: UInt64 = loop.now.monotonic &+ UInt64(limit / .nanoseconds(1))
+    waits.append(Wait(revision: book.revision, until: until, done: done))
+    endWaits()
+  }
+
   func start() { exchangeFiles() }
 
   func tick(_ count: UInt64) {
@@ -75,13 +96,17 @@ final class BookService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    if case .channel(.linkDown(let host)) = event { sync.linkDown(host) }
+    if case .channel(.linkDown(let host)) = event, !breaks(.bookIgnoresLostLinks) {
+      sync.linkDown(host)
+      answers[host] = nil
+    }
     guard hasReadFiles, let (host, bytes) = event.message(about: .book),
       let message = bytes.withUnsafeBytes({ try? BookMessage($0) })
     else { return }
     var answer: BookMessage?
     change { answer = sync.receive(message, from: host, into: &$0) }
-    if let answer { send(answer.bytes, about: .book, to: host) }
+    if let answer { answers[host] = (answer, book.revision) }
+    sendAnswers()
   }
 
   var warnings: [Warning] {
@@ -95,10 +120,32 @@ final class BookService: Service {
   }
 
   private func spread() {
-    guard isOperators, !shell.ending.hasBegun else { return }
+    guard isOperators, !shell.isEnding else { return }
     for (host, message) in sync.due(book, among: shell.linkedHosts.filter(sharesBook), at: loop.now.monotonic) {
       send(message.bytes, about: .book, to: host)
     }
+    endWaits()
+  }
+
+  private func sendAnswers() {
+    guard !shell.isEnding else { return }
+    for (host, answer) in answers.sorted(by: { $0.key < $1.key }) where answer.revision <= storedRevision {
+      answers[host] = nil
+      send(answer.message.bytes, about: .book, to: host)
+    }
+  }
+
+  private func endWaits() {
+    while let index = waits.firstIndex(where: { loop.now.monotonic >= $0.until || hosts(lacking: $0.revision).isEmpty })
+    {
+      let wait: Wait = waits.remove(at: index)
+      wait.done(hosts(lacking: wait.revision))
+    }
+  }
+
+  private func hosts(lacking revision: UInt64) -> [HostID] {
+    let others: [HostID] = shell.linkedHosts.filter { sharesBook($0) && sync.revision(takenBy: $0) < revision }
+    return (storedRevision < revision ? [identity.host] : []) + others
   }
 
   /// The stored book is never ahead of the files. After a crash, an old file would otherwise look like a new one.
@@ -106,7 +153,13 @@ final class BookService: Service {
     guard !isStored else { return }
     isStored = true
     let others: [Book.Entry] = book.entries(under: "").filter { !$0.key.hasPrefix(BookKey.files) }
-    shell.disk.keep(Book(others + filed.entries(under: BookKey.files)).bytes, in: .book)
+    let revision: UInt64 = book.revision
+    shell.store(book: Book(others + filed.entries(under: BookKey.files)).bytes) { [weak self] in
+      guard let self else { return }
+      storedRevision = max(storedRevision, revision)
+      sendAnswers()
+      endWaits()
+    }
   }
 
   private func exchangeFiles() {
@@ -129,7 +182,7 @@ final class BookService: Service {
       let done: [(Fault?) -> Void] = Array(waiting.prefix(served))
       waiting.removeFirst(served)
       for call in done { call(fault) }
-      if outcome.hasNewSettings, done.isEmpty { shell.reloadBySignal() }
+      if outcome.hasNewSettings, done.isEmpty, !breaks(.settingsAreNotReloaded) { shell.reloadBySignal() }
       if !waiting.isEmpty || fault == nil && areFilesBehind { exchangeFiles() }
     }
   }

@@ -1,5 +1,4 @@
 import Control
-import EventLoop
 import NodeCore
 import NodeRuntime
 import RathenaBridge
@@ -8,23 +7,28 @@ import Wire
 
 /// Carries out `mesh-ctl stop` and `start`. The bridge warns the players and logs them out. Then every host ends its
 /// map-servers, and the bridge proves that the database has everything (`GameStop`).
+///
+/// Only the serving bridge answers the commands. Another host may be cut off, and its book out of date.
 final class MaintenanceService: Service {
-  unowned let shell: Shell
+  /// Longer than a lease, so a bridge that has been cut off no longer serves when it answers.
+  private static let sharingTime: Duration = .seconds(10)
+
+  unowned let shell: any ServiceShell
   private let shared: BookService
-  private let variables: VariableService
-  private let firewall: FirewallService
+  private let game: any StoppableGame
   /// The order, and the seconds that were left when the players last heard of it.
   private var announced: (order: Maintenance, left: UInt64)?
   /// The serving bridge has ended its writes to the `mapreg` table.
   private var isFinishing: Bool = false
 
-  init(
-    _ shell: Shell, shared: BookService, mapServers: MapServerService, variables: VariableService,
-    firewall: FirewallService
-  ) {
-    (self.shell, self.shared, self.variables, self.firewall) = (shell, shared, variables, firewall)
-    mapServers.isStopped = { [unowned shared] in Maintenance(shared.book).isStopped }
+  init(_ shell: any ServiceShell, shared: BookService, game: any StoppableGame) {
+    self.shell = shell
+    self.shared = shared
+    self.game = game
   }
+
+  /// No host runs a map-server.
+  var isStopped: Bool { order.isStopped }
 
   private var order: Maintenance { Maintenance(shared.book) }
   private var milliseconds: UInt64 { loop.now.wall / 1_000_000 }
@@ -32,14 +36,9 @@ final class MaintenanceService: Service {
     order.isStopped ? .endingServers : order.isClosed(at: loop.now.wallSeconds) ? .loggingOut : nil
   }
 
-  /// Nil unless this host is the serving bridge. One that waits for its lease knows nothing for sure.
-  private var bridge: Multiplexer? {
-    shell.isActiveBridge && shell.roles.bridgePausedSince == nil ? shell.roles.multiplexer : nil
-  }
-
   /// Also after each change of the book: the bridge must know of a start before it admits the first map-server.
   func tellBridge() {
-    guard shell.rathena != nil, !shell.ending.hasBegun else { return }
+    guard shell.hasGame, !shell.isEnding else { return }
     gather(.rathena(.maintenance(phase, start: order.start)))
   }
 
@@ -48,20 +47,20 @@ final class MaintenanceService: Service {
 
   func tick(_ count: UInt64) {
     advance()
-    guard !shell.ending.hasBegun else { return }
+    guard !shell.isEnding else { return }
     if phase == nil { announce(order, at: loop.now.wallSeconds) } else { announced = nil }
   }
 
   private func advance() {
     tellBridge()
-    guard !shell.ending.hasBegun else { return }
+    guard !shell.isEnding else { return }
     guard let phase, shell.isActiveBridge else { return resumeVariables() }
-    guard bridge?.stopPhase == phase else { return }
+    guard game.isServing, game.stopPhase == phase else { return }
     if phase == .loggingOut {
-      if bridge?.openSessions == 0 { shared.change { Maintenance.noteEmptied(in: &$0, at: milliseconds) } }
+      if game.openSessions == 0 { shared.change { Maintenance.noteEmptied(in: &$0, at: milliseconds) } }
     } else if !isFinishing, order.isSaved || missing.isEmpty {
       isFinishing = true
-      variables.finish { [unowned self] in
+      game.finishVariables { [unowned self] in
         guard isFinishing, order.isStopped, !order.isSaved else { return }
         guard missing.isEmpty else { return resumeVariables() }
         shared.change { Maintenance.noteSaved(in: &$0, at: milliseconds) }
@@ -72,15 +71,10 @@ final class MaintenanceService: Service {
   private func resumeVariables() {
     guard isFinishing else { return }
     isFinishing = false
-    variables.resume()
+    if !breaks(.variablesStayFinished) { game.resumeVariables() }
   }
 
-  /// Empty only when the database has everything.
-  private var missing: [MaintenanceReply.Missing] {
-    guard let bridge else { return [MaintenanceReply.Missing("no bridge is serving")] }
-    let report = StopReport(bridge: bridge, hostName: { self.name(of: $0) }, shardName: { self.name(of: $0) })
-    return report.missing(heldByFirewall: firewall.heldPlayers, lacksVariables: variables.isTableBehind)
-  }
+  private var missing: [MaintenanceReply.Missing] { breaks(.stopIgnoresSaves) ? [] : game.missing }
 
   /// At once, then every five minutes, every minute of the last five, and 30 and 10 seconds before the end.
   private func announce(_ order: Maintenance, at now: UInt64) {
@@ -101,23 +95,41 @@ final class MaintenanceService: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     switch request {
     case let request as StopGameRequest:
-      try requireOperatorsHost()
-      guard shell.rathena != nil else { throw Fault(.badRequest, ["reason": "this host has no game"]) }
-      let delay: UInt64 = bridge?.openSessions == 0 ? 0 : request.seconds
+      try requireServingBridge()
+      if breaks(.repeatedOrderIsIgnored), phase != nil { break }
+      let delay: UInt64 = game.openSessions == 0 ? 0 : request.seconds
       shared.change { Maintenance.stop(in: &$0, after: delay, message: request.message, at: milliseconds) }
     case is StartGameRequest:
-      try requireOperatorsHost()
+      try requireServingBridge()
+      if breaks(.repeatedOrderIsIgnored), order.closingTime == nil { break }
       shared.change { Maintenance.start(in: &$0, at: milliseconds) }
-    // `stop` asks several times a second, and each step would otherwise wait for a tick.
-    case is MaintenanceRequest: advance()
+    case is MaintenanceRequest:
+      try requireServingBridge()
+      // `stop` asks several times a second, and each step would otherwise wait for a tick.
+      advance()
+      return .line(reply.line())
     default: return nil
     }
-    return .line(reply.line())
+    // The next bridge must know of the order. A host that is only slow does not hold it up for good.
+    shared.whenShared(within: MaintenanceService.sharingTime) { [unowned self] _ in
+      connection.send(takesOrders ? reply.line() : Fault(.bridgeSilent).line())
+    }
+    return .later
   }
 
+  private var takesOrders: Bool { game.isServing || breaks(.anyHostTakesOrders) }
+
+  private func requireServingBridge() throws(Fault) {
+    try requireOperatorsHost()
+    guard shell.hasGame else { throw Fault(.badRequest, ["reason": "this host has no game"]) }
+    guard takesOrders else { throw Fault(.bridgeSilent) }
+  }
+
+  /// A bridge that has just taken over may have missed a start, so the book alone proves no stop.
   private var reply: MaintenanceReply {
     guard phase != nil else { return MaintenanceReply(order.closingTime == nil ? .running : .announced) }
-    return order.isSaved ? MaintenanceReply(.stopped) : MaintenanceReply(.stopping, missing: missing)
+    let missing: [MaintenanceReply.Missing] = breaks(.anyHostTakesOrders) && order.isSaved ? [] : self.missing
+    return order.isSaved && missing.isEmpty ? MaintenanceReply(.stopped) : MaintenanceReply(.stopping, missing: missing)
   }
 
   var warnings: [Warning] { order.isClosed(at: loop.now.wallSeconds) ? [Warning(.gameStopped)] : [] }

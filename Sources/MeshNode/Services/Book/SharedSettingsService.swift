@@ -1,6 +1,5 @@
 import Configuration
 import Control
-import EventLoop
 import NodeCore
 import NodeRuntime
 import RathenaProtocol
@@ -10,12 +9,12 @@ import Wire
 /// Answers `mesh-ctl config set`. The serving bridge repeats to volunteers the settings that they need, and
 /// whether the game is stopped.
 final class SharedSettingsService: Service {
-  unowned let shell: Shell
+  unowned let shell: any ServiceShell
   private let shared: BookService
   private var repeater: HomeRepeater = HomeRepeater()
   private var repeated: [Book.Entry] = []
 
-  init(_ shell: Shell, shared: BookService) { (self.shell, self.shared) = (shell, shared) }
+  init(_ shell: any ServiceShell, shared: BookService) { (self.shell, self.shared) = (shell, shared) }
 
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     guard let request = request as? SetSettingRequest else { return nil }

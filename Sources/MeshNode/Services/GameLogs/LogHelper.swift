@@ -56,7 +56,7 @@ final class LogHelper {
   }
 }
 
-extension Service {
+extension Service where ShellType == Shell {
   /// Where a bridge's `LogHelper` finds the game's database.
   var gameDatabase: (tree: String, inter: String)? {
     guard let rathena = shell.rathena, rathena.duties.bridge != nil else { return nil }

@@ -33,10 +33,10 @@ struct StopCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let request = StopGameRequest(seconds: UInt64(delay.seconds), message: message)
       try request.validate()
-      var reply: MaintenanceReply = try console.connect().ask(.service(MaintenanceRequest()))
+      var reply: MaintenanceReply = try console.askBridge(MaintenanceRequest())
       let plan: String = "Plan: warn the players for \(delay.duration.shown), log them out, and end all map-servers."
       if try order.confirm(plan, command: "stop", console) {
-        reply = try awaitEnd(of: console.connect().ask(.service(request)), console)
+        reply = try awaitEnd(of: console.askBridge(request), console)
         for doubt in console.warnings(among: [.sqlErrorsUnseen]) ?? [] { console.say("warning: " + doubt.sentence) }
       }
       console.show(reply)
@@ -81,7 +81,7 @@ struct StartCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: MaintenanceReply = try console.connect().ask(.service(StartGameRequest()))
+      let reply: MaintenanceReply = try console.askBridge(StartGameRequest())
       console.showIfSlow("waiting for the map-servers")
       let isOpen: Bool = Polling.wait(upTo: StartCommand.loadingTime, every: .milliseconds(200)) {
         console.warnings(among: [.gameStopped, .nothingServed, .shardDown, .bridgeSilent])?.isEmpty == true
@@ -103,6 +103,19 @@ extension Console {
     var fault = Fault(.setupBlocked, ["reason": "the game is stopped for maintenance", "command": command])
     fault.help = "mesh-ctl start"
     throw fault
+  }
+
+  /// Waits for a bridge that is starting or taking over. Its answer waits until the other hosts have the order.
+  fileprivate func askBridge(_ request: some ServiceRequest) throws(Fault) -> MaintenanceReply {
+    let patience: Duration = max(options.timeout.duration, .seconds(60))
+    var result: Result<MaintenanceReply, Fault> = .failure(Fault(.bridgeSilent))
+    _ = Polling.wait(upTo: patience, every: .seconds(1)) {
+      result = Result { () throws(Fault) in try connect(timeout: patience).ask(.service(request)) }
+      guard case .failure(let fault) = result, fault.code == ErrorCode.bridgeSilent.rawValue else { return true }
+      showIfSlow("waiting for the bridge")
+      return false
+    }
+    return try result.get()
   }
 
   /// Nil if the node does not answer.

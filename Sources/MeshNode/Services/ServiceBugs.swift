@@ -1,0 +1,33 @@
+/// Rules of services that the simulator breaks on purpose, to show that its checks notice. A release has none.
+package struct ServiceBugs: OptionSet, Hashable, Sendable {
+  package let rawValue: UInt16
+
+  package init(rawValue: UInt16) { self.rawValue = rawValue }
+
+  /// A host that has restarted does not get the whole book again.
+  package static let bookIgnoresLostLinks: ServiceBugs = ServiceBugs(rawValue: 1 << 0)
+  /// A command is answered while only this host's memory has its change.
+  package static let answersBeforeStored: ServiceBugs = ServiceBugs(rawValue: 1 << 1)
+  /// Settings from another host reach the file, but not the node.
+  package static let settingsAreNotReloaded: ServiceBugs = ServiceBugs(rawValue: 1 << 2)
+  /// A volunteer without a door gets the rules that name players' addresses.
+  package static let clientRulesGoToAll: ServiceBugs = ServiceBugs(rawValue: 1 << 3)
+  /// A host that is not the serving bridge answers `stop` from its own book.
+  package static let anyHostTakesOrders: ServiceBugs = ServiceBugs(rawValue: 1 << 4)
+  /// `stop` and `start` write nothing if this host's book agrees with them already.
+  package static let repeatedOrderIsIgnored: ServiceBugs = ServiceBugs(rawValue: 1 << 5)
+  /// `stop` does not wait for the last saves.
+  package static let stopIgnoresSaves: ServiceBugs = ServiceBugs(rawValue: 1 << 6)
+  /// The `$` variables are not written again after `start`.
+  package static let variablesStayFinished: ServiceBugs = ServiceBugs(rawValue: 1 << 7)
+}
+
+extension Service {
+  func breaks(_ bug: ServiceBugs) -> Bool {
+    #if MESH_PLANTED_BUGS
+      serviceShell.planted.contains(bug)
+    #else
+      false
+    #endif
+  }
+}

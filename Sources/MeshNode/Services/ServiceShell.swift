@@ -1,0 +1,50 @@
+package import Configuration
+package import Control
+package import NodeCore
+package import NodeRuntime
+package import Wire
+
+/// What a service may need from its node if the simulator is to run it. On a real machine this is `Shell`.
+package protocol ServiceShell: AnyObject {
+  associatedtype Scheduler: ServiceLoop
+
+  var loop: Scheduler { get }
+  var identity: NodeIdentity { get }
+  var settings: Settings { get }
+  /// The node is leaving the mesh, or closing.
+  var isEnding: Bool { get }
+  /// The host has at least one of rAthena's roles.
+  var hasGame: Bool { get }
+  var isActiveBridge: Bool { get }
+  var linkedHosts: [HostID] { get }
+  #if MESH_PLANTED_BUGS
+    var planted: ServiceBugs { get }
+  #endif
+
+  func gather(_ input: NodeInput)
+  func tell(_ announcement: Announcement)
+  func name(of host: HostID) -> String
+  func hostName(_ host: HostID) -> HostName
+  func memberState(of host: HostID) -> MemberState
+  /// Reads the configuration again.
+  func reload() throws(Fault) -> ReloadReply
+  /// The same, if nobody waits for the result.
+  func reloadBySignal()
+  /// Calls back when the write has ended. The node repeats one that has failed, and warns.
+  func store(book: [UInt8], then done: @escaping () -> Void)
+}
+
+/// A service's clock, and its way to do blocking work.
+package protocol ServiceLoop: AnyObject {
+  associatedtype Worker: WorkLane
+
+  var now: Now { get }
+  func lane(atOnce: Int, waiting: Int) -> Worker
+}
+
+/// See `Lane`.
+package protocol WorkLane: AnyObject {
+  var running: Int { get }
+  @discardableResult
+  func run<Value: Sendable>(_ body: @escaping @Sendable () -> Value, then done: @escaping (Value?) -> Void) -> Bool
+}

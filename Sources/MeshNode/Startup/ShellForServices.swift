@@ -1,0 +1,18 @@
+package import EventLoop
+package import NodeRuntime
+
+extension Shell: ServiceShell {
+  package var isEnding: Bool { ending.hasBegun }
+  package var hasGame: Bool { rathena != nil }
+  #if MESH_PLANTED_BUGS
+    package var planted: ServiceBugs { [] }
+  #endif
+
+  package func store(book: [UInt8], then done: @escaping () -> Void) {
+    disk.keep(book, in: .book)
+    disk.whenIdle(done)
+  }
+}
+
+extension Loop: ServiceLoop {}
+extension Lane: WorkLane {}
