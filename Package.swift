@@ -368,7 +368,9 @@ let package = Package(
         "MapShard", "Gossip", "Wire", "SimKernel", "mesh-sim",
       ], exclude: ["Transcripts"]),
     tests("FuzzTests", ["Fuzz", "Wire"], exclude: ["corpus"]),
-    tests("CompatibilityTests", ["MeshLab", "Control", "Summary", "SeededDraws"], exclude: ["Released", "Scripts"]),
+    tests(
+      "CompatibilityTests", ["MeshLab", "Configuration", "Control", "Summary", "SeededDraws"],
+      exclude: ["Released", "Scripts"]),
     tests(
       "NodeTests",
       [

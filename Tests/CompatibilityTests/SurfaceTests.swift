@@ -1,3 +1,5 @@
+import Configuration
+import Control
 import Foundation
 import MeshLab
 import Testing
@@ -5,6 +7,16 @@ import Testing
 @Suite("The interface of the previous release")
 struct SurfaceTests {
   private typealias Object = [String: Any]
+
+  private struct Size {
+    let commands: Int
+    let settings: Int
+
+    init(_ facts: [String]) {
+      commands = facts.count { $0.hasPrefix("command ") && !$0.contains(":") && !$0.contains(" defaults to ") }
+      settings = facts.count { $0.hasPrefix("setting ") }
+    }
+  }
 
   @Test("commands, flags, configuration keys, JSON fields and SQL columns still exist, except for the listed removals")
   func nothingIsRemoved() async throws {
@@ -20,6 +32,21 @@ struct SurfaceTests {
         let unused: [String] = removal.starts.filter { start in !gone.contains { $0.hasPrefix(start) } }
         #expect(unused == [], "listed as removed because \(removal.reason), but nothing like this is gone")
       }
+    }
+  }
+
+  /// Whoever adds one retires another. Hidden commands count too.
+  @Test("there are no more commands, settings or error codes than in 0.5.0")
+  func nothingGrows() async throws {
+    try await onOwnThread {
+      let recorded = try String(contentsOfFile: Release.sixth.fixtures + "/surface.txt", encoding: .utf8)
+      let limit = Size(recorded.split(separator: "\n").map(String.init))
+      let size = try Size(Array(surface(of: Release.currentPrograms)))
+      #expect(limit.commands == 149 && limit.settings == 82, "the recording is counted wrongly")
+      #expect(size.commands <= limit.commands)
+      #expect(size.settings <= limit.settings)
+      // The recording has no codes. These are the lengths of the same two tables in that release.
+      #expect(ErrorCode.allCases.count + MessageCode.allCases.count <= 244 + 57)
     }
   }
 
