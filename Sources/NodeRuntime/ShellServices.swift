@@ -18,6 +18,8 @@ package protocol ShellServices: AnyObject {
   func follow(_ event: NodeEvent)
   func committed(_ shard: ShardID, through position: Position)
   /// After `Shell.settings` has changed.
+  func settingsChanged()
+  /// The operator has asked for the host's own files to be read again.
   func reloaded()
   /// The node is closing.
   func stop()

@@ -20,6 +20,8 @@ protocol Service: AnyObject {
   /// For `status`.
   var warnings: [Warning] { get }
   /// After `shell.settings` has changed.
+  func settingsChanged()
+  /// The operator has asked for the host's own files to be read again.
   func reloaded()
   /// After `RathenaHost.homeRole` has changed.
   func homeRoleChanged(from before: HomeRole)
@@ -33,6 +35,7 @@ extension Service {
   func follow(_ event: NodeEvent) {}
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? { nil }
   var warnings: [Warning] { [] }
+  func settingsChanged() {}
   func reloaded() {}
   func homeRoleChanged(from before: HomeRole) {}
   func stop() {}

@@ -62,7 +62,10 @@ final class Services: ShellServices {
       shell, shared: shared, mapServers: mapServers, variables: variables, firewall: firewall)
     let aliases = AliasService(shell, shared: shared, entropy: parts.entropy)
     let secrets = ShardSecretService(shell, shared: shared, entropy: parts.entropy)
-    shared.changed = { [unowned orders, unowned reporter, unowned maintenance, unowned aliases, unowned secrets] in
+    let sharedSettings = SharedSettingsService(shell, shared: shared)
+    shared.changed = {
+      [unowned orders, unowned reporter, unowned maintenance, unowned aliases, unowned secrets, unowned sharedSettings] in
+      sharedSettings.apply()
       secrets.tellNode()
       aliases.tellDoor()
       if orders.review() { reporter.reportToSteward() }
@@ -85,7 +88,7 @@ final class Services: ShellServices {
       health, InterfaceService(shell),
       hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
-      maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
+      maintenance, JoinService(shell), shared, sharedSettings, forwarding,
       secrets, aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
       HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
     ]
@@ -136,6 +139,7 @@ final class Services: ShellServices {
   func stalled(by span: UInt64) { mapServers.stalled(by: span) }
   func follow(_ event: NodeEvent) { for service in all { service.follow(event) } }
   func committed(_ shard: ShardID, through position: Position) { routes.shards.tellWatches(shard, position) }
+  func settingsChanged() { for service in all { service.settingsChanged() } }
   func reloaded() { for service in all { service.reloaded() } }
   func stop() { for service in all { service.stop() } }
 

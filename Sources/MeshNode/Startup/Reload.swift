@@ -20,11 +20,11 @@ extension Shell {
   }
 
   func reload() throws(Fault) -> ReloadReply {
-    guard !ending.hasBegun else { throw Fault(.actionGoesOn, ["action": "leaving", "time": "a moment"]) }
+    try refuseWhileEnding()
     output.notice.reloading(at: SystemClock.monotonic)
     defer { output.notice.ready(services?.verdict.sentence ?? "") }
     let configured = Configured(options)
-    guard let fresh = configured.settings else {
+    guard let fresh = configured.settings?.sharing(settings.sharedValues) else {
       let errors = configured.loaded.messages.errors.map(\.description)
       tell(
         Announcement(
@@ -44,6 +44,26 @@ extension Shell {
           text: "nothing was changed: \(error.sentence)"))
       throw error
     }
+    addresses.lookup.adopt(listed)
+    if joining.state.seeksPeers(alive: membership.liveCount), !addresses.lookup.isEmpty {
+      joining.peersFound()
+      command(.introduce(addresses.lookup.known))
+    }
+    defer { services?.reloaded() }
+    return adopt(fresh, from: configured.origin, warnings: configured.loaded.messages.warnings.map(\.text))
+  }
+
+  /// Replaces the shared values. The host's own files are not read, because someone may be editing them.
+  func share(_ values: [String: String]) throws(Fault) -> ReloadReply {
+    try refuseWhileEnding()
+    return adopt(settings.sharing(values), from: options.configurationOrigin, warnings: [])
+  }
+
+  private func refuseWhileEnding() throws(Fault) {
+    guard !ending.hasBegun else { throw Fault(.actionGoesOn, ["action": "leaving", "time": "a moment"]) }
+  }
+
+  private func adopt(_ fresh: Settings, from origin: String, warnings: [String]) -> ReloadReply {
     let differences = settings.differences(to: fresh)
     settings.adopt(fresh)
     let stated: [UInt8] = NodeFactory.facts(settings, program: nil).configuration
@@ -51,18 +71,13 @@ extension Shell {
       command(.metadataChanged(version: version))
     }
     Telemetry.set(level: settings.node.logLevel)
-    services?.reloaded()
-    addresses.lookup.adopt(listed)
-    if joining.state.seeksPeers(alive: membership.liveCount), !addresses.lookup.isEmpty {
-      joining.peersFound()
-      command(.introduce(addresses.lookup.known))
-    }
+    services?.settingsChanged()
     command(.steward(.residence(settings.maps.checkInterval.nanoseconds)))
     func paths(_ change: Setting.Change) -> [String] { differences.filter { $0.change == change }.map(\.path) }
     let reply = ReloadReply(
-      at: Timestamp(nanoseconds: SystemClock.wall), origin: configured.origin,
+      at: Timestamp(nanoseconds: SystemClock.wall), origin: origin,
       changed: paths(.live), afterRestart: paths(.restart), withNextWorld: paths(.world),
-      warnings: configured.loaded.messages.warnings.map(\.text))
+      warnings: warnings)
     tell(
       Announcement(
         name: .nodeReloaded, level: .notice, subject: identity.host, text: "reloaded; \(reply.summary)"))

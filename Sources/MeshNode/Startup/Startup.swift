@@ -126,13 +126,16 @@ package enum Startup {
 
   // MARK: Assembly
 
-  private static func assemble(_ settings: Settings, _ options: RunOptions) throws(Fault) -> ShellParts {
+  private static func assemble(_ loaded: Settings, _ options: RunOptions) throws(Fault) -> ShellParts {
     guard let arena = SecretArena(), let entropy = SodiumEntropy() else {
       throw Fault(.memoryNotLocked, ["reason": "no memory for keys is left"])
     }
-    let folder = settings.nodeFolder
-    let identity = try self.identity(KeyFiles(folder, arena: arena), settings)
-    let state = try SavedState(folder: folder.data, host: identity.host)
+    let folder = loaded.nodeFolder
+    let identity = try self.identity(KeyFiles(folder, arena: arena), loaded)
+    var state = try SavedState(folder: folder.data, host: identity.host)
+    if state.generation > 0 { state.book.recover(loaded.sharedValues) }
+    // The file of shared values is only a copy, which may be damaged or missing.
+    let settings: Settings = loaded.sharing(state.book.sharedValues)
     for revocation in state.revocations {
       _ = revocation.withUnsafeBytes { identity.roster.adopt(revocation: $0) }
     }

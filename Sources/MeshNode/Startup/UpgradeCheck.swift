@@ -23,8 +23,7 @@ package enum UpgradeCheck {
     guard let settings = loaded.settings else { throw refusal(loaded.messages.errors) }
     guard settings.isEnabled else { return }
     // A node starts without shared settings that it refuses, and would then differ from the other hosts.
-    let shared: String = "\(settings.node.dataDirectory)/\(SettingsReader.sharedFile)"
-    if PrivateFile.exists(shared), !loaded.files.contains(shared) {
+    if settings.waiting.contains(where: { $0.cause != .option }) {
       throw refusal(loaded.messages.warnings.filter { $0.code == .sharedSetting })
     }
     guard let arena = SecretArena() else { throw Fault(.memoryNotLocked, ["reason": "no memory for keys is left"]) }

@@ -1,6 +1,14 @@
 /// What single values cannot tell: settings that do not go together, or not with this machine.
-struct Checks<Source: FileSource> {
-  let layers: Layers<Source>
+struct Checks {
+  /// The settings of each error that a shared value can cause. If either of two values could wait, the first does:
+  /// a wrong alarm or a spare replica does less harm than a wrong failover or a write with too few copies.
+  static let sharedCauses: [MessageCode: [String]] = [
+    .encryptionOff: ["network.encryption"],
+    .failoverTooShort: ["map_settings.failover_timeout", "network.profile"],
+    .moreMinimumThanCopies: ["map_settings.replication_factor", "map_settings.min_replication"],
+  ].mapValues { $0.map { Schema.root + "." + $0 } }
+
+  let layers: Layers
   let settings: Settings
   let surroundings: Surroundings
 
@@ -124,7 +132,7 @@ struct Checks<Source: FileSource> {
     help: String
   ) -> Message {
     var message = Message(severity: severity, code: code, text: text, help: help)
-    let spots = [path, second].compactMap { path -> Layers<Source>.Spot? in
+    let spots = [path, second].compactMap { path -> Layers.Spot? in
       guard let path, let setting = Schema.setting(path), let index = Schema.indices[setting.path] else { return nil }
       return layers.assigned[index]?.spots.last
     }

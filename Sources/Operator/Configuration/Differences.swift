@@ -20,7 +20,13 @@ extension Settings {
 
   /// Takes over what works without a restart.
   package mutating func adopt(_ other: Settings) {
+    let late: [Difference] = differences(to: other).filter {
+      $0.change == .restart && other.sharedPaths.contains($0.path)
+    }
+    waiting = other.waiting + late.map { WaitingValue(path: $0.path, cause: .restart) }
     sharedPaths = other.sharedPaths
+    sharedValues = other.sharedValues
+    own = other.own
     for setting in Schema.settings where setting.change != .restart { _ = setting.write(&self, setting.read(other)) }
   }
 

@@ -21,7 +21,7 @@ package enum Origin: Hashable, Sendable {
 /// What came of reading a configuration.
 package struct LoadedSettings: Sendable {
   /// `nil` when there is an error: nothing is ever half applied.
-  package let settings: Settings?
+  package internal(set) var settings: Settings?
   /// By the order of `Schema.settings`.
   package let origins: [Origin]
   package let messages: Messages
@@ -56,25 +56,18 @@ package enum SettingsReader {
   package static func load<Source: FileSource>(
     _ path: String?, options: [String] = [], surroundings: Surroundings = Surroundings(), from source: Source
   ) -> LoadedSettings {
-    func read(_ addition: (inout Layers<Source>) -> Void) -> LoadedSettings {
-      var layers = Layers(reader: FileReader(source: source))
-      if let path { layers.readFirst(path) }
-      addition(&layers)
-      for option in options { layers.readOption(option) }
-      return layers.finish(surroundings)
-    }
-    let own: LoadedSettings = read { _ in }
-    guard let file = own.settings.map({ "\($0.node.dataDirectory)/\(sharedFile)" }),
-      case .found = source.read(file, limit: 0)
-    else { return own }
-    let whole: LoadedSettings = read { $0.readShared(file) }
-    guard let error = whole.messages.errors.first else { return whole }
-    // A node that did not start would never get the correction.
-    return read { $0.warn(ofShared: "the shared settings are not used on this host: " + error.text, at: error.place) }
+    var reader = FileReader(source: source)
+    var own = OwnLayers(options: options, surroundings: surroundings)
+    if let path { own.files.readFirst(path, with: &reader) }
+    let loaded: LoadedSettings = own.load(SharedLayer())
+    guard let folder = loaded.settings?.node.dataDirectory,
+      let shared = SharedLayer(file: "\(folder)/\(sharedFile)", from: source)
+    else { return loaded }
+    return own.load(shared)
   }
 }
 
-struct Layers<Source: FileSource> {
+struct Layers {
   /// A value that was set, and where.
   struct Assigned {
     var value: Value
@@ -86,22 +79,18 @@ struct Layers<Source: FileSource> {
     var span: Range<Int>
   }
 
-  private var reader: FileReader<Source>
   private(set) var texts: [SourceText] = []
   private var problems: [Problems] = []
   /// By setting; the order is never used.
   private(set) var assigned: [Int: Assigned] = [:]
   private(set) var messages = Messages()
-  private var sharedPaths: Set<String> = []
-
-  init(reader: FileReader<Source>) { self.reader = reader }
 
   // MARK: Files
 
-  mutating func readFirst(_ path: String) {
+  mutating func readFirst(_ path: String, with reader: inout FileReader<some FileSource>) {
     do {
       let file = try reader.read(path, importedBy: nil)
-      readEntries(of: register(reader.texts[file]))
+      readEntries(of: register(reader.texts[file]), with: &reader)
       reader.finish()
     } catch {
       let help = error.code == .missingFile ? "name the file with --config FILE" : error.help
@@ -112,14 +101,15 @@ struct Layers<Source: FileSource> {
     }
   }
 
-  mutating func readShared(_ path: String) {
-    let (own, file): ([Int: Assigned], Int) = (assigned, texts.count)
-    readFirst(path)
-    for (index, setting) in Schema.settings.enumerated() where assigned[index]?.spots.last?.text == file {
-      sharedPaths.insert(setting.path)
+  mutating func add(_ shared: SharedLayer) {
+    guard !shared.values.isEmpty else { return }
+    let file: Int = register(shared.source)
+    for (index, setting) in Schema.settings.enumerated() {
+      guard let (value, span) = shared.values[setting.path] else { continue }
+      let earlier: Assigned? = assigned.updateValue(
+        Assigned(value: value, spots: [Spot(text: file, span: span)]), forKey: index)
       // The shipped file states several defaults.
-      guard let earlier = own[index], let spot = earlier.spots.last, earlier.value != assigned[index]?.value,
-        earlier.value != setting.read(Settings())
+      guard let earlier, let spot = earlier.spots.last, earlier.value != value, earlier.value != setting.read(Settings())
       else { continue }
       warn(
         ofShared: "this value of `\(setting.name)` has no effect, because `mesh-ctl config set` has set another",
@@ -132,20 +122,26 @@ struct Layers<Source: FileSource> {
     messages.add(Message(severity: .warning, code: .sharedSetting, text: text, place: place, help: help))
   }
 
+  /// The value that `--set` has put in the place of all earlier ones.
+  func option(for path: String) -> Value? {
+    guard let found = Schema.indices[path].flatMap({ assigned[$0] }) else { return nil }
+    return found.spots.allSatisfy { texts[$0.text].name == SettingsReader.optionName } ? found.value : nil
+  }
+
   private mutating func register(_ text: SourceText) -> Int {
     texts.append(text)
     problems.append(Problems())
     return texts.count - 1
   }
 
-  private mutating func readEntries(of index: Int) {
+  private mutating func readEntries(of index: Int, with reader: inout FileReader<some FileSource>) {
     let text = texts[index]
     if let problem = Characters.problem(in: text) { return problems[index].add(problem) }
     let parsed = Parser.parse(text, isSection: Schema.isSection)
     var file = FileState(index: index, unsureFrom: parsed.unsureFrom ?? .max)
     for entry in parsed.entries {
       switch entry {
-      case .importing(let path, let span): readImport(path, at: span, in: index)
+      case .importing(let path, let span): readImport(path, at: span, in: index, with: &reader)
       case .section(let section): begin(section, in: &file)
       case .assignment(let assignment): assign(assignment, in: &file)
       }
@@ -154,18 +150,20 @@ struct Layers<Source: FileSource> {
     problems[index] = problems[index].merged(with: parsed.problems)
   }
 
-  private mutating func readImport(_ path: String, at span: Range<Int>, in index: Int) {
+  private mutating func readImport(
+    _ path: String, at span: Range<Int>, in index: Int, with reader: inout FileReader<some FileSource>
+  ) {
     do {
       let file = try reader.read(path, importedBy: texts[index].name)
-      readEntries(of: register(reader.texts[file]))
+      readEntries(of: register(reader.texts[file]), with: &reader)
       reader.finish()
     } catch {
       problems[index].add(Problem(error.code, span, error.text, help: error.help))
     }
   }
 
-  mutating func readOption(_ option: String) {
-    let index = register(SourceText(name: SettingsReader.optionName, bytes: Array(option.utf8)))
+  mutating func readOption(_ option: String, from name: String = SettingsReader.optionName) {
+    let index = register(SourceText(name: name, bytes: Array(option.utf8)))
     let text = texts[index]
     guard text.bytes.count <= FileLimits.bytes / 4, !text.bytes.contains(UInt8(ascii: "\n")) else {
       return problems[index].add(Problem(.badOption, 0..<0, "an option is one line of at most 64 KiB"))
@@ -336,11 +334,15 @@ struct Layers<Source: FileSource> {
 
   // MARK: Result
 
+  /// In the texts themselves, without the checks that concern several settings.
+  var firstProblem: Message? {
+    zip(texts, problems).lazy.compactMap { text, found in found.list.first?.message(in: text) }.first
+  }
+
   /// Checks what no single value can tell, and makes the settings.
   mutating func finish(_ surroundings: Surroundings) -> LoadedSettings {
     var origins = [Origin](repeating: .builtIn, count: Schema.settings.count)
     var settings = Settings()
-    settings.sharedPaths = sharedPaths
     apply(assigned, to: &settings)
     for (path, value) in Schema.preset(settings.securityLevel) {
       guard let index = Schema.indices[path], assigned[index] == nil else { continue }

@@ -316,7 +316,7 @@ extension MessageCode {
       )
     case .sharedSetting:
       (
-        "A value from `mesh-ctl config set` replaces the one in each host's own file. If the shared values and a host's other settings do not fit together, that host uses only its own file, so that its node can start.",
+        "A value from `mesh-ctl config set` replaces the one in each host's own file. A shared value waits if it is invalid, or does not fit another shared value or the host's own settings. The host uses its own value meanwhile. All other shared values apply, and `mesh-ctl status` names those that wait.",
         "mesh-ctl config show --origin"
       )
     case .moreConnectionsThanFiles:

@@ -11,6 +11,12 @@ package struct Settings: Sendable {
   package var hostRequirements = HostRequirements()
   /// The paths of the settings that `mesh-ctl config set` has set. Copies of a host's own settings leave them out.
   package internal(set) var sharedPaths: Set<String> = []
+  /// What `mesh-ctl config set` has set, whether it applies or waits: by path, in the configuration's syntax.
+  package internal(set) var sharedValues: [String: String] = [:]
+  /// The shared values that this host does not use.
+  package internal(set) var waiting: [WaitingValue] = []
+  /// As they were read, so that a shared value can be applied without the edits that the files have had since.
+  var own: OwnLayers = OwnLayers()
   package var maps = MapSettings()
   package var network = Network()
   package var node = Node()

@@ -16,6 +16,10 @@ private struct OneFile: FileSource {
 func fuzzConfiguration(_ bytes: UnsafeRawBufferPointer) {
   let loaded = SettingsReader.load("main.conf", from: OneFile(bytes: [UInt8](bytes)))
   keep(Reports.check(loaded))
+  // With no main file, the bytes are the file of shared values, which must never keep a node from starting.
+  let shared = SettingsReader.load(nil, from: OneFile(bytes: [UInt8](bytes)))
+  precondition(shared.settings != nil)
+  keep(Reports.check(shared))
 }
 
 func fuzzBootstrapList(_ bytes: UnsafeRawBufferPointer) {

@@ -13,7 +13,6 @@ import Wire
 /// A volunteer's copy has only its own orders and secret, and the settings that `SharedSettingsService` gives it.
 final class BookService: Service {
   private struct Outcome: Sendable {
-    var hasNewSettings: Bool = false
     var changedFiles: [Book.Entry] = []
     var fault: Fault?
   }
@@ -114,7 +113,7 @@ final class BookService: Service {
     let work: @Sendable () -> Outcome = { [files, isOperators] in
       var outcome = Outcome()
       do throws(Fault) {
-        outcome.hasNewSettings = try files.writeSettings(of: book)
+        _ = try files.writeSettings(of: book)
         if isOperators { outcome.changedFiles = try files.exchangeKeys(with: book, after: earlier) }
       } catch {
         outcome.fault = error
@@ -129,7 +128,6 @@ final class BookService: Service {
       let done: [(Fault?) -> Void] = Array(waiting.prefix(served))
       waiting.removeFirst(served)
       for call in done { call(fault) }
-      if outcome.hasNewSettings, done.isEmpty { shell.reloadBySignal() }
       if !waiting.isEmpty || fault == nil && areFilesBehind { exchangeFiles() }
     }
   }

@@ -11,6 +11,7 @@ import Wire
 /// whether the game is stopped.
 final class SharedSettingsService: Service {
   unowned let shell: Shell
+  var otherHosts: () -> [SettingChange.Host] = { [] }
   private let shared: BookService
   private var repeater: HomeRepeater = HomeRepeater()
   private var repeated: [Book.Entry] = []
@@ -23,17 +24,23 @@ final class SharedSettingsService: Service {
     guard let setting = Schema.setting(request.name), setting.isShared else {
       throw Fault(.badRequest, ["reason": "`\(request.name.printable(limit: 60))` is no setting of the whole mesh"])
     }
+    let change = SettingChange(setting, to: request.value, among: settings.sharedValues)
+    let own = SettingChange.Host(name: name(of: identity.host), state: .known(settings))
+    let warnings: [String] = try change.check(on: [own] + otherHosts())
+    var reply: ReloadReply = try shell.share(change.result)
+    reply.warnings = warnings
     shared.set(BookKey.settings + setting.path, to: Array((request.value ?? "").utf8))
-    shared.whenFiled { [unowned self] fault in
-      do throws(Fault) {
-        if let fault { throw fault }
-        connection.send(try shell.reload().line())
-      } catch {
-        connection.send(error.line())
-      }
-    }
+    shared.whenFiled { [reply] fault in connection.send(fault?.line() ?? reply.line()) }
     return .later
   }
+
+  /// After each change of the book. A node that is leaving reads the book at its next start.
+  func apply() {
+    let values: [String: String] = shared.book.sharedValues
+    if values != settings.sharedValues { _ = try? shell.share(values) }
+  }
+
+  var warnings: [Warning] { settings.waiting.warning(on: hostName(identity.host)).map { [$0] } ?? [] }
 
   func tick(_ count: UInt64) {
     guard shell.isActiveBridge else { return }

@@ -80,7 +80,7 @@ final class SiteService: Service {
     if case .rathena(.reply(.homeSettings, let bytes)) = event { home?.received(bytes) }
   }
 
-  func reloaded() { applyClientRules() }
+  func settingsChanged() { applyClientRules() }
   func homeRoleChanged(from before: HomeRole) { if shell.rathena?.homeRole == .serving { home?.takeOver(settings) } }
 
   func stop() { doorPorts?.close() }

@@ -41,6 +41,7 @@ extension ErrorCode {
     exit: .configuration,
     """
     A configuration with any error is rejected, so that a mistyped security setting cannot go unnoticed. Each error \
-    gives its file, line, column and a code for `mesh-ctl explain`.
+    gives its file, line, column and a code for `mesh-ctl explain`. In `status`, this code names the values from \
+    `mesh-ctl config set` that a host does not use yet, and why. All other shared values apply there.
     """)
 }

@@ -11,7 +11,8 @@ struct ConfigSetCommand: ParsableCommand {
         mesh-ctl config set clients.allow '["127.0.0.1", "192.0.2.0/24"]'
 
       The value replaces the one in each host's own file. A host that is away gets it when it returns. Settings of one \
-      machine, such as addresses and folders, stay in its own file.
+      machine, such as addresses and folders, stay in its own file. A value that clashes with another setting on any \
+      host is refused.
       """)
 
   @OptionGroup var global: GlobalOptions
@@ -25,10 +26,19 @@ struct ConfigSetCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let setting: Setting = try console.sharedSetting(name, command: "config set")
-      let trial = NodeSetup.load(
-        directory: console.options.dir, configuration: global.config,
-        options: global.settings + ["\(setting.path)=\(value)"], environment: console.environment)
-      return try console.change(setting, to: setting.text(in: trial.get().settings))
+      return try console.change(setting, to: canonicalValue(of: setting))
+    }
+  }
+
+  private func canonicalValue(of setting: Setting) throws(Fault) -> String {
+    do {
+      return try setting.canonicalText(of: value)
+    } catch {
+      var fault = Fault(
+        .configurationBroken, ["errors": "1 error"], evidence: error.description.split(separator: "\n").map(String.init)
+      )
+      fault.help = "mesh-ctl config explain \(setting.path)"
+      throw fault
     }
   }
 }
@@ -70,9 +80,12 @@ extension Console {
       switch setting.change {
       case .live: "now"
       case .restart: "on each host after the next restart of its node"
+      case .world where setting.name == "shards": "with the next `mesh-ctl world build`, but not in a deploy"
       case .world: "with the next `mesh-ctl deploy`"
       }
-    let text: String = "\(setting.path): \(value ?? "each host's own value") applies \(moment)".printable() + "\n"
+    let limit: String = reply.warnings.isEmpty ? "" : ", except as the warnings say"
+    let text: String =
+      "\(setting.path): \(value ?? "each host's own value") applies \(moment)\(limit)".printable() + "\n"
     show(reply, text: text, plain: reply.plain, verdict: text)
     return .ok
   }

@@ -49,6 +49,7 @@ struct WorldRecipe {
   func build(after before: World?, _ network: Network, _ keyring: Keyring, _ console: Console) throws(Fault)
     -> BuiltWorld
   {
+    try console.checkSharedValuesForWorld()
     let hasCatalogue = rathena != nil || before?.catalogue != nil || catalogueOptions?.isGiven == true
     let catalogue =
       hasCatalogue
@@ -260,6 +261,23 @@ struct WorldRecipe {
     }
     progress.end()
     return objects
+  }
+}
+
+extension Console {
+  /// A world that is built without a shared value takes it from all hosts.
+  fileprivate func checkSharedValuesForWorld() throws(Fault) {
+    let settings: Settings = try setup().settings
+    let damage: [String] = settings.waiting.filter(\.cause.isDamage).map(\.description)
+    guard damage.isEmpty else {
+      throw Fault(
+        .configurationBroken, ["errors": Plural.of(damage.count, "error")],
+        at: "\(settings.node.dataDirectory)/\(SettingsReader.sharedFile)", evidence: Array(damage.prefix(10)),
+        notes: ["A running node writes this file again within seconds."])
+    }
+    for value in settings.waiting where Schema.setting(value.path)?.change == .world {
+      say("warning: this world lacks a shared value: \(value.description)")
+    }
   }
 }
 
