@@ -45,6 +45,7 @@ let isPackageBuild: Bool = Context.environment["MESH_PACKAGE_BUILD"] == "1"
 let folders: [String: [String]] = [
   "Sources/Core": [
     "Wire", "Hashing", "SecureChannel", "ScriptPermits", "WorldData", "NodeCore", "HomeFailover", "SharedBook",
+    "Messenger",
   ],
   "Sources/Rathena": ["ScriptAnalysis"],
   "Sources/Operator": [
@@ -197,6 +198,7 @@ let package = Package(
       ]),
     room("HomeFailover", ["Wire", deque]),
     bulk("SharedBook", ["Wire"]),
+    bulk("Messenger", ["Wire"]),
     bulk(
       "HomeHost",
       ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", system]),
@@ -213,7 +215,7 @@ let package = Package(
     bulk(
       "MeshNode",
       [
-        "NodeRuntime", "SharedBook", "Backups", "Summary", "Database",
+        "NodeRuntime", "SharedBook", "Messenger", "Backups", "Summary", "Database",
         "GameLogs", "GameSQL", "GameFiles", "HostReports", "HomeFailover", "HomeHost", "HostSetup",
         "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore",
         "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -282,7 +284,7 @@ let package = Package(
         "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
         "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "Configuration", "ScriptAnalysis", "ScriptPermits", "Control", "RathenaTree", "Monitoring", "Enrolment",
-        "Backups", "HomeFailover", "HomeHost", "HostSetup", "SharedBook",
+        "Backups", "HomeFailover", "HomeHost", "HostSetup", "SharedBook", "Messenger",
       ]),
     bulk("GeneratedFrames", ["Wire", "RathenaProtocol", "RathenaBridge", "RathenaFirewall"]),
     program(
@@ -308,6 +310,7 @@ let package = Package(
       "SecureChannelTests", ["SecureChannel", "Hashing", "Wire", "AllocationCounter"],
       exclude: ["second_implementation.py"]),
     tests("SharedBookTests", ["SharedBook", "Wire"]),
+    tests("MessengerTests", ["Messenger", "Wire"]),
     tests("GossipTests", ["Gossip", "Wire"]),
     tests(
       "ScriptAnalysisTests", ["ScriptAnalysis", "ScriptPermits", "Hashing", "Wire", "WorldData", "AllocationCounter"]),

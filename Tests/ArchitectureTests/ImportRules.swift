@@ -54,6 +54,7 @@ private let allowedImports: [String: Set<String>] = [
   "GameSQL": ["Wire", "DequeModule"],
   "HomeFailover": ["Wire", "DequeModule"],
   "SharedBook": ["Wire"],
+  "Messenger": ["Wire", "FoundationEssentials"],
   "HomeHost": [
     "Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", "Glibc",
     "SystemPackage",
@@ -75,7 +76,7 @@ private let allowedImports: [String: Set<String>] = [
     "RathenaTree", "Configuration", "Control", "KeyStore", "Logging", "Glibc", "Synchronization", "SystemPackage",
   ],
   "MeshNode": [
-    "NodeRuntime", "SharedBook", "Backups", "Summary", "Database",
+    "NodeRuntime", "SharedBook", "Messenger", "Backups", "Summary", "Database",
     "GameLogs", "GameSQL", "GameFiles", "HostReports", "HomeFailover", "HomeHost", "HostSetup",
     "Wire", "Hashing", "EventLoop", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol",
     "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
@@ -117,7 +118,7 @@ private let allowedImports: [String: Set<String>] = [
     "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "RathenaProtocol", "RathenaDoor",
     "RathenaMapHost", "RathenaBridge", "RathenaFirewall", "Configuration",
     "Control", "ScriptAnalysis", "ScriptPermits", "RathenaTree", "Glibc", "Monitoring", "Enrolment", "Backups",
-    "HomeFailover", "HomeHost", "HostSetup", "SharedBook",
+    "HomeFailover", "HomeHost", "HostSetup", "SharedBook", "Messenger",
   ],
   "MeshLab": ["Control", "WorldData", "ProcessLaunch", "RathenaTree", "Glibc", "Synchronization", "SystemPackage"],
   "SimulatedInternet": ["MeshLab", "Glibc", "Synchronization"],
@@ -135,7 +136,7 @@ private let allowedImports: [String: Set<String>] = [
 private let cores = [
   "Wire", "Hashing", "SecureChannel", "Gossip", "WorldData", "MapShard", "NodeCore", "ScriptAnalysis", "Monitoring",
   "Rathena/Protocol", "Rathena/Firewall", "Rathena/Door", "Rathena/MapHost", "Rathena/Bridge", "GameSQL", "ScriptPermits",
-  "HomeFailover", "SharedBook",
+  "HomeFailover", "SharedBook", "Messenger",
 ]
 private let impure = [
   "SystemRandomNumberGenerator", "ContinuousClock", "SuspendingClock", "Date()", "Task {", "Task.", ".randomElement()",

@@ -21,6 +21,8 @@ enum HomeTopic: UInt8 {
   case control = 5
   /// A `BackupMessage`.
   case backup = 6
+  /// A message of `MessengerService`.
+  case messenger = 7
 }
 
 extension NodeEvent {

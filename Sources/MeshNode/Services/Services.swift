@@ -25,6 +25,7 @@ final class Services: ShellServices {
 
   init(_ shell: Shell, _ parts: ShellParts) throws(Fault) {
     let supervisor = try Services.supervisor(parts)
+    let messenger = MessengerService(shell)
     let callSites = CallSiteService(shell)
     let sql = SQLService(shell, callSites: callSites)
     let mapServers = MapServerService(shell, supervisor: supervisor, database: parts.database, sql: sql)
@@ -73,6 +74,7 @@ final class Services: ShellServices {
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
     all = [
+      messenger,
       AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
       waits, shards, voters, worlds, bridge, rollback,
       tree, site, mapServers,

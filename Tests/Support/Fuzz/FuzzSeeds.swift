@@ -60,6 +60,7 @@ package enum FuzzSeeds {
     case .customEntry: return CustomEntryFuzz.seeds
     case .keptSaves: return KeptSavesFuzz.seeds
     case .backups: return BackupsFuzz.seeds
+    case .messenger: return MessengerFuzz.seeds
     case .sharedBook: return SharedBookFuzz.seeds
     case .monitoring: return MonitoringFuzz.seeds
     case .mapState: return MapStateFuzz.seeds

@@ -12,6 +12,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
   case enrolment
   case backups
   case sharedBook = "shared-book"
+  case messenger
   case keptSaves = "kept-saves"
   case customEntry = "custom-entry"
   case gameFiles = "game-files"
@@ -80,6 +81,7 @@ package enum FuzzTarget: String, CaseIterable, Sendable {
     case .customEntry: CustomEntryFuzz.run(bytes)
     case .keptSaves: KeptSavesFuzz.run(bytes)
     case .backups: BackupsFuzz.run(bytes)
+    case .messenger: MessengerFuzz.run(bytes)
     case .sharedBook: SharedBookFuzz.run(bytes)
     case .gameFiles: GameFilesFuzz.run(bytes)
     case .homeSettings: HomeSettingsFuzz.run(bytes)
