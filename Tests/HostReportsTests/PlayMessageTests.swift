@@ -13,15 +13,6 @@ import Wire
     return try #require(DrillAnswers.Report(report.bytes))
   }
 
-  @Test func aCensusSurvivesTheLink() {
-    let census = ShardCensus([
-      ShardID(rawValue: 1): .init(players: 70_000, standbys: [door, silentDoor]),
-      ShardID(rawValue: 2): .init(players: 0, standbys: []),
-    ])
-    #expect(ShardCensus(bytes: census.bytes) == census)
-    #expect(ShardCensus(bytes: census.bytes.dropLast()) == nil)
-  }
-
   @Test func aStandbyInquirySurvivesTheLink() {
     let inquiry = StandbyInquiry(.notComing, peer: door, shard: ShardID(rawValue: 7))
     #expect(StandbyInquiry(bytes: inquiry.bytes) == inquiry)

@@ -43,7 +43,7 @@ final class Services: ShellServices {
     reporter.queryRates = { sql.queryRates }
     mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
     deploy.readinessChanged = { [unowned reporter] in reporter.reportToSteward() }
-    let census = CensusService(shell)
+    let census = CensusService(shell, messenger: messenger)
     let placement = PlacementService(shell, orders: orders, controlWaits: waits, census: census)
     placement.lacksSandbox = { mapServers.lacksSandbox }
     let drains = OrderService(shell, orders: orders, placement: placement, mapServers: mapServers)

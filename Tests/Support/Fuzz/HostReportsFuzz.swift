@@ -12,7 +12,6 @@ enum HostReportsFuzz {
   static var seeds: [[UInt8]] {
     [output, upload(of: output).bytes, JSONLine.encode(MeasureList([CrashMeasure(id: 1, shard: "s", since: now)]))]
       + [
-        ShardCensus([ShardID(rawValue: 1): .init(players: 3, standbys: [HostID(rawValue: 2)])]).bytes,
         [1, 0, 0, 0, 9, 0, 0, 0],
         StandbyInquiry(.coming, peer: HostID(rawValue: 2), shard: ShardID(rawValue: 1)).bytes,
       ]
@@ -30,7 +29,6 @@ enum HostReportsFuzz {
   static func run(_ input: UnsafeRawBufferPointer) {
     let (bytes, host) = (Array(input), HostName(id: "1", name: "h"))
     keep(JSONLine.decode(MeasureList.self, from: bytes)?.file(of: "s").isEmpty == true ? 1 : 0)
-    if let census = ShardCensus(bytes: bytes) { precondition(ShardCensus(bytes: census.bytes) == census) }
     if let inquiry = StandbyInquiry(bytes: bytes) { precondition(StandbyInquiry(bytes: inquiry.bytes) == inquiry) }
     if let report = DrillAnswers.Report(bytes) { precondition(DrillAnswers.Report(report.bytes) == report) }
     var (gate, console, crashes) = (UploadGate(), ConsoleBook(at: now), CrashBook())

@@ -1,5 +1,4 @@
-import EventLoop
-import HostReports
+import Messenger
 import NodeCore
 import NodeRuntime
 import RathenaBridge
@@ -9,47 +8,50 @@ import WorldData
 
 /// Gives every host the serving bridge's count of players and list of standbys for each shard.
 final class CensusService: Service {
-  /// Shards in each second's message, which keeps it near one kilobyte. A world with more sends them in turn.
-  private static let pageSize: Int = 64
-  /// Two messages may be late.
-  private static let life: UInt64 = Nanoseconds.seconds(3)
+  struct Entry: Codable {
+    /// Including those who wait for the shard's next map-server.
+    let players: Int
+    let standbys: [HostID]
+  }
+
+  /// One leaves each second. A world with more shards sends its pages in turn.
+  private struct Page: Publication {
+    static let subject: Subject = .census
+    static let route: Route = .fromBridge
+    static let sizeLimit: Int = 64 << 10
+    static let shardCount: Int = 64
+
+    let key: UInt64
+    let pageCount: UInt16
+    let entries: [ShardID: Entry]
+    /// Two seconds more than a round, so it may be late.
+    var life: Duration { .seconds(Int(pageCount) + 2) }
+  }
 
   unowned let shell: Shell
-  private var entries: [ShardID: ShardCensus.Entry] = [:]
-  private var validUntil: UInt64 = 0
+  private let messenger: MessengerService
 
-  init(_ shell: Shell) { self.shell = shell }
+  init(_ shell: Shell, messenger: MessengerService) {
+    (self.shell, self.messenger) = (shell, messenger)
+    messenger.subscribe(to: Page.self)
+  }
 
   /// Nil while no bridge reports.
-  func entry(of shard: ShardID) -> ShardCensus.Entry? { loop.now.monotonic < validUntil ? entries[shard] : nil }
+  func entry(of shard: ShardID) -> Entry? { messenger.latest(Page.self).compactMap { $0.value.entries[shard] }.first }
 
   func tick(_ count: UInt64) {
-    guard shell.isActiveBridge, shell.ending.phase != .closing, let multiplexer = shell.roles.multiplexer else {
-      return
-    }
-    let (shards, size) = (worldShards, CensusService.pageSize)
-    guard !shards.isEmpty else { return }
-    let page = shards.dropFirst(Int(count % UInt64((shards.count + size - 1) / size)) * size).prefix(size)
+    guard shell.isActiveBridge, let multiplexer = shell.roles.multiplexer, let shards = activeWorld()?.world.shards,
+      !shards.isEmpty
+    else { return }
+    let pageCount: Int = (shards.count + Page.shardCount - 1) / Page.shardCount
+    let key: UInt64 = count % UInt64(pageCount)
     var players: [ShardID: Int] = [:]
     for row in multiplexer.presence.sorted { players[row.reign.shard, default: 0] += 1 }
-    let counted = page.map {
-      ($0, ShardCensus.Entry(players: players[$0] ?? 0, standbys: multiplexer.standbys(of: $0)))
+    var entries: [ShardID: Entry] = [:]
+    for shard in shards.dropFirst(Int(key) * Page.shardCount).prefix(Page.shardCount) {
+      entries[shard.id] = Entry(players: players[shard.id] ?? 0, standbys: multiplexer.standbys(of: shard.id))
     }
-    let bytes = ShardCensus(Dictionary(uniqueKeysWithValues: counted)).bytes
-    for host in shell.linkedHosts + [identity.host] {
-      gather(.rathena(.reply(topic: .census, to: host, bytes)))
-    }
+    let page = Page(key: key, pageCount: UInt16(clamping: pageCount), entries: entries)
+    messenger.publish([(page, (shell.linkedHosts + [identity.host]).map(Destination.host))])
   }
-
-  func follow(_ event: NodeEvent) {
-    guard case .rathena(.reply(.census, let bytes)) = event, let page = ShardCensus(bytes: bytes) else {
-      return
-    }
-    let known = Set(worldShards)
-    let earlier = loop.now.monotonic < validUntil ? entries : [:]
-    entries = earlier.merging(page.entries) { $1 }.filter { known.contains($0.key) }
-    validUntil = loop.now.monotonic &+ CensusService.life
-  }
-
-  private var worldShards: [ShardID] { activeWorld()?.world.shards.map(\.id) ?? [] }
 }
