@@ -57,7 +57,8 @@ final class Services: ShellServices {
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
-    let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
+    let (tree, limits) = (TreeWatchService(shell), LimitService(shell, messenger: messenger))
+    let scripts = ScriptWaitService(shell)
     variables = VariableService(shell, mapServers: mapServers)
     let maintenance = MaintenanceService(
       shell, shared: shared, mapServers: mapServers, variables: variables, firewall: firewall)

@@ -1,5 +1,5 @@
 import Control
-import EventLoop
+import Messenger
 import NodeCore
 import NodeRuntime
 import RathenaBridge
@@ -10,40 +10,37 @@ import Wire
 /// Warns when the game is near one of its limits, or beyond one. Hosts pass their extensions' reports on to the bridge,
 /// so that home's `status` has all.
 final class LimitService: Service {
-  private struct Source: Hashable {
-    let host: HostID
+  private struct Report: Publication {
+    static let subject: Subject = .limit
+    static let route: Route = .toBridge
+
     let isBeyond: Bool
+    let text: String
+    var key: UInt64 { isBeyond ? 1 : 0 }
+    /// An extension repeats a report that still holds every ten minutes.
+    var life: Duration { .seconds(isBeyond ? 3_600 : 900) }
   }
 
-  /// An extension repeats a report that still holds every ten minutes.
-  private static let nearLife: UInt64 = Nanoseconds.seconds(900)
-  private static let beyondLife: UInt64 = Nanoseconds.seconds(3_600)
-
   unowned let shell: Shell
-  private var reports: [Source: (subject: String, until: UInt64)] = [:]
+  private let messenger: MessengerService
 
-  init(_ shell: Shell) { self.shell = shell }
+  init(_ shell: Shell, messenger: MessengerService) {
+    (self.shell, self.messenger) = (shell, messenger)
+    messenger.subscribe(to: Report.self)
+  }
 
   func follow(_ event: NodeEvent) {
-    switch event {
-    case .rathena(.mapHost(.mapState(_, .limit(let report)))):
-      note(report, of: identity.host)
-      if shell.canSendRequest { gather(.rathena(.request(topic: .limits, report.bytes))) }
-    case .rathena(.bridge(.request(.limits, let host, let bytes))):
-      if let report = LimitReport(bytes) { note(report, of: host) }
-    default: break
-    }
+    guard case .rathena(.mapHost(.mapState(_, .limit(let report)))) = event else { return }
+    messenger.publish(Report(isBeyond: report.isBeyond, text: report.subject))
   }
 
   var warnings: [Warning] {
-    let current = reports.filter { $0.value.until > loop.now.monotonic }.sorted {
-      ($0.key.isBeyond ? 0 : 1, $0.key.host) < ($1.key.isBeyond ? 0 : 1, $1.key.host)
-    }
+    let current: [Published<Report>] = messenger.latest(Report.self).sorted { $0.value.key > $1.value.key }
     return variableWarnings
-      + current.prefix(StatusService.warningsOfAKind).map { source, report in
+      + current.prefix(StatusService.warningsOfAKind).map {
         Warning(
-          source.isBeyond ? .beyondLimit : .nearLimit, ["host": name(of: source.host), "subject": report.subject],
-          subject: hostName(source.host))
+          $0.value.isBeyond ? .beyondLimit : .nearLimit,
+          ["host": name(of: $0.host), "subject": $0.value.text.printable(limit: 300)], subject: hostName($0.host))
       }
   }
 
@@ -54,10 +51,5 @@ final class LimitService: Service {
     }
     let name = String(decoding: key, as: UTF8.self).replacing("\t", with: " ").printable(limit: 80)
     return [Warning(.variableNotShared, ["variable": name])]
-  }
-
-  private func note(_ report: LimitReport, of host: HostID) {
-    let life: UInt64 = report.isBeyond ? LimitService.beyondLife : LimitService.nearLife
-    reports[Source(host: host, isBeyond: report.isBeyond)] = (report.subject, loop.now.monotonic &+ life)
   }
 }
