@@ -58,7 +58,7 @@ final class Services: ShellServices {
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
     let (tree, limits) = (TreeWatchService(shell), LimitService(shell, messenger: messenger))
-    let scripts = ScriptWaitService(shell)
+    let scripts = ScriptWaitService(shell, messenger: messenger)
     variables = VariableService(shell, mapServers: mapServers)
     let maintenance = MaintenanceService(
       shell, shared: shared, mapServers: mapServers, variables: variables, firewall: firewall)

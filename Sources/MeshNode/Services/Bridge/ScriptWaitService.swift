@@ -1,9 +1,8 @@
 import Control
-import EventLoop
 import Logging
+import Messenger
 import NodeCore
 import NodeRuntime
-import RathenaBridge
 import RathenaMapHost
 import RathenaProtocol
 import Wire
@@ -11,63 +10,49 @@ import Wire
 /// Names what scripts have been waiting for. Hosts pass their extensions' reports on to the bridge, so that home's
 /// `status` has all.
 final class ScriptWaitService: Service {
-  private struct Wait {
-    let subject: String
-    let since: Timestamp
-    let until: UInt64
-  }
+  private struct Wait: Publication {
+    static let subject: Subject = .scriptWait
+    static let route: Route = .toBridge
+    static let sizeLimit: Int = 2 << 10
 
-  /// One of the extension's reports may be missed.
-  private static let life: UInt64 = Nanoseconds.seconds(11)
-  /// Shards per host.
-  private static let limit: Int = StatusService.warningsOfAKind
+    let shard: ShardID
+    let text: String
+    var key: UInt64 { shard.rawValue }
+    /// One of the extension's reports may be missed.
+    var life: Duration { .seconds(11) }
+  }
 
   unowned let shell: Shell
-  private var waits: [HostID: [ShardID: Wait]] = [:]
+  private let messenger: MessengerService
 
-  init(_ shell: Shell) { self.shell = shell }
-
-  func follow(_ event: NodeEvent) {
-    switch event {
-    case .rathena(.mapHost(.mapState(let shard, .waiting(let report)))):
-      if note(report, of: shard, on: identity.host) {
-        tell(
-          Announcement(
-            name: EventName(rawValue: "scripts.waiting"), level: .warning, subject: identity.host,
-            text: fault(report.subject, of: shard).sentence, code: .scriptsWait))
-      }
-      guard shell.canSendRequest else { return }
-      gather(.rathena(.request(topic: .scriptWaits, written(8) { $0.u64(shard.rawValue) } + report.bytes)))
-    case .rathena(.bridge(.request(.scriptWaits, let host, let bytes))) where host != identity.host:
-      let shard: ShardID? = try? Array(bytes.prefix(8)).decoded { reader throws(WireError) in try reader.shardID() }
-      if let shard, let report = WaitReport(bytes.dropFirst(8)) { _ = note(report, of: shard, on: host) }
-    default: break
-    }
+  init(_ shell: Shell, messenger: MessengerService) {
+    (self.shell, self.messenger) = (shell, messenger)
+    messenger.subscribe(to: Wait.self)
   }
 
-  func tick(_ count: UInt64) {
-    let now: UInt64 = loop.now.monotonic
-    waits = waits.mapValues { $0.filter { $0.value.until > now } }.filter { !$0.value.isEmpty }
+  func follow(_ event: NodeEvent) {
+    guard case .rathena(.mapHost(.mapState(let shard, .waiting(let report)))) = event else { return }
+    let wait = Wait(shard: shard, text: report.subject)
+    let wasWaiting: Bool = isWaiting(shard)
+    messenger.publish(wait)
+    guard !wasWaiting, isWaiting(shard) else { return }
+    tell(
+      Announcement(
+        name: EventName(rawValue: "scripts.waiting"), level: .warning, subject: identity.host,
+        text: fault(of: wait).sentence, code: .scriptsWait))
   }
 
   var warnings: [Warning] {
-    let all = waits.flatMap { host, shards in shards.map { (host: host, shard: $0.key, wait: $0.value) } }
-    return all.sorted { ($0.shard, $0.host) < ($1.shard, $1.host) }.prefix(StatusService.warningsOfAKind).map {
-      Warning(fault($0.wait.subject, of: $0.shard), subject: hostName($0.host), since: $0.wait.since)
+    messenger.latest(Wait.self).sorted { $0.value.shard < $1.value.shard }.prefix(StatusService.warningsOfAKind).map {
+      Warning(fault(of: $0.value), subject: hostName($0.host), since: Timestamp(nanoseconds: $0.since))
     }
   }
 
-  private func fault(_ subject: String, of shard: ShardID) -> Fault {
-    Fault(.scriptsWait, ["shard": name(of: shard), "subject": subject])
+  private func isWaiting(_ shard: ShardID) -> Bool {
+    messenger.latest(Wait.self).contains { $0.host == identity.host && $0.value.shard == shard }
   }
 
-  /// Returns whether the wait is new.
-  private func note(_ report: WaitReport, of shard: ShardID, on host: HostID) -> Bool {
-    let known: Wait? = waits[host]?[shard]
-    guard known != nil || waits[host]?.count ?? 0 < ScriptWaitService.limit else { return false }
-    waits[host, default: [:]][shard] = Wait(
-      subject: report.subject, since: known?.since ?? Timestamp(nanoseconds: loop.now.wall),
-      until: loop.now.monotonic &+ ScriptWaitService.life)
-    return known == nil
+  private func fault(of wait: Wait) -> Fault {
+    Fault(.scriptsWait, ["shard": name(of: wait.shard), "subject": wait.text.printable(limit: 300)])
   }
 }
