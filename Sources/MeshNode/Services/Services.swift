@@ -49,7 +49,8 @@ final class Services: ShellServices {
     let drains = OrderService(shell, orders: orders, placement: placement, mapServers: mapServers)
     let shards = ShardService(shell, placement: placement, orders: drains)
     let hours = HoursService(shell, shared: shared)
-    let rating = RatingService(shell, hours: hours, attendance: parts.attendance, records: parts.records)
+    let rating = RatingService(
+      shell, messenger: messenger, hours: hours, attendance: parts.attendance, records: parts.records)
     let doctor = DoctorService(shell, machine: HostFindings(shell, machine: machine, mapServers: mapServers))
     let (bridge, firewall) = (BridgeService(shell, mapServers: mapServers), try FirewallService(shell))
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))

@@ -2,15 +2,14 @@ import Control
 import EventLoop
 import Gossip
 import MapShard
+import Messenger
 import NodeCore
 import NodeRuntime
-import RathenaProtocol
 import SecureChannel
 import Summary
 import Wire
 
 struct HostStanding: Codable {
-  let host: String
   let rating: HostRating?
   let hours: HostHours?
 }
@@ -20,6 +19,16 @@ struct HostStanding: Codable {
 final class RatingService: Service {
   typealias Verdicts = (observer: HostID, standings: [HostID: HostStanding])
 
+  private struct Ratings: Publication {
+    static let subject: Subject = .ratings
+    static let route: Route = .fromBridge
+    static let sizeLimit: Int = MessengerCore.bodyLimit
+
+    let standings: [HostID: HostStanding]
+    /// They stay while no bridge serves.
+    var life: Duration { .seconds(86_400) }
+  }
+
   /// Of the hosts in one message, each of which takes up to 500 bytes.
   private static let hostLimit: Int = 500
   /// The records are written at every so many reports to the steward.
@@ -27,17 +36,20 @@ final class RatingService: Service {
 
   unowned let shell: Shell
   private let hours: HoursService
-  private var latest: Verdicts?
+  private let messenger: MessengerService
   private var attendance: Attendance
   private var records: HostRecords
 
-  init(_ shell: Shell, hours: HoursService, attendance: Attendance, records: HostRecords) {
-    (self.shell, self.hours) = (shell, hours)
+  init(_ shell: Shell, messenger: MessengerService, hours: HoursService, attendance: Attendance, records: HostRecords) {
+    (self.shell, self.messenger, self.hours) = (shell, messenger, hours)
     (self.attendance, self.records) = (attendance, records)
+    messenger.subscribe(to: Ratings.self)
   }
 
-  /// They stay while no bridge serves.
-  var told: Verdicts? { latest?.observer == shell.roles.bridge ?? latest?.observer ? latest : nil }
+  var told: Verdicts? {
+    let latest: Published<Ratings>? = messenger.latest(Ratings.self).first { $0.host == shell.roles.bridge ?? $0.host }
+    return latest.map { ($0.host, $0.value.standings) }
+  }
   var current: Verdicts { told ?? (identity.host, measured) }
 
   func tick(_ count: UInt64) {
@@ -51,15 +63,8 @@ final class RatingService: Service {
   }
 
   func follow(_ event: NodeEvent) {
-    switch event {
-    case .channel(.violation(let host, let violation, _)): records.noteViolation(of: host, points: violation.points)
-    case .rathena(.reply(.rating, let bytes)):
-      guard let bridge = shell.roles.bridge, let list = JSONLine.decode([HostStanding].self, from: bytes) else {
-        return
-      }
-      latest = (bridge, Dictionary(list.compactMap { standing in HostID(standing.host).map { ($0, standing) } }) { $1 })
-    default: break
-    }
+    guard case .channel(.violation(let host, let violation, _)) = event else { return }
+    records.noteViolation(of: host, points: violation.points)
   }
 
   private func rate() {
@@ -75,7 +80,7 @@ final class RatingService: Service {
       return HostRecords.Sighting(view.host, state, roundTrip: view.roundTrip.map { Double($0) / 1e9 }, loss: view.loss)
     }
     records.look(at: sightings, monotonic: loop.now.monotonic)
-    if shell.isActiveBridge, shell.ending.phase != .closing { publish() }
+    if shell.isActiveBridge { publish() }
     // Only a voter can become the steward.
     if shell.stewardship.voters.contains(identity.host) {
       command(.steward(.grades(current.standings.compactMapValues { $0.rating.map { HostGrade(score: $0.score) } })))
@@ -84,13 +89,13 @@ final class RatingService: Service {
 
   private func publish() {
     let standings: [HostID: HostStanding] = measured
-    let all: [UInt8] = JSONLine.encode(
-      standings.sorted { $0.key < $1.key }.prefix(RatingService.hostLimit).map(\.value))
-    for host in shell.linkedHosts + [identity.host] {
-      let isTrusted: Bool = identity.roster.certificate(of: host)?.trustClass == 0
-      let bytes: [UInt8] = isTrusted ? all : JSONLine.encode([standings[host]].compactMap(\.self))
-      gather(.rathena(.reply(topic: .rating, to: host, bytes)))
-    }
+    let all: [HostID: HostStanding] = Dictionary(
+      uniqueKeysWithValues: standings.sorted { $0.key < $1.key }.prefix(RatingService.hostLimit).map { ($0, $1) })
+    messenger.publish(
+      (shell.linkedHosts + [identity.host]).map { host in
+        let isTrusted: Bool = identity.roster.certificate(of: host)?.trustClass == 0
+        return (Ratings(standings: isTrusted ? all : standings.filter { $0.key == host }), [Destination.host(host)])
+      })
   }
 
   /// Of the hosts that are still members. This host does not rate itself.
@@ -101,7 +106,7 @@ final class RatingService: Service {
       let rating = records.rating(of: host, uptime: uptimes[host] ?? 1_000, isQuarantined: quarantined.contains(host))
       let account: UInt32? = identity.roster.certificate(of: host)?.contributor
       standings[host] = HostStanding(
-        host: host.description, rating: host == identity.host ? nil : rating,
+        rating: host == identity.host ? nil : rating,
         hours: account.flatMap { hours.totals?.hours(of: host.description, account: $0) })
     }
     return standings
