@@ -194,7 +194,7 @@ let package = Package(
       "Backups",
       [
         "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles",
-        "HomeHost", "SecureChannel", "Wire", "CZlib", system,
+        "HomeHost", "SecureChannel", "Wire", "Messenger", "CZlib", system,
       ]),
     room("HomeFailover", ["Wire", deque]),
     bulk("SharedBook", ["Wire"]),

@@ -48,7 +48,7 @@ private let allowedImports: [String: Set<String>] = [
   "HostReports": ["Control", "Wire"],
   "Backups": [
     "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost",
-    "SecureChannel", "Wire", "CZlib", "Glibc", "SystemPackage",
+    "SecureChannel", "Wire", "Messenger", "CZlib", "Glibc", "SystemPackage",
   ],
   "GameLogs": ["Wire", "Hashing", "Database", "RathenaTree", "Control", "KeyStore", "Glibc", "SystemPackage"],
   "GameSQL": ["Wire", "DequeModule"],

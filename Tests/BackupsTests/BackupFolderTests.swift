@@ -121,18 +121,76 @@ final class BackupBench {
     }
   }
 
+  /// Returns the file of each piece.
+  private func fetch(_ start: BackupCopy, from source: BackupShelf) throws -> [String] {
+    var (copy, files) = (start, [String]())
+    while let piece = copy.wanted {
+      files.append(piece.file)
+      try copy.take(piece.read(from: [source], daily: nil))
+    }
+    return files
+  }
+
+  @Test(arguments: [
+    ("printf x | dd of=$B/rathena.tar.gz conv=notrunc", ["manifest.json", "rathena.tar.gz"]),
+    ("rm $B/rathena.tar.gz", ["manifest.json", "rathena.tar.gz"]),
+    ("echo x >$B/manifest.json", ["manifest.json", "rathena.tar.gz"]),
+    ("rm -r $B", ["manifest.json", "rathena.tar.gz"]),
+  ])
+  func anEarlierBackupIsRepairedFromACopy(damage: String, fetched: [String]) async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let shelf = BackupShelf(bench.folder + "/copies", network: "net", networkID: nil)
+      let backup = try bench.makeBackup()
+      let folder = shelf.folder + backup.folder.dropFirst(bench.parent.count)
+      _ = try fetch(BackupCopy(to: folder, beside: shelf, keeping: .byAge), from: bench.shelf)
+      try bench.shell("echo two >tree/conf/a.txt")
+      let later = try bench.makeBackup()
+      try bench.shell("B=\(backup.folder); " + damage)
+      #expect(try fetch(BackupCopy(to: backup.folder, beside: bench.shelf, keeping: nil), from: shelf) == fetched)
+      #expect(Backup.all(in: bench.parent).map(\.folder) == [later.folder, backup.folder])
+      for each in Backup.all(in: bench.parent) { try each.verify() }
+    }
+  }
+
+  @Test func aHostServesOnlyListedFilesOfItsOwnBackups() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      let backup = try bench.makeBackup()
+      let (name, sum) = ("net-2027-01-15-080001Z", try #require(backup.manifest["world"]).checksum)
+      try bench.shell("cp -r \(backup.folder) \(bench.folder)/; echo x >\(backup.folder)/secret")
+      func read(_ backup: String, _ file: String, _ checksum: String?, offset: UInt64 = 0) throws -> [UInt8]? {
+        let fields = ["backup": backup, "file": file, "checksum": checksum].compactMapValues { $0 }
+        let json = fields.map { "\"\($0)\":\"\($1)\"," }.joined() + "\"offset\":\(offset)"
+        let piece = try #require(JSONLine.decode(BackupPiece.self, from: "{\(json)}".utf8))
+        return try? piece.read(from: [bench.shelf], daily: nil)
+      }
+      #expect(try read(name, "world", sum) == backup.content(of: .world))
+      #expect(try read(name, "world", "other") == nil)
+      #expect(try read(name, "secret", nil) == nil)
+      #expect(try read("../" + name, "world", sum) == nil)
+      #expect(try read(name, "world", sum, offset: .max) == nil)
+    }
+  }
+
+  @Test func noBackupIsRestoredUnderAnEmptyMountPoint() async throws {
+    try await onOwnThread {
+      let bench = try BackupBench()
+      try bench.shell("mkdir share")
+      let folder = bench.folder + "/share/net-2027-01-15-080001Z"
+      #expect(reason { _ = try BackupCopy(to: folder, beside: bench.shelf, keeping: nil) }.contains("not be mounted"))
+      #expect(try bench.shell("ls share") == "")
+    }
+  }
+
   @Test func aCopyFetchesOnlyWhatIsNewAndIsReadBack() async throws {
     try await onOwnThread {
       let bench = try BackupBench()
       try bench.shell("seq 100000 >tree/large")
       let shelf = BackupShelf(bench.folder + "/copies", network: "net", networkID: nil)
       func copy(_ backup: Backup) throws -> [String] {
-        var (copy, files) = (try BackupCopy(on: shelf, keeping: .days(2)), [String]())
-        while copy.result == nil {
-          files.append(copy.file)
-          try copy.take(BackupCopy.piece(of: copy.file, at: copy.offset, in: backup.folder))
-        }
-        return files
+        let folder = shelf.folder + backup.folder.dropFirst(bench.parent.count)
+        return try fetch(BackupCopy(to: folder, beside: shelf, keeping: .days(2)), from: bench.shelf)
       }
       #expect(try copy(bench.makeBackup()).count { $0 == "rathena.tar.gz" } == 2)
       #expect(try copy(bench.makeBackup()) == ["manifest.json"])

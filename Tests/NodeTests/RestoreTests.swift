@@ -100,6 +100,12 @@ extension NodeTests.SetupTests {
     try FileManager.default.removeItem(atPath: daily + "/map-state")
     #expect(LabClock.wait(upTo: 60) { status(1)?.flaws?.contains { $0.path == daily } == true })
     #expect(warnings().contains(ErrorCode.dailyBackupFailed.rawValue))
+    #expect(LabClock.wait(upTo: 60) { status(1)?.flaws?.isEmpty == true }, "home repairs its backup from the copy")
+    try scene.succeed(2, "backup", "verify", daily)
+    try FileManager.default.removeItem(atPath: daily)
+    #expect(LabClock.wait(upTo: 60) { FileManager.default.fileExists(atPath: daily) }, "and fetches a lost one")
+    try scene.succeed(2, "backup", "verify", daily)
+    #expect(status(0)?.copies?.map(\.path) == [copy], "its own backup does not count as a copy")
     return copy
   }
 

@@ -19,9 +19,7 @@ enum HomeTopic: UInt8 {
   case book = 4
   /// A `ForwardedMessage`.
   case control = 5
-  /// A `BackupMessage`.
-  case backup = 6
-  /// A message of `MessengerService`.
+  /// A message of `MessengerService`. Release 0.5.0 has used the number 6.
   case messenger = 7
 }
 

@@ -78,7 +78,9 @@ final class MessengerService: Service {
     let texts: [String] = failure.attempts.map { attempt in
       let host: String = attempt.host.map { name(of: $0) } ?? "the bridge"
       return switch attempt.cause {
-      case .noAnswer: "\(host) does not answer"
+      case .noAnswer:
+        attempt.host.flatMap(releaseWithoutMessenger).map { "\(host) runs \($0), and must be upgraded to answer" }
+          ?? "\(host) does not answer"
       case .refused(let reason): "\(host) says: \(reason.printable())"
       case .unreadableAnswer: "the answer of \(host) cannot be read"
       case .notEncodable: "the message is too large or invalid"
@@ -87,6 +89,11 @@ final class MessengerService: Service {
       }
     }
     return texts.joined(separator: "; ")
+  }
+
+  private func releaseWithoutMessenger(of host: HostID) -> String? {
+    let release: ReleaseStamp? = identity.roster.facts(of: host).map { ReleaseStamp(in: $0.configuration) }
+    return release.flatMap { $0.level < ProtocolLevel(major: 0, minor: 6) ? $0.version : nil }
   }
 
   private func accept<Question: Message>(_ type: Question.Type, _ handler: @escaping (Question, Ticket) -> Void) {

@@ -90,7 +90,8 @@ final class Services: ShellServices {
       hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
       maintenance, JoinService(shell), shared, SharedSettingsService(shell, shared: shared), forwarding,
-      secrets, aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
+      secrets, aliases, backups, BackupCopyService(shell, shared: shared, messenger: messenger),
+      BottleneckService(shell), home,
       HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
     ]
     routes = ControlDesk.Routes(

@@ -38,14 +38,21 @@ package struct BackupShelf: Sendable {
   /// Several hosts may see a named folder, and only the one that has made a backup may rewrite it.
   package func managed(by host: String) -> [Backup] { managed.filter { isNodes || $0.manifest.host == host } }
 
-  /// Those of this installation that nobody has renamed, newest first. Up to release 0.5.0, a backup did not tell its
-  /// origin, so then only its place does.
-  var own: [Backup] {
-    Backup.all(in: folder).filter { backup in
-      guard backup.manifest.network == network, hasOriginalName(backup) else { return false }
-      if let origin = backup.manifest.origin { return origin.installation == installation }
-      return isNodes && (try? SignedWorld(backup.content(of: .world))).map { "\($0.world.network)" } == networkID
+  func managed(named name: String) -> Backup? {
+    guard !name.contains("/"), let backup = try? Backup(at: "\(folder)/\(name)") else { return nil }
+    return isOwn(backup) && backup.manifest.origin?.kind != .named ? backup : nil
+  }
+
+  /// Those of this installation that nobody has renamed, newest first.
+  var own: [Backup] { Backup.all(in: folder).filter(isOwn) }
+
+  /// Up to release 0.5.0, a backup did not tell its origin, so then only its place does.
+  private func isOwn(_ backup: Backup) -> Bool {
+    guard backup.manifest.network == network, isName(PrivateFile.name(of: backup.folder), for: backup.manifest) else {
+      return false
     }
+    if let origin = backup.manifest.origin { return origin.installation == installation }
+    return isNodes && (try? SignedWorld(backup.content(of: .world))).map { "\($0.world.network)" } == networkID
   }
 
   /// An empty folder for an unfinished backup. It replaces what an interrupted one has left.
@@ -67,12 +74,17 @@ package struct BackupShelf: Sendable {
   /// Reads a draft back, and gives it its final name. Only then are older backups removed.
   ///
   /// - Parameter retention: `nil` keeps all.
-  func admit(_ draft: String, keeping retention: BackupRetention?) throws(Fault) -> Backup {
+  /// - Parameter target: the final name, if it is given. What is there gives way.
+  func admit(_ draft: String, replacing target: String? = nil, keeping retention: BackupRetention?) throws(Fault)
+    -> Backup
+  {
     let written: Backup = try Backup(at: draft)
     try written.verify()
-    let stem: String = stem(for: written)
+    let stem: String = "\(folder)/\(stem(for: written.manifest))"
     // A small game can be backed up twice in a second.
-    let name: String = (1...).lazy.map { $0 == 1 ? stem : "\(stem)-\($0)" }.first { !PrivateFile.exists($0) } ?? stem
+    let name: String =
+      target ?? (1...).lazy.map { $0 == 1 ? stem : "\(stem)-\($0)" }.first { !PrivateFile.exists($0) } ?? stem
+    if target != nil, PrivateFile.exists(name) { try remove(folder: name) }
     guard rename(draft, name) == 0 else { throw Fault.unwritable(name) }
     // No earlier backup is removed before this one would outlast a power cut.
     try PrivateFile.makeDurable(folder)
@@ -94,8 +106,9 @@ package struct BackupShelf: Sendable {
   /// Removes backups until the next one leaves the game a reserve. An extra one displaces no earlier day.
   ///
   /// - Parameter bytes: what the next one needs; by default a guess from the last, with its dumps uncompressed.
+  /// - Parameter retention: `nil` only checks the room.
   package func makeRoom(
-    for next: BackupManifest, bytes: UInt64? = nil, keeping retention: BackupRetention,
+    for next: BackupManifest, bytes: UInt64? = nil, keeping retention: BackupRetention?,
     space: (String) throws(Fault) -> DiskSpace = DiskSpace.init
   ) throws(Fault) {
     let all: [Backup] = managed
@@ -104,7 +117,7 @@ package struct BackupShelf: Sendable {
     }
     var disk: DiskSpace = try space(folder)
     let needed: UInt64 = (bytes ?? guess) + disk.reserve
-    let ranks: [String: BackupRetention.Rank] = retention.ranks(of: all.map(\.entry), at: next.at)
+    let ranks: [String: BackupRetention.Rank] = retention?.ranks(of: all.map(\.entry), at: next.at) ?? [:]
     let order: [BackupRetention.Rank] = [.expired, .extra] + (next.origin?.kind == .extra ? [] : [.weekly, .daily])
     var spare: ArraySlice<Backup> = order.flatMap { rank in all.reversed().filter { ranks[$0.folder] == rank } }[...]
     // If something else has filled the disk, the history is not given up for nothing.
@@ -119,10 +132,12 @@ package struct BackupShelf: Sendable {
     }
   }
 
+  package func remove(_ backup: Backup) throws(Fault) { try remove(folder: backup.folder) }
+
   /// It first ceases to be a backup, so that an interruption leaves no damaged one.
-  package func remove(_ backup: Backup) throws(Fault) {
+  private func remove(folder: String) throws(Fault) {
     let draft: String = try freeDraftName("-old")
-    guard rename(backup.folder, draft) == 0 else { throw Fault.unwritable(backup.folder) }
+    guard rename(folder, draft) == 0 else { throw Fault.unwritable(folder) }
     try FolderRemoval.remove(draft)
   }
 
@@ -138,14 +153,15 @@ package struct BackupShelf: Sendable {
     return draft
   }
 
-  private func stem(for backup: Backup) -> String {
-    let time = CalendarTime(backup.manifest.at)
-    return "\(folder)/\(network)-\(time.dateText)-\(time.clockText.replacing(":", with: ""))Z"
+  private func stem(for manifest: BackupManifest) -> String {
+    let time = CalendarTime(manifest.at)
+    return "\(network)-\(time.dateText)-\(time.clockText.replacing(":", with: ""))Z"
   }
 
-  private func hasOriginalName(_ backup: Backup) -> Bool {
-    let stem: String = stem(for: backup)
-    return backup.folder == stem || UInt8(backup.folder.trimmingPrefix(stem + "-")) != nil
+  /// Whether `admit` could have given such a backup this name.
+  func isName(_ name: some StringProtocol, for manifest: BackupManifest) -> Bool {
+    let stem: String = stem(for: manifest)
+    return name == stem || name.hasPrefix(stem + "-") && UInt8(name.dropFirst(stem.count + 1)) != nil
   }
 
   /// Backups share files as hard links, and a file frees its space only with its last link.

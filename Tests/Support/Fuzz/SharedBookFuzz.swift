@@ -1,9 +1,8 @@
-import Backups
 import Control
 import SharedBook
 import Wire
 
-/// What class 0 hosts say to each other: the shared book, forwarded commands, and copies of backups.
+/// What class 0 hosts say to each other: the shared book and forwarded commands.
 enum SharedBookFuzz {
   static var seeds: [[UInt8]] {
     let entries: [Book.Entry] = [
@@ -13,7 +12,6 @@ enum SharedBookFuzz {
       Book(entries).bytes, BookMessage.changes(entries, revision: 2).bytes, BookMessage.taken(revision: 2).bytes,
       ForwardedMessage.request(number: 1, user: 0, line: ControlRequest.status.line()).bytes,
       ForwardedMessage.answer(number: 1, isLast: true, piece: [0x0a]).bytes,
-      BackupMessage.want(number: 1, backup: Timestamp(seconds: 1), offset: 0, file: "world").bytes,
     ]
   }
 
@@ -27,6 +25,5 @@ enum SharedBookFuzz {
       }
     }
     if let message = try? ForwardedMessage(input) { precondition(message.bytes == Array(input)) }
-    if case .want(_, _, _, let file)? = try? BackupMessage(input) { precondition(!file.contains("/") && file != "..") }
   }
 }

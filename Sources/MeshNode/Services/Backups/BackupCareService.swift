@@ -11,7 +11,7 @@ import SharedBook
 import Wire
 
 /// On every class 0 host, looks for lost and damaged backups, and takes a withdrawn operator key out of them. What it
-/// finds goes into the book.
+/// finds goes into the book, where `BackupCopyService` learns what to repair.
 final class BackupCareService: Service {
   /// Seconds between two looks, and between two readings of an unchanged file.
   private static let (period, rereading): (UInt64, UInt64) = (5, 86_400)

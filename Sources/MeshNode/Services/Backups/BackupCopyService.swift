@@ -2,132 +2,160 @@ import Backups
 import Control
 import EventLoop
 import Gossip
+import KeyStore
+import Logging
+import Messenger
 import NodeCore
 import NodeRuntime
 import SecureChannel
 import SharedBook
 import Wire
 
-/// Brings the last daily backup to two other class 0 hosts. Each of them fetches it, and notes the result in the book.
+/// Fetches backups from any class 0 host that has them. Two hosts copy the last daily backup, and note the result in the
+/// book. Every host repairs the backups that `BackupCareService` has found damaged or gone.
 final class BackupCopyService: Service {
-  private struct Fetch {
-    let backup: Timestamp
-    let source: HostID
+  private struct Job {
+    let folder: String
+    /// The time in the book, if this is the copy of another host's last daily backup.
+    let daily: Timestamp?
     /// Of the operator key. A new one changes the backup while it is being fetched.
     let withdrawal: UInt64?
-    /// Nil while the pool has it.
-    var copy: BackupCopy?
-    var silentSeconds: Int = 0
+    /// The first has sent the last piece.
+    var sources: [HostID]
+    var problems: [String] = []
   }
 
   private static let keepers: Int = 2
-  /// Seconds until a question is repeated, until the source is given up, and until a failed copy begins again.
-  private static let (answerTime, patience, rest): (Int, Int, UInt64) = (5, 120, 900)
+  /// Seconds until a folder is fetched again. After a success, the findings must first catch up.
+  private static let (restAfterSuccess, restAfterFailure): (UInt64, UInt64) = (15, 900)
 
   unowned let shell: Shell
   private let shared: BookService
+  private let messenger: MessengerService
   private let (reading, writing): (Lane, Lane)
-  private var fetch: Fetch?
-  private var question: UInt32 = 0
-  private var failure: (backup: Timestamp, retryAt: UInt64)?
+  private var isFetching: Bool = false
+  /// By folder.
+  private var restsUntil: [String: UInt64] = [:]
+  /// When another host comes, it may have what the others lacked.
+  private var knownSources: Set<HostID> = []
 
-  init(_ shell: Shell, shared: BookService) {
-    (self.shell, self.shared) = (shell, shared)
+  init(_ shell: Shell, shared: BookService, messenger: MessengerService) {
+    (self.shell, self.shared, self.messenger) = (shell, shared, messenger)
     (reading, writing) = (shell.loop.lane(atOnce: 1, waiting: 8), shell.loop.lane(atOnce: 1, waiting: 1))
+    messenger.serve(fetches: BackupPiece.self) { [unowned self] in serve($0, then: $1) }
   }
 
   func tick(_ count: UInt64) {
-    guard let current = fetch else { return count % 5 == 0 && isOperators ? beginIfWanted() : () }
-    guard current.copy != nil else { return }
-    fetch?.silentSeconds += 1
-    if current.silentSeconds >= BackupCopyService.patience {
-      end(nil, problem: "\(name(of: current.source)) does not answer")
-    } else if (current.silentSeconds + 1) % BackupCopyService.answerTime == 0 {
-      ask()
-    }
-  }
-
-  func follow(_ event: NodeEvent) {
-    guard let (host, bytes) = event.message(about: .backup) else { return }
-    let isAwaited: Bool = host == fetch?.source && fetch?.copy != nil
-    switch bytes.withUnsafeBytes({ try? BackupMessage($0) }) {
-    case .want(let number, let backup, let offset, let file): serve(file, at: offset, of: backup, number, to: host)
-    case .piece(question, let piece) where isAwaited:
-      guard let copy = fetch?.copy else { return }
-      work { () throws(Fault) in
-        var copy: BackupCopy = copy
-        try copy.take(piece)
-        return copy
-      }
-    case .refused(question, let reason) where isAwaited: end(nil, problem: "\(name(of: host)) says: \(reason)")
-    default: break
-    }
-  }
-
-  private func serve(_ file: String, at offset: UInt64, of time: Timestamp, _ number: UInt32, to host: HostID) {
-    guard let backup = BackupBook(shared.book).results.dailyBackup, backup.at == time, let folder = backup.path,
-      backup.host?.id == identity.host.description
-    else {
-      return send(BackupMessage.refused(number: number, reason: "there is a newer one").bytes, about: .backup, to: host)
-    }
-    let read: @Sendable () -> BackupMessage = {
-      do throws(Fault) {
-        return .piece(number: number, try BackupCopy.piece(of: file, at: offset, in: folder))
-      } catch {
-        return .refused(number: number, reason: error.sentence)
-      }
-    }
-    reading.run(read) { [weak self] answer in if let answer { self?.send(answer.bytes, about: .backup, to: host) } }
-  }
-
-  private func beginIfWanted() {
+    guard isOperators, !isFetching, count % 5 == 0 else { return }
     let book = BackupBook(shared.book)
-    guard let backup = book.results.dailyBackup, let source = backup.host.flatMap({ HostID($0.id) }),
-      source != identity.host, memberState(of: source) == .alive, !book.hasCopy(at: hostName(identity.host)),
-      failure?.backup != backup.at || loop.now.monotonic >= failure?.retryAt ?? 0
-    else { return }
-    // A host that has failed makes way for the next.
-    func rank(_ host: HostID) -> (Int, HostID) {
-      (book.hasCopy(at: hostName(host)) ? 0 : book.hasFailed(at: hostName(host)) ? 2 : 1, host)
-    }
-    let ahead: Int = memberViews.count {
-      $0.status == .alive && $0.host != source && sharesBook($0.host) && rank($0.host) < rank(identity.host)
-    }
-    guard ahead < BackupCopyService.keepers else { return }
-    fetch = Fetch(backup: backup.at, source: source, withdrawal: book.withdrawal)
-    let (shelf, retention): (BackupShelf, BackupRetention) = (backupShelf, BackupRetention(book.schedule ?? .standard))
-    work { () throws(Fault) in try BackupCopy(on: shelf, keeping: retention) }
+    let alive: [HostID] = memberViews.filter { $0.status == .alive && $0.host != identity.host }.map(\.host)
+    let sources: [HostID] = alive.filter(sharesBook).sorted { rank($0, in: book) < rank($1, in: book) }
+    restsUntil = knownSources.isSuperset(of: sources) ? restsUntil.filter { $0.value > loop.now.monotonic } : [:]
+    knownSources = Set(sources)
+
+    let daily: BackupResult? = book.results.dailyBackup.flatMap { isOwn($0) ? nil : $0 }
+    let copy: String? = daily?.path.map { "\(backupShelf.folder)/\(PrivateFile.name(of: $0))" }
+    let flawed: [String] = book.flaws.filter { $0.host.id == identity.host.description }.compactMap(\.path)
+    let wanted: [String] = [needsCopy(from: sources, in: book) ? copy : nil].compactMap(\.self) + flawed.reversed()
+    guard !sources.isEmpty, let folder = wanted.first(where: { restsUntil[$0] == nil }) else { return }
+    isFetching = true
+    begin(Job(folder: folder, daily: folder == copy ? daily?.at : nil, withdrawal: book.withdrawal, sources: sources))
   }
 
-  private func work(_ step: @escaping @Sendable () throws(Fault) -> BackupCopy) {
-    fetch?.copy = nil
+  private func isOwn(_ backup: BackupResult) -> Bool { backup.host?.id == identity.host.description }
+
+  /// Those that have the last daily backup come first. A host that has failed to copy it makes way for the next.
+  private func rank(_ host: HostID, in book: BackupBook) -> (Int, HostID) {
+    if book.results.dailyBackup?.host?.id == host.description { return (0, host) }
+    return (book.hasCopy(at: hostName(host)) ? 1 : book.hasFailed(at: hostName(host)) ? 3 : 2, host)
+  }
+
+  private func needsCopy(from sources: [HostID], in book: BackupBook) -> Bool {
+    let (own, others): ((Int, HostID), [(Int, HostID)]) = (
+      rank(identity.host, in: book), sources.map { rank($0, in: book) }
+    )
+    return own.0 > 1 && others.contains { $0.0 <= 1 }
+      && others.count { $0.0 > 0 && $0 < own } < BackupCopyService.keepers
+  }
+
+  private func serve(_ piece: BackupPiece, then answer: @escaping (Outcome<[UInt8]>) -> Void) {
+    let book = BackupBook(shared.book)
+    let daily: String? = book.results.dailyBackup.flatMap { isOwn($0) ? $0.path : nil }
+    let named: [String] = [book.schedule?.folder ?? ""].filter { !$0.isEmpty }
+    let read: @Sendable () -> Outcome<[UInt8]> = { [backupShelf] in
+      do throws(Fault) {
+        return .answer(try piece.read(from: [backupShelf] + named.map(backupShelf.moved), daily: daily))
+      } catch {
+        return .refusal(error.sentence)
+      }
+    }
+    if !reading.run(read, then: { answer($0 ?? .postponed) }) { answer(.postponed) }
+  }
+
+  private func begin(_ job: Job) {
+    let schedule: BackupSchedule = BackupBook(shared.book).schedule ?? .standard
+    let retention: BackupRetention? = job.daily == nil ? nil : BackupRetention(schedule)
+    let start: @Sendable () throws(Fault) -> BackupCopy = { [folder = job.folder, backupShelf] () throws(Fault) in
+      try BackupCopy(to: folder, beside: backupShelf, keeping: retention)
+    }
+    writing.run({ Result(catching: start) }) { [weak self] result in
+      switch result {
+      case .success(let copy): self?.advance(job, copy)
+      case .failure(let fault): self?.end(job, problem: fault.sentence)
+      case nil: break
+      }
+    }
+  }
+
+  private func advance(_ job: Job, _ copy: BackupCopy) {
+    guard let piece = copy.wanted else { return end(job, problem: nil) }
+    messenger.fetch(piece, from: job.sources) { [unowned self] result in
+      switch result {
+      case .success(let response): take(response, for: job, into: copy)
+      case .failure(let failure):
+        writing.run({ copy.discard() }) { _ in }
+        end(job, problem: messenger.text(of: failure))
+      }
+    }
+  }
+
+  private func take(_ response: Response, for job: Job, into copy: BackupCopy) {
+    let step: @Sendable () throws(Fault) -> BackupCopy = { () throws(Fault) in
+      var copy: BackupCopy = copy
+      try copy.take(response.bytes)
+      return copy
+    }
     writing.run({ Result(catching: step) }) { [weak self] result in
       guard let self, let result else { return }
+      var job: Job = job
+      job.sources.removeAll { $0 == response.host }
       switch result {
-      case .failure(let fault): end(nil, problem: fault.sentence)
-      case .success(let copy) where copy.result != nil: end(copy.result, problem: nil)
       case .success(let copy):
-        fetch?.copy = copy
-        fetch?.silentSeconds = 0
-        question &+= 1
-        ask()
+        job.sources.insert(response.host, at: 0)
+        advance(job, copy)
+      case .failure(let fault):
+        // That host's file may be damaged too, so the others are tried without it.
+        let problem: String = "from \(name(of: response.host)): \(fault.sentence)"
+        guard !job.sources.isEmpty else { return end(job, problem: problem) }
+        job.problems.append(problem)
+        begin(job)
       }
     }
   }
 
-  private func ask() {
-    guard let fetch, let copy = fetch.copy else { return }
-    let message: BackupMessage = .want(number: question, backup: fetch.backup, offset: copy.offset, file: copy.file)
-    send(message.bytes, about: .backup, to: fetch.source)
-  }
-
-  private func end(_ path: String?, problem: String?) {
-    guard let fetch = fetch.take() else { return }
-    let backup: Timestamp = fetch.backup
-    if path == nil, fetch.withdrawal == BackupBook(shared.book).withdrawal {
-      failure = (backup, loop.now.monotonic &+ Nanoseconds.seconds(BackupCopyService.rest))
+  private func end(_ job: Job, problem last: String?) {
+    isFetching = false
+    let problem: String? = last.map { (job.problems + [$0]).joined(separator: "; ").printable(limit: 1_000) }
+    if problem == nil || job.withdrawal == BackupBook(shared.book).withdrawal {
+      let rest: UInt64 = problem == nil ? BackupCopyService.restAfterSuccess : BackupCopyService.restAfterFailure
+      restsUntil[job.folder] = loop.now.monotonic &+ Nanoseconds.seconds(rest)
     }
-    var result = BackupResult(at: backup, path: path, problem: problem.map { "\(identity.name): \($0)" })
+    guard let daily = job.daily else {
+      guard let problem else { return announceBackup("repaired", .notice, "repaired the backup \(job.folder)") }
+      return announceBackup("damaged", .warning, "no host could repair the backup \(job.folder): \(problem)")
+    }
+    var result = BackupResult(
+      at: daily, path: problem == nil ? job.folder : nil, problem: problem.map { "\(identity.name): \($0)" })
     result.host = hostName(identity.host)
     shared.set(BookKey.backupCopies + identity.host.description, to: JSONLine.encode(result))
   }
