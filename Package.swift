@@ -203,7 +203,7 @@ let package = Package(
       "HomeHost",
       ["Wire", "HomeFailover", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "HostSetup", system]),
     bulk("GameSQL", ["Wire", deque]),
-    bulk("HostReports", ["Control", "Wire"]),
+    bulk("HostReports", ["Control", "Messenger", "Wire"]),
     bulk("GameLogs", ["Wire", "Hashing", "Database", "RathenaTree", "Control", "KeyStore", system]),
     room(
       "NodeRuntime",

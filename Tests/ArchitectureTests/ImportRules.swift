@@ -45,7 +45,7 @@ private let allowedImports: [String: Set<String>] = [
   "HostSetup": [
     "Wire", "SecureChannel", "Configuration", "Control", "KeyStore", "RathenaTree", "Glibc", "SystemPackage",
   ],
-  "HostReports": ["Control", "Wire"],
+  "HostReports": ["Control", "Messenger", "Wire"],
   "Backups": [
     "Hashing", "WorldData", "Configuration", "Control", "KeyStore", "Database", "RathenaTree", "GameFiles", "HomeHost",
     "SecureChannel", "Wire", "Messenger", "CZlib", "Glibc", "SystemPackage",

@@ -11,6 +11,8 @@ import Wire
 
 /// Connects the messenger to the node's links, and to the services that talk to other hosts.
 final class MessengerService: Service {
+  static let dropEvent: EventName = EventName(rawValue: "message.dropped")
+
   unowned let shell: Shell
   private var core: MessengerCore
   private var handlers: [Subject: (any Message, Ticket) -> Void] = [:]
@@ -143,7 +145,7 @@ final class MessengerService: Service {
       case .dropped(let reason, let host, let count):
         tell(
           Announcement(
-            name: EventName(rawValue: "message.dropped"), level: .warning, subject: host,
+            name: MessengerService.dropEvent, level: .warning, subject: host,
             text: "dropped a message of \(name(of: host)) that \(reason.text) (\(count) in all)"))
       }
     }

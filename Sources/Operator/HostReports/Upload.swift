@@ -1,29 +1,27 @@
 package import Control
+package import Messenger
 
-/// What a host tells the serving bridge, as JSON. The bridge answers with the number.
-package struct Upload: Codable, Hashable, Sendable {
-  package static let byteLimit: Int = 128 << 10
+/// A host's console lines and events, for the serving bridge.
+package struct TextUpload: Call, Hashable {
+  package static let subject: Subject = .consoleText
+  package static let route: Route = .toBridge
+  package static let sizeLimit: Int = 128 << 10
+  package static let patience: Duration? = nil
 
-  /// A repetition has the same number.
-  package var number: UInt64
-  package var lines: [ConsoleEntry] = []
-  package var events: [EventReport] = []
-  package var crash: CrashReport?
+  package var lines: [ConsoleEntry]
+  package var events: [EventReport]
 
-  package init(number: UInt64) { self.number = number }
+  package init(lines: [ConsoleEntry], events: [EventReport]) { (self.lines, self.events) = (lines, events) }
+}
 
-  /// No time in the result is later than `now`.
-  package init?(_ bytes: [UInt8], at now: Timestamp) {
-    guard bytes.count <= Self.byteLimit, let sent = JSONLine.decode(Upload.self, from: bytes) else { return nil }
-    (number, events, crash) = (sent.number, sent.events.map(\.bounded), sent.crash?.bounded)
-    crash?.at = min(sent.crash?.at ?? now, now)
-    lines = sent.lines.map { original in
-      var line = original
-      line.at = min(line.at, now)
-      return line.bounded
-    }
-  }
+/// It has a subject of its own, so that a crash never waits behind text.
+package struct CrashUpload: Call, Hashable {
+  package static let subject: Subject = .crashReport
+  package static let route: Route = .toBridge
+  package static let sizeLimit: Int = 128 << 10
+  package static let patience: Duration? = nil
 
-  package var bytes: [UInt8] { JSONLine.encode(self) }
-  package var receipt: [UInt8] { Array(String(number).utf8) }
+  let crash: CrashReport
+
+  package init(_ crash: CrashReport) { self.crash = crash.bounded }
 }

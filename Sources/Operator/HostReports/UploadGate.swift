@@ -1,40 +1,40 @@
 package import Control
 
-/// The bridge's limits for the uploads of one host.
+/// The bridge's limits for the uploads of one host. What it admits is cut to size, and has no time later than `now`.
 package struct UploadGate {
   package static let (eventBurst, crashBurst): (Int, Int) = (200, 20)
   /// In ticks, for one more event and one more crash of a volunteer.
   package static let refillPeriod: UInt64 = 10
-  private static let bytesPerTick: Int = 2 * Upload.byteLimit
 
-  private var bytes: Int = UploadGate.bytesPerTick
   private var events: Int = UploadGate.eventBurst
   private var crashes: Int = UploadGate.crashBurst
   private var droppedEvents: Int = 0
-  /// By whether the upload had a crash.
-  private var lastNumbers: [Bool: UInt64] = [:]
 
   package init() {}
 
   package mutating func tick(_ count: UInt64) {
-    bytes = Self.bytesPerTick
     guard count % Self.refillPeriod == 0 else { return }
     (events, crashes) = (min(events + 1, Self.eventBurst), min(crashes + 1, Self.crashBurst))
   }
 
-  /// Nil: the upload gets no receipt, so an honest host repeats it. A repetition comes back empty.
-  package mutating func admit(_ body: [UInt8], from host: HostName, trusted: Bool, at now: Timestamp) -> Upload? {
-    bytes -= max(body.count, 4 << 10)
-    guard bytes >= 0, var upload = Upload(body, at: now) else { return nil }
-    let hasCrash = upload.crash != nil
-    guard lastNumbers[hasCrash] != upload.number else { return Upload(number: upload.number) }
-    if hasCrash, !trusted {
-      guard crashes > 0 else { return nil }
-      crashes -= 1
+  /// Nil: the host has to repeat it later.
+  package mutating func admit(_ upload: CrashUpload, trusted: Bool, at now: Timestamp) -> CrashReport? {
+    guard trusted || crashes > 0 else { return nil }
+    crashes = max(0, crashes - 1)
+    var crash: CrashReport = upload.crash.bounded
+    crash.at = min(crash.at, now)
+    return crash
+  }
+
+  package mutating func admit(_ upload: TextUpload, from host: HostName, trusted: Bool, at now: Timestamp) -> TextUpload
+  {
+    let lines: [ConsoleEntry] = upload.lines.map { sent in
+      var line: ConsoleEntry = sent
+      line.at = min(line.at, now)
+      return line.bounded
     }
-    lastNumbers[hasCrash] = upload.number
-    upload.events = upload.events.compactMap { admit($0, from: host, trusted: trusted, at: now) }
-    return upload
+    return TextUpload(
+      lines: lines, events: upload.events.compactMap { admit($0.bounded, from: host, trusted: trusted, at: now) })
   }
 
   /// The text names the host, so that no reader takes a host's word for the bridge's.

@@ -10,20 +10,21 @@ enum HostReportsFuzz {
   )
 
   static var seeds: [[UInt8]] {
-    [output, upload(of: output).bytes, JSONLine.encode(MeasureList([CrashMeasure(id: 1, shard: "s", since: now)]))]
-      + [
-        [1, 0, 0, 0, 9, 0, 0, 0],
-        StandbyInquiry(.coming, peer: HostID(rawValue: 2), shard: ShardID(rawValue: 1)).bytes,
-      ]
+    let (text, crash): (TextUpload, CrashUpload) = uploads(of: output)
+    return [
+      output, JSONLine.encode(text), JSONLine.encode(crash),
+      JSONLine.encode(MeasureList([CrashMeasure(id: 1, shard: "s", since: now)])), [1, 0, 0, 0, 9, 0, 0, 0],
+      StandbyInquiry(.coming, peer: HostID(rawValue: 2), shard: ShardID(rawValue: 1)).bytes,
+    ]
   }
 
-  private static func upload(of output: [UInt8]) -> Upload {
-    var (tap, upload) = (ConsoleTap(shard: "s", mark: "m"), Upload(number: 1))
+  private static func uploads(of output: [UInt8]) -> (text: TextUpload, crash: CrashUpload) {
+    var tap = ConsoleTap(shard: "s", mark: "m")
     tap.isServing = true
     tap.read(output, stream: 0, at: now)
-    (upload.lines, upload.crash) = (tap.takeLines(at: now), tap.crash(at: now))
-    upload.events = [EventReport(sequence: 1, at: now, name: .nodeStalled, text: "late")]
-    return upload
+    let event = EventReport(sequence: 1, at: now, name: .nodeStalled, text: "late")
+    let text = TextUpload(lines: tap.takeLines(at: now), events: [event])
+    return (text, CrashUpload(tap.crash(at: now)))
   }
 
   static func run(_ input: UnsafeRawBufferPointer) {
@@ -32,10 +33,15 @@ enum HostReportsFuzz {
     if let inquiry = StandbyInquiry(bytes: bytes) { precondition(StandbyInquiry(bytes: inquiry.bytes) == inquiry) }
     if let report = DrillAnswers.Report(bytes) { precondition(DrillAnswers.Report(report.bytes) == report) }
     var (gate, console, crashes) = (UploadGate(), ConsoleBook(at: now), CrashBook())
-    let upload = gate.admit(bytes, from: host, trusted: false, at: now) ?? upload(of: bytes)
+    let tapped: (text: TextUpload, crash: CrashUpload) = uploads(of: bytes)
+    let upload: TextUpload =
+      JSONLine.decode(TextUpload.self, from: bytes).map { gate.admit($0, from: host, trusted: false, at: now) }
+      ?? tapped.text
+    let sent: CrashUpload = JSONLine.decode(CrashUpload.self, from: bytes) ?? tapped.crash
+    let report: CrashReport? = gate.admit(sent, trusted: false, at: now)
     for _ in 0..<2 {
       console.add(upload.lines, of: host)
-      guard let crash = upload.crash.map({ crashes.add($0, of: host, trusted: false) }) else { continue }
+      guard let crash = report.map({ crashes.add($0, of: host, trusted: false) }) else { continue }
       _ = crashes.judge(crash, CrashBook.Evidence(isOwner: true, hasPlayer: true), at: now)
     }
     var texts: [String] = console.lines(for: ConsoleRequest()).map(\.text)

@@ -2,10 +2,9 @@ import Configuration
 import Control
 import EventLoop
 import HostReports
+import Messenger
 import NodeCore
 import NodeRuntime
-import RathenaBridge
-import RathenaProtocol
 import SecureChannel
 import Wire
 import WorldData
@@ -15,27 +14,28 @@ final class ConsoleService: Service {
   unowned let shell: Shell
   private let witness: MapServerWitness
   private let crashes: CrashService
+  private let messenger: MessengerService
   private var book: ConsoleBook = ConsoleBook(at: Timestamp(nanoseconds: SystemClock.wall))
-  private var queue: UploadQueue = UploadQueue(at: Timestamp(nanoseconds: SystemClock.wall))
+  private var queue: UploadQueue = UploadQueue()
+  private var isUploadingText: Bool = false
   private var gates: [HostID: UploadGate] = [:]
   private var nextEvent: UInt64 = 1
   private var alarms: ConsoleWarnings = ConsoleWarnings()
   private var logs: [ServerLog] = []
   private lazy var reading: Lane = loop.lane(atOnce: 1, waiting: 0)
 
-  init(_ shell: Shell, witness: MapServerWitness, crashes: CrashService) {
+  init(_ shell: Shell, witness: MapServerWitness, crashes: CrashService, messenger: MessengerService) {
     self.shell = shell
-    (self.witness, self.crashes) = (witness, crashes)
+    (self.witness, self.crashes, self.messenger) = (witness, crashes, messenger)
     witness.crashed = { [unowned self] in report($0) }
+    messenger.serve(calls: TextUpload.self) { [unowned self] upload, host, answer in answer(take(upload, of: host)) }
+    messenger.serve(calls: CrashUpload.self) { [unowned self] upload, host, answer in answer(take(upload, of: host)) }
   }
 
   private var now: Timestamp { Timestamp(nanoseconds: SystemClock.wall) }
   private var isBridge: Bool { shell.isActiveBridge }
   /// The bridge takes requests only from a host with this role.
   private var uploads: Bool { identity.certificate.roles.contains(.host) && !isBridge }
-  private var canSend: Bool {
-    uploads && shell.ending.phase != .closing && shell.roles.bridge != identity.host && shell.canSendRequest
-  }
 
   var warnings: [Warning] { alarms.warnings }
 
@@ -54,10 +54,13 @@ final class ConsoleService: Service {
       queue.add(lines)
       queue.add(log.events(from: nextEvent, limit: EventLog.capacity).events)
     } else {
-      queue = UploadQueue(at: now)
+      queue = UploadQueue()
     }
     nextEvent = log.nextSequence
-    if canSend { queue.tick().forEach(send) }
+    if !isUploadingText, let upload = queue.next() {
+      isUploadingText = true
+      send(upload) { [unowned self] in isUploadingText = false }
+    }
     for host in Array(gates.keys) { gates[host]?.tick(count) }
   }
 
@@ -74,34 +77,43 @@ final class ConsoleService: Service {
   /// The report leaves before the news that the map-server is gone, which starts the failover.
   private func report(_ crash: CrashReport) {
     crashes.take(crash, of: identity.host)
-    if uploads { queue.add(crash) }
-    if canSend { queue.nextCrash().map(send) }
+    if uploads { send(CrashUpload(crash)) {} }
   }
 
-  private func send(_ upload: Upload) { gather(.rathena(.request(topic: .console, upload.bytes))) }
-
-  func follow(_ event: NodeEvent) {
-    switch event {
-    case .rathena(.reply(.console, let receipt)):
-      queue.acknowledge(receipt)
-      if canSend { queue.nextCrash().map(send) }
-    case .rathena(.bridge(.request(.console, let host, let bytes))): receive(bytes, from: host)
-    default: break
+  private func send(_ upload: some Call, then done: @escaping () -> Void) {
+    messenger.call(upload) { [unowned self] result in
+      done()
+      guard case .failure(let failure) = result else { return }
+      tell(
+        Announcement(
+          name: MessengerService.dropEvent, level: .warning, subject: identity.host,
+          text: "a report has not reached the bridge: \(messenger.text(of: failure))"))
     }
   }
 
-  private func receive(_ bytes: [UInt8], from host: HostID) {
-    let (name, trusted, time) = (hostName(host), identity.roster.certificate(of: host)?.trustClass == 0, now)
-    guard let upload = gates[host, default: UploadGate()].admit(bytes, from: name, trusted: trusted, at: time) else {
-      return
-    }
+  /// This host gets its own uploads if it becomes the bridge while they wait. It has their content already.
+  private func take(_ sent: TextUpload, of host: HostID) -> Outcome<Receipt> {
+    guard host != identity.host else { return .answer(Receipt()) }
+    let (name, trusted, time): (HostName, Bool, Timestamp) = (hostName(host), isTrusted(host), now)
+    let upload: TextUpload = gates[host, default: UploadGate()].admit(sent, from: name, trusted: trusted, at: time)
     book.add(upload.lines, of: name)
     alarms.add(upload.lines, of: name, at: time)
     for event in upload.events { shell.output.events.append(event) }
     if !upload.events.isEmpty { shell.output.control?.eventHappened() }
-    if let crash = upload.crash { crashes.take(crash, of: host) }
-    gather(.rathena(.reply(topic: .console, to: host, upload.receipt)))
+    return .answer(Receipt())
   }
+
+  private func take(_ sent: CrashUpload, of host: HostID) -> Outcome<Receipt> {
+    guard host != identity.host else { return .answer(Receipt()) }
+    let (trusted, time): (Bool, Timestamp) = (isTrusted(host), now)
+    guard let crash = gates[host, default: UploadGate()].admit(sent, trusted: trusted, at: time) else {
+      return .postponed
+    }
+    crashes.take(crash, of: host)
+    return .answer(Receipt())
+  }
+
+  private func isTrusted(_ host: HostID) -> Bool { identity.roster.certificate(of: host)?.trustClass == 0 }
 
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     guard var request = request as? ConsoleRequest else { return nil }
