@@ -1,5 +1,6 @@
 import Control
 import EventLoop
+import Gossip
 import Logging
 import Messenger
 import NodeCore
@@ -91,6 +92,11 @@ final class MessengerService: Service {
       }
     }
     return texts.joined(separator: "; ")
+  }
+
+  /// This host is the serving bridge, and no running host has a release whose reports it cannot read.
+  var hearsAllHosts: Bool {
+    shell.isActiveBridge && !memberViews.contains { $0.status.isLive && releaseWithoutMessenger(of: $0.host) != nil }
   }
 
   private func releaseWithoutMessenger(of host: HostID) -> String? {

@@ -32,7 +32,7 @@ final class Services: ShellServices {
     let deploy = DeployService(shell, supervisor: supervisor)
     mapServers.treeKeeper = deploy
     let witness = MapServerWitness(parts.loop, dataFolder: parts.settings.node.dataDirectory, entropy: parts.entropy)
-    let crashes = CrashService(shell, witness: witness)
+    let crashes = CrashService(shell, witness: witness, messenger: messenger)
     supervisor?.witness = witness
 
     let (shared, forwarding) = (BookService(shell, parts.book), ForwardingService(shell))

@@ -118,6 +118,6 @@ final class ConsoleService: Service {
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     guard var request = request as? ConsoleRequest else { return nil }
     if let name = request.shard, let names = activeWorld()?.names { request.shard = try names.find(name).name }
-    return .line(ConsoleReply(at: now, coversAllHosts: isBridge, lines: book.lines(for: request)).line())
+    return .line(ConsoleReply(at: now, coversAllHosts: messenger.hearsAllHosts, lines: book.lines(for: request)).line())
   }
 }

@@ -25,14 +25,15 @@ final class CrashService: Service {
 
   unowned let shell: Shell
   private let witness: MapServerWitness
+  private let messenger: MessengerService
   private let file: BookFile<CrashBook>
   private var book: CrashBook = CrashBook()
   private var repeater: HomeRepeater = HomeRepeater()
   /// When each was last seen.
   private var tenures: [Tenure: UInt64] = [:]
 
-  init(_ shell: Shell, witness: MapServerWitness) {
-    self.shell = shell
+  init(_ shell: Shell, witness: MapServerWitness, messenger: MessengerService) {
+    (self.shell, self.messenger) = (shell, messenger)
     let path = shell.settings.node.dataDirectory + "/crashes.json"
     (self.witness, file) = (witness, BookFile(shell.loop, path: path, unwritten: .measuresNotWritten))
   }
@@ -143,7 +144,8 @@ final class CrashService: Service {
     default: return nil
     }
     let measures = isBridge ? book.measures : []
-    return .line(CrashesReply(at: now, coversAllHosts: isBridge, crashes: crashes, measures: measures).line())
+    let reply = CrashesReply(at: now, coversAllHosts: messenger.hearsAllHosts, crashes: crashes, measures: measures)
+    return .line(reply.line())
   }
 
   var warnings: [Warning] {

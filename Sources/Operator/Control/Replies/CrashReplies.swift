@@ -3,7 +3,7 @@ package struct CrashesReply: Reply, Hashable {
 
   package var schema: String = CrashesReply.schemaName
   package var at: Timestamp
-  /// Only the serving bridge hears from other hosts and knows the measures.
+  /// Only the serving bridge hears from other hosts, unless they run 0.5.0, and knows the measures.
   package var coversAllHosts: Bool
   /// Newest first.
   package var crashes: [CrashReport]

@@ -10,7 +10,7 @@ package struct CrashesScreen {
     let crashes = count == 0 ? "no crashes" : count == 1 ? "1 crash" : "\(count) crashes"
     return reply.coversAllHosts
       ? "\(crashes) shown, \(Plural.of(reply.measures.count, "measure")) in force\n"
-      : "\(crashes) of this host shown; ask the bridge for all hosts and the measures\n"
+      : "\(crashes) shown, not of all hosts; the bridge has the measures, and the hosts that run its release\n"
   }
 
   package var text: String {

@@ -85,7 +85,9 @@ struct ConsoleCommand: ParsableCommand {
       while true {
         let reply: ConsoleReply = try console.connect().ask(.service(request))
         let (screen, isFirst) = (ConsoleScreen(reply, for: console.terminal), request.after == nil)
-        if isFirst, !reply.coversAllHosts { console.say("only this host's map-servers; the bridge has all") }
+        if isFirst, !reply.coversAllHosts {
+          console.say("not of all hosts; the bridge has those that run its release")
+        }
         if isFirst || !reply.lines.isEmpty {
           console.show(
             reply, text: screen.text, plain: screen.plain(header: isFirst && console.wantsHeader),
