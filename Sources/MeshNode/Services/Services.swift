@@ -25,13 +25,14 @@ final class Services: ShellServices {
 
   init(_ shell: Shell, _ parts: ShellParts) throws(Fault) {
     let supervisor = try Services.supervisor(parts)
+    let messenger = MessengerService(shell)
     let callSites = CallSiteService(shell)
     let sql = SQLService(shell, callSites: callSites)
     let mapServers = MapServerService(shell, supervisor: supervisor, database: parts.database, sql: sql)
     let deploy = DeployService(shell, supervisor: supervisor)
     mapServers.treeKeeper = deploy
     let witness = MapServerWitness(parts.loop, dataFolder: parts.settings.node.dataDirectory, entropy: parts.entropy)
-    let crashes = CrashService(shell, witness: witness)
+    let crashes = CrashService(shell, witness: witness, messenger: messenger)
     supervisor?.witness = witness
 
     let (shared, forwarding) = (BookService(shell, parts.book), ForwardingService(shell))
@@ -42,13 +43,14 @@ final class Services: ShellServices {
     reporter.queryRates = { sql.queryRates }
     mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
     deploy.readinessChanged = { [unowned reporter] in reporter.reportToSteward() }
-    let census = CensusService(shell)
+    let census = CensusService(shell, messenger: messenger)
     let placement = PlacementService(shell, orders: orders, controlWaits: waits, census: census)
     placement.lacksSandbox = { mapServers.lacksSandbox }
     let drains = OrderService(shell, orders: orders, placement: placement, mapServers: mapServers)
     let shards = ShardService(shell, placement: placement, orders: drains)
     let hours = HoursService(shell, shared: shared)
-    let rating = RatingService(shell, hours: hours, attendance: parts.attendance, records: parts.records)
+    let rating = RatingService(
+      shell, messenger: messenger, hours: hours, attendance: parts.attendance, records: parts.records)
     let doctor = DoctorService(shell, machine: HostFindings(shell, machine: machine, mapServers: mapServers))
     let (bridge, firewall) = (BridgeService(shell, mapServers: mapServers), try FirewallService(shell))
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
@@ -56,7 +58,8 @@ final class Services: ShellServices {
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
-    let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
+    let (tree, limits) = (TreeWatchService(shell), LimitService(shell, messenger: messenger))
+    let scripts = ScriptWaitService(shell, messenger: messenger)
     variables = VariableService(shell, mapServers: mapServers)
     let maintenance = MaintenanceService(
       shell, shared: shared, mapServers: mapServers, variables: variables, firewall: firewall)
@@ -76,6 +79,7 @@ final class Services: ShellServices {
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
     all = [
+      messenger,
       AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
       waits, shards, voters, worlds, bridge, rollback,
       tree, site, mapServers,
@@ -87,9 +91,11 @@ final class Services: ShellServices {
       TableFollower(shell, mapServers: mapServers),
       health, InterfaceService(shell),
       hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
-      ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
+      ConsoleService(shell, witness: witness, crashes: crashes, messenger: messenger), CutService(shell),
+      RecordExports(shell),
       maintenance, JoinService(shell), shared, sharedSettings, forwarding,
-      secrets, aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
+      secrets, aliases, backups, BackupCopyService(shell, shared: shared, messenger: messenger),
+      BottleneckService(shell), home,
       HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
     ]
     routes = ControlDesk.Routes(
