@@ -9,6 +9,8 @@ package enum Subject: UInt8, Sendable {
   case backupPiece = 5
   case consoleText = 6
   case crashReport = 7
+  case settingReport = 16
+  case settingReports = 17
 }
 
 /// Who may send a message to whom. The node checks certificates before it says by which route bytes have come.

@@ -99,7 +99,7 @@ final class MessengerService: Service {
     shell.isActiveBridge && !memberViews.contains { $0.status.isLive && releaseWithoutMessenger(of: $0.host) != nil }
   }
 
-  private func releaseWithoutMessenger(of host: HostID) -> String? {
+  func releaseWithoutMessenger(of host: HostID) -> String? {
     let release: ReleaseStamp? = identity.roster.facts(of: host).map { ReleaseStamp(in: $0.configuration) }
     return release.flatMap { $0.level < ProtocolLevel(major: 0, minor: 6) ? $0.version : nil }
   }

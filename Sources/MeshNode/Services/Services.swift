@@ -66,8 +66,13 @@ final class Services: ShellServices {
     let aliases = AliasService(shell, shared: shared, entropy: parts.entropy)
     let secrets = ShardSecretService(shell, shared: shared, entropy: parts.entropy)
     let sharedSettings = SharedSettingsService(shell, shared: shared)
+    let settingReports = SettingReportService(shell, messenger: messenger)
+    sharedSettings.otherHosts = { settingReports.otherHosts }
     shared.changed = {
-      [unowned orders, unowned reporter, unowned maintenance, unowned aliases, unowned secrets, unowned sharedSettings] in
+      [
+        unowned orders, unowned reporter, unowned maintenance, unowned aliases, unowned secrets,
+        unowned sharedSettings
+      ] in
       sharedSettings.apply()
       secrets.tellNode()
       aliases.tellDoor()
@@ -93,7 +98,7 @@ final class Services: ShellServices {
       hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
       ConsoleService(shell, witness: witness, crashes: crashes, messenger: messenger), CutService(shell),
       RecordExports(shell),
-      maintenance, JoinService(shell), shared, sharedSettings, forwarding,
+      maintenance, JoinService(shell), shared, sharedSettings, settingReports, forwarding,
       secrets, aliases, backups, BackupCopyService(shell, shared: shared, messenger: messenger),
       BottleneckService(shell), home,
       HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
@@ -112,7 +117,7 @@ final class Services: ShellServices {
     self.home = home
     routes.status.home = { home.status }
     // Other hosts find these services' warnings themselves.
-    let common: [any Service] = [voters, maintenance, backups, callSites, extensions]
+    let common: [any Service] = [voters, maintenance, backups, callSites, extensions, settingReports]
     health.ownWarnings = { [unowned self] in
       routes.status.ownWarnings(now: SystemClock.now)
         + all.filter { service in !common.contains { $0 === service } }.flatMap(\.warnings)

@@ -109,7 +109,8 @@ struct Layers {
       let earlier: Assigned? = assigned.updateValue(
         Assigned(value: value, spots: [Spot(text: file, span: span)]), forKey: index)
       // The shipped file states several defaults.
-      guard let earlier, let spot = earlier.spots.last, earlier.value != value, earlier.value != setting.read(Settings())
+      guard let earlier, let spot = earlier.spots.last, earlier.value != value,
+        earlier.value != setting.read(Settings())
       else { continue }
       warn(
         ofShared: "this value of `\(setting.name)` has no effect, because `mesh-ctl config set` has set another",
