@@ -25,6 +25,8 @@ package protocol Service: AnyObject {
   /// For `status`.
   var warnings: [Warning] { get }
   /// After `shell.settings` has changed.
+  func settingsChanged()
+  /// The operator has asked for the host's own files to be read again.
   func reloaded()
   /// After `RathenaHost.homeRole` has changed.
   func homeRoleChanged(from before: HomeRole)
@@ -38,6 +40,7 @@ extension Service {
   func follow(_ event: NodeEvent) {}
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? { nil }
   var warnings: [Warning] { [] }
+  func settingsChanged() {}
   func reloaded() {}
   func homeRoleChanged(from before: HomeRole) {}
   func stop() {}
@@ -59,6 +62,7 @@ extension Service {
 extension Service where ShellType == any ServiceShell {
   var serviceShell: any ServiceShell { shell }
   var loop: any ServiceLoop { shell.loop }
+  var memberViews: [any MemberStatus] { shell.memberViews }
 }
 
 /// For services that need a real machine.

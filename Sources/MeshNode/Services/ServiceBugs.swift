@@ -8,8 +8,8 @@ package struct ServiceBugs: OptionSet, Hashable, Sendable {
   package static let bookIgnoresLostLinks: ServiceBugs = ServiceBugs(rawValue: 1 << 0)
   /// A command is answered while only this host's memory has its change.
   package static let answersBeforeStored: ServiceBugs = ServiceBugs(rawValue: 1 << 1)
-  /// Settings from another host reach the file, but not the node.
-  package static let settingsAreNotReloaded: ServiceBugs = ServiceBugs(rawValue: 1 << 2)
+  /// Settings from another host reach the book, but not the node.
+  package static let settingsAreNotApplied: ServiceBugs = ServiceBugs(rawValue: 1 << 2)
   /// A volunteer without a door gets the rules that name players' addresses.
   package static let clientRulesGoToAll: ServiceBugs = ServiceBugs(rawValue: 1 << 3)
   /// A host that is not the serving bridge answers `stop` from its own book.
@@ -20,6 +20,10 @@ package struct ServiceBugs: OptionSet, Hashable, Sendable {
   package static let stopIgnoresSaves: ServiceBugs = ServiceBugs(rawValue: 1 << 6)
   /// The `$` variables are not written again after `start`.
   package static let variablesStayFinished: ServiceBugs = ServiceBugs(rawValue: 1 << 7)
+  /// A backup that is damaged or gone stays listed as sound.
+  package static let flawsAreNotNoted: ServiceBugs = ServiceBugs(rawValue: 1 << 8)
+  /// A backup that is damaged or gone is not fetched again.
+  package static let backupsAreNotRepaired: ServiceBugs = ServiceBugs(rawValue: 1 << 9)
 }
 
 extension Service {

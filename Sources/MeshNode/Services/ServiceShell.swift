@@ -1,5 +1,6 @@
 package import Configuration
 package import Control
+package import Gossip
 package import NodeCore
 package import NodeRuntime
 package import Wire
@@ -7,16 +8,24 @@ package import Wire
 /// What a service may need from its node if the simulator is to run it. On a real machine this is `Shell`.
 package protocol ServiceShell: AnyObject {
   associatedtype Scheduler: ServiceLoop
+  associatedtype KnownMember: MemberStatus
 
   var loop: Scheduler { get }
   var identity: NodeIdentity { get }
   var settings: Settings { get }
   /// The node is leaving the mesh, or closing.
   var isEnding: Bool { get }
+  /// Its links are closed.
+  var isClosing: Bool { get }
   /// The host has at least one of rAthena's roles.
   var hasGame: Bool { get }
   var isActiveBridge: Bool { get }
+  /// The serving bridge, as far as this host knows.
+  var bridgeHost: HostID? { get }
+  /// The link to that bridge has room.
+  var canSendRequest: Bool { get }
   var linkedHosts: [HostID] { get }
+  var memberViews: [KnownMember] { get }
   #if MESH_PLANTED_BUGS
     var planted: ServiceBugs { get }
   #endif
@@ -26,10 +35,8 @@ package protocol ServiceShell: AnyObject {
   func name(of host: HostID) -> String
   func hostName(_ host: HostID) -> HostName
   func memberState(of host: HostID) -> MemberState
-  /// Reads the configuration again.
-  func reload() throws(Fault) -> ReloadReply
-  /// The same, if nobody waits for the result.
-  func reloadBySignal()
+  /// Replaces the shared values of `settings`.
+  func share(_ values: [String: String]) throws(Fault) -> ReloadReply
   /// Calls back when the write has ended. The node repeats one that has failed, and warns.
   func store(book: [UInt8], then done: @escaping () -> Void)
 }
@@ -40,6 +47,12 @@ package protocol ServiceLoop: AnyObject {
 
   var now: Now { get }
   func lane(atOnce: Int, waiting: Int) -> Worker
+}
+
+/// See `MemberView`.
+package protocol MemberStatus {
+  var host: HostID { get }
+  var status: Status { get }
 }
 
 /// See `Lane`.

@@ -16,7 +16,7 @@ final class Services: ShellServices {
   let home: HomeService
   private let mapServers: MapServerService
   private let variables: VariableService
-  private let book: BookServices
+  private let portable: PortableServices
   private let all: [any Service]
   private let routes: ControlDesk.Routes
   private let orders: OrderFile
@@ -29,18 +29,19 @@ final class Services: ShellServices {
     let callSites = CallSiteService(shell)
     let sql = SQLService(shell, callSites: callSites)
     let mapServers = MapServerService(shell, supervisor: supervisor, database: parts.database, sql: sql)
-    let deploy = DeployService(shell, supervisor: supervisor)
-    mapServers.treeKeeper = deploy
-    let witness = MapServerWitness(parts.loop, dataFolder: parts.settings.node.dataDirectory, entropy: parts.entropy)
-    let crashes = CrashService(shell, witness: witness)
-    supervisor?.witness = witness
-
     let firewall = try FirewallService(shell)
     variables = VariableService(shell, mapServers: mapServers)
     let game = BridgedGame(shell, variables: variables, firewall: firewall)
-    book = BookServices(shell, book: parts.book, game: game, entropy: parts.entropy)
-    let (shared, maintenance) = (book.shared, book.maintenance)
+    let portable = PortableServices(
+      shell, book: parts.book, game: game, backupMaker: BackupProcess(shell), entropy: parts.entropy)
+    self.portable = portable
+    let (messenger, shared, maintenance) = (portable.messenger, portable.shared, portable.maintenance)
     mapServers.isStopped = { [unowned maintenance] in maintenance.isStopped }
+    let deploy = DeployService(shell, supervisor: supervisor)
+    mapServers.treeKeeper = deploy
+    let witness = MapServerWitness(parts.loop, dataFolder: parts.settings.node.dataDirectory, entropy: parts.entropy)
+    let crashes = CrashService(shell, witness: witness, messenger: messenger)
+    supervisor?.witness = witness
 
     let forwarding = ForwardingService(shell)
     let orders = OrderFile(shell, shared, stored: parts.storedOrders)
@@ -50,13 +51,14 @@ final class Services: ShellServices {
     reporter.queryRates = { sql.queryRates }
     mapServers.abilityChanged = { [unowned reporter] in reporter.reportToSteward() }
     deploy.readinessChanged = { [unowned reporter] in reporter.reportToSteward() }
-    let census = CensusService(shell)
+    let census = CensusService(shell, messenger: messenger)
     let placement = PlacementService(shell, orders: orders, controlWaits: waits, census: census)
     placement.lacksSandbox = { mapServers.lacksSandbox }
     let drains = OrderService(shell, orders: orders, placement: placement, mapServers: mapServers)
     let shards = ShardService(shell, placement: placement, orders: drains)
     let hours = HoursService(shell, shared: shared)
-    let rating = RatingService(shell, hours: hours, attendance: parts.attendance, records: parts.records)
+    let rating = RatingService(
+      shell, messenger: messenger, hours: hours, attendance: parts.attendance, records: parts.records)
     let doctor = DoctorService(shell, machine: HostFindings(shell, machine: machine, mapServers: mapServers))
     let bridge = BridgeService(shell, mapServers: mapServers)
     let (voters, worlds) = (VoterService(shell), WorldWarnings(shell, mapServers: mapServers))
@@ -64,17 +66,19 @@ final class Services: ShellServices {
 
     let (home, saves) = (try HomeService(shell, sql: sql), KeptSaveService(shell, bridge: bridge))
     let rollback = RollbackService(shell, bridge: bridge, mapServers: mapServers)
-    let (tree, limits, scripts) = (TreeWatchService(shell), LimitService(shell), ScriptWaitService(shell))
+    let (tree, limits) = (TreeWatchService(shell), LimitService(shell, messenger: messenger))
+    let scripts = ScriptWaitService(shell, messenger: messenger)
     let secrets = ShardSecretService(shell, shared: shared, entropy: parts.entropy)
-    book.changed = { [unowned orders, unowned reporter, unowned secrets] in
+    portable.bookChanged = { [unowned orders, unowned reporter, unowned secrets] in
       secrets.tellNode()
       if orders.review() { reporter.reportToSteward() }
     }
     let site = SiteService(shell, orders: orders, mapServers: mapServers, machine: machine, tree: tree)
-    let (health, backups) = (HealthService(shell), BackupService(shell, shared: shared))
+    let (health, backups) = (HealthService(shell), portable.backups)
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
     all = [
+      messenger,
       AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
       waits, shards, voters, worlds, bridge, rollback,
       tree, site, mapServers,
@@ -86,10 +90,12 @@ final class Services: ShellServices {
       TableFollower(shell, mapServers: mapServers),
       health, InterfaceService(shell),
       hours, SummaryService(shell, placement: placement, machines: machine, hours: hours), callSites, crashes,
-      ConsoleService(shell, witness: witness, crashes: crashes), CutService(shell), RecordExports(shell),
-      maintenance, JoinService(shell), shared, book.settings, forwarding,
-      secrets, book.aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
-      HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
+      ConsoleService(shell, witness: witness, crashes: crashes, messenger: messenger), CutService(shell),
+      RecordExports(shell),
+      maintenance, JoinService(shell), shared, portable.settings, portable.settingReports, forwarding,
+      secrets, portable.aliases, backups, portable.backupCopies,
+      BottleneckService(shell), home,
+      HomeEnrolment(shell, home: home), portable.backupCare,
     ]
     routes = ControlDesk.Routes(
       status: StatusService(
@@ -105,7 +111,7 @@ final class Services: ShellServices {
     self.home = home
     routes.status.home = { home.status }
     // Other hosts find these services' warnings themselves.
-    let common: [any Service] = [voters, maintenance, backups, callSites, extensions]
+    let common: [any Service] = [voters, maintenance, backups, callSites, extensions, portable.settingReports]
     health.ownWarnings = { [unowned self] in
       routes.status.ownWarnings(now: SystemClock.now)
         + all.filter { service in !common.contains { $0 === service } }.flatMap(\.warnings)
@@ -138,6 +144,7 @@ final class Services: ShellServices {
   func stalled(by span: UInt64) { mapServers.stalled(by: span) }
   func follow(_ event: NodeEvent) { for service in all { service.follow(event) } }
   func committed(_ shard: ShardID, through position: Position) { routes.shards.tellWatches(shard, position) }
+  func settingsChanged() { for service in all { service.settingsChanged() } }
   func reloaded() { for service in all { service.reloaded() } }
   func stop() { for service in all { service.stop() } }
 

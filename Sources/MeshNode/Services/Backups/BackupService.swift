@@ -16,23 +16,28 @@ final class BackupService: Service {
   /// Seconds for which a new home lets the game start before it makes up for a missed backup.
   private static let settling: UInt64 = 600
 
-  unowned let shell: Shell
+  unowned let shell: any ServiceShell
   private let shared: BookService
+  private let maker: any BackupMaker
+  /// Monotonic.
+  private let startedAt: UInt64
   private var secondsAsHome: UInt64 = 0
-  private var child: Child?
-  /// For the end of the child.
+  /// For the end of the backup.
   private var waiting: [ControlConnection] = []
 
-  init(_ shell: Shell, shared: BookService) { (self.shell, self.shared) = (shell, shared) }
+  init(_ shell: any ServiceShell, shared: BookService, maker: any BackupMaker) {
+    self.shell = shell
+    self.shared = shared
+    self.maker = maker
+    startedAt = shell.loop.now.monotonic
+  }
 
   private var book: BackupBook {
     let names: [String] = [BookKey.backupCopies, BookKey.backupFindings].flatMap(shared.book.values).map(\.name)
     return BackupBook(shared.book, revoked: Set(names.filter { HostID($0).map(identity.roster.isRevoked) == true }))
   }
   private var now: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
-  private var isHome: Bool {
-    shell.rathena?.duties.bridge != nil && !settings.operatorTree.isEmpty && shell.rathena?.homeRole != .replica
-  }
+  private var isHome: Bool { maker.isHome }
 
   func start() {
     let path: String = settings.node.dataDirectory + "/backups.json"
@@ -51,7 +56,7 @@ final class BackupService: Service {
 
   func tick(_ count: UInt64) {
     secondsAsHome = isHome ? secondsAsHome + 1 : 0
-    guard isHome, child == nil, count % 5 == 0 else { return }
+    guard isHome, !maker.isRunning, count % 5 == 0 else { return }
     let book: BackupBook = book
     guard book.hasPlan else {
       let entry = Book.Entry(key: BookKey.backupSchedule, stamp: 0, value: BackupBook.value(of: .standard, at: now))
@@ -72,7 +77,10 @@ final class BackupService: Service {
     case let request as BackupScheduleRequest:
       try requireOperatorsHost()
       shared.set(BookKey.backupSchedule, to: BackupBook.value(of: request.schedule, at: now))
-    case let request as BackupResultRequest: note(request.result, isDaily: request.daily == true)
+      return answerWhenShared(connection)
+    case let request as BackupResultRequest:
+      note(request.result, isDaily: request.daily == true)
+      return answerWhenShared(connection)
     case is WithdrawKeyRequest:
       try requireOperatorsHost()
       shared.change { BackupBook.withdrawKey(in: &$0, at: loop.now.wall / 1_000_000) }
@@ -80,14 +88,19 @@ final class BackupService: Service {
       return .later
     case is BackupNowRequest:
       guard isHome else { throw Fault(.backupFailed, ["reason": "home cannot be reached from this host"]) }
-      if child == nil { run(isExtra: true) }
-      guard child != nil else { break }
+      if !maker.isRunning { run(isExtra: true) }
+      guard maker.isRunning else { break }
       waiting = waiting.filter(\.isOpen) + [connection]
       return .later
     case is BackupStatusRequest: break
     default: return nil
     }
     return .line(reply.line())
+  }
+
+  private func answerWhenShared(_ connection: ControlConnection) -> ControlAnswer {
+    shared.whenShared(within: BookService.answerTime) { [unowned self] _ in connection.send(reply.line()) }
+    return .later
   }
 
   private var reply: BackupStatusReply {
@@ -113,35 +126,23 @@ final class BackupService: Service {
     let canBeCopied: Bool = memberViews.contains {
       $0.host.description != book.results.dailyBackup?.host?.id && sharesBook($0.host) && $0.status != .revoked
     }
-    let uptime: UInt64 = loop.now.monotonic &- shell.life.startedAt.monotonic
+    let uptime: UInt64 = loop.now.monotonic &- startedAt
     let problem: String? = book.problem(
       at: now, canBeCopied: canBeCopied, hasJustStarted: uptime < Nanoseconds.seconds(2 * BackupService.settling))
     return problem.map { [Warning(.dailyBackupFailed, ["problem": $0])] } ?? []
   }
 
-  func stop() { child.take()?.close() }
+  func stop() { maker.stop() }
 
   private func run(isExtra: Bool) {
-    let options: RunOptions = shell.options
-    let words: [String] = NodeSetup.options(
-      directory: options.folder, configuration: options.configuration, options.assignments)
-    let cause: String = isExtra ? "--requested" : "--scheduled"
-    var plan = ChildPlan(ProgramFolder.path + "/mesh-ctl", ["backup", "run", cause, "--quiet", "--no-input"] + words)
-    plan.output = .null
     let earlier: BackupResult? = book.results.dailyAttempt
-    do throws(UVError) {
-      child = try loop.spawn(plan) { [weak self] _, exit in
-        guard let self else { return }
-        child = nil
-        defer { while let connection = waiting.popLast() { connection.send(reply.line()) } }
-        // Normally the command has told its result itself.
-        guard book.results.dailyAttempt == earlier else { return }
-        note(
-          BackupResult(at: now, path: nil, problem: "mesh-ctl has ended (\(exit)); see the node's log"), isDaily: true)
+    maker.run(isExtra: isExtra) { [weak self] problem in
+      guard let self else { return }
+      // Normally the command has told its result itself.
+      if book.results.dailyAttempt == earlier {
+        note(BackupResult(at: now, path: nil, problem: problem), isDaily: true)
       }
-    } catch {
-      note(
-        BackupResult(at: now, path: nil, problem: "cannot start \(plan.executable): \(error.message)"), isDaily: true)
+      while let connection = waiting.popLast() { connection.send(reply.line()) }
     }
   }
 

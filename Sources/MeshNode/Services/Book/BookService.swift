@@ -12,7 +12,6 @@ import Wire
 /// A volunteer's copy has only its own orders and secret, and the settings that `SharedSettingsService` gives it.
 final class BookService: Service {
   private struct Outcome: Sendable {
-    var hasNewSettings: Bool = false
     var changedFiles: [Book.Entry] = []
     var fault: Fault?
   }
@@ -24,6 +23,8 @@ final class BookService: Service {
     let done: (_ late: [HostID]) -> Void
   }
 
+  /// For `whenShared`: within the five seconds for which a command waits by default.
+  static let answerTime: Duration = .seconds(3)
   /// Seconds between two looks at the keys folder.
   private static let filePeriod: UInt64 = 5
 
@@ -167,7 +168,7 @@ final class BookService: Service {
     let work: @Sendable () -> Outcome = { [files, isOperators] in
       var outcome = Outcome()
       do throws(Fault) {
-        outcome.hasNewSettings = try files.writeSettings(of: book)
+        _ = try files.writeSettings(of: book)
         if isOperators { outcome.changedFiles = try files.exchangeKeys(with: book, after: earlier) }
       } catch {
         outcome.fault = error
@@ -182,7 +183,6 @@ final class BookService: Service {
       let done: [(Fault?) -> Void] = Array(waiting.prefix(served))
       waiting.removeFirst(served)
       for call in done { call(fault) }
-      if outcome.hasNewSettings, done.isEmpty, !breaks(.settingsAreNotReloaded) { shell.reloadBySignal() }
       if !waiting.isEmpty || fault == nil && areFilesBehind { exchangeFiles() }
     }
   }
