@@ -384,7 +384,7 @@ let package = Package(
       "MeshNodeTests",
       [
         "MeshNode", "MeshLab", "Control", "Configuration", "KeyStore", "EventLoop", "NodeCore", "SecureChannel",
-        "NodeRuntime", "Gossip", "SharedBook",
+        "NodeRuntime", "Gossip", "SharedBook", "SimKernel", "Backups", "Messenger",
         "MapShard", "RathenaProtocol", "RathenaDoor", "RathenaMapHost", "RathenaBridge", "RathenaFirewall",
         "RathenaTree", "WorldData",
         "Hashing", "Wire", "GameFiles", "HostSetup",

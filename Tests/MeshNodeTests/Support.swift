@@ -10,8 +10,8 @@ enum ShellTests {}
 final class ScratchFolder {
   let path: String
 
-  init() {
-    var template = Array("/tmp/mesh-shell-XXXXXX".utf8CString)
+  init(in parent: String = "/tmp") {
+    var template = Array("\(parent)/mesh-shell-XXXXXX".utf8CString)
     path = template.withUnsafeMutableBufferPointer { buffer in
       guard let base = buffer.baseAddress, let made = mkdtemp(base) else { return "" }
       return String(cString: made)

@@ -8,8 +8,8 @@ package struct ServiceBugs: OptionSet, Hashable, Sendable {
   package static let bookIgnoresLostLinks: ServiceBugs = ServiceBugs(rawValue: 1 << 0)
   /// A command is answered while only this host's memory has its change.
   package static let answersBeforeStored: ServiceBugs = ServiceBugs(rawValue: 1 << 1)
-  /// Settings from another host reach the book, but not the node.
-  package static let settingsAreNotApplied: ServiceBugs = ServiceBugs(rawValue: 1 << 2)
+  /// Settings from the bridge reach a volunteer's book, but not its node.
+  package static let volunteersIgnoreSettings: ServiceBugs = ServiceBugs(rawValue: 1 << 2)
   /// A volunteer without a door gets the rules that name players' addresses.
   package static let clientRulesGoToAll: ServiceBugs = ServiceBugs(rawValue: 1 << 3)
   /// A host that is not the serving bridge answers `stop` from its own book.
@@ -24,6 +24,10 @@ package struct ServiceBugs: OptionSet, Hashable, Sendable {
   package static let flawsAreNotNoted: ServiceBugs = ServiceBugs(rawValue: 1 << 8)
   /// A backup that is damaged or gone is not fetched again.
   package static let backupsAreNotRepaired: ServiceBugs = ServiceBugs(rawValue: 1 << 9)
+  /// `status` does not name the shared values that wait on other hosts.
+  package static let waitingIsNotPassedOn: ServiceBugs = ServiceBugs(rawValue: 1 << 10)
+  /// A volunteer ignores the bridge's word that the game is stopped.
+  package static let volunteersIgnoreStop: ServiceBugs = ServiceBugs(rawValue: 1 << 11)
 }
 
 extension Service {

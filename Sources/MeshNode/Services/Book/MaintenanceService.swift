@@ -38,7 +38,7 @@ final class MaintenanceService: Service {
 
   /// Also after each change of the book: the bridge must know of a start before it admits the first map-server.
   func tellBridge() {
-    guard shell.hasGame, !shell.isEnding else { return }
+    guard shell.hasGame, !shell.isEnding, isOperators || !breaks(.volunteersIgnoreStop) else { return }
     gather(.rathena(.maintenance(phase, start: order.start)))
   }
 

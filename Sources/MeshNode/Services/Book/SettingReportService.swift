@@ -64,6 +64,7 @@ final class SettingReportService: Service {
   }
 
   var warnings: [Warning] {
+    if breaks(.waitingIsNotPassedOn) { return [] }
     let reports: [HostID: Report] = reports
     let all: [Warning] = memberViews.filter { $0.host != identity.host && $0.status.isLive }.compactMap { view in
       let waiting: [WaitingValue]? = reports[view.host]?.waiting.sorted { $0.key < $1.key }.map { path, cause in

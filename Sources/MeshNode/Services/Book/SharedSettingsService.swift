@@ -45,8 +45,9 @@ final class SharedSettingsService: Service {
 
   /// After each change of the book. A node that is leaving reads the book at its next start.
   func apply() {
+    if breaks(.volunteersIgnoreSettings), !isOperators { return }
     let values: [String: String] = shared.book.sharedValues
-    if values != settings.sharedValues, !breaks(.settingsAreNotApplied) { _ = try? shell.share(values) }
+    if values != settings.sharedValues { _ = try? shell.share(values) }
   }
 
   var warnings: [Warning] { settings.waiting.warning(on: hostName(identity.host)).map { [$0] } ?? [] }
