@@ -28,6 +28,21 @@ struct MaintenanceTests {
     #expect(!Maintenance(book).isSaved)
   }
 
+  @Test func aRepeatedOrderOverrulesAnEarlierOneThatItsCopyHasMissed() {
+    var stopped = MaintenanceTests.announced()
+    Maintenance.noteEmptied(in: &stopped, at: 1_070_000)
+    var (here, away) = (stopped, stopped)
+    Maintenance.start(in: &away, at: 1_080_000)
+    Maintenance.stop(in: &here, after: 60, message: "", at: 1_090_000)
+    for entry in away.entries(under: "") { here.merge(entry) }
+    #expect(Maintenance(here).isStopped)
+
+    var running = Book()
+    Maintenance.start(in: &running, at: 1_010_000)
+    for entry in MaintenanceTests.announced().entries(under: "") { running.merge(entry) }
+    #expect(Maintenance(running).closingTime == nil && Maintenance(running).start == 0)
+  }
+
   @Test func aCancelledStopIsNoStartAndALateAnswerDoesNotRenewIt() {
     var (here, bridge) = (MaintenanceTests.announced(), MaintenanceTests.announced())
     Maintenance.start(in: &here, at: 1_061_000)

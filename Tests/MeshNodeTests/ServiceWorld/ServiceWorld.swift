@@ -33,9 +33,9 @@ final class ServiceWorld {
     let time = Timeline(seed: seed)
     let network = try TestNetwork(seed: seed)
     let layout = time.pick(ServiceWorld.layouts)
-    let hosts: [(Roles, UInt8)] =
-      Array(repeating: ([.host, .door, .bridge, .home], 0), count: layout.homes)
-      + Array(repeating: ([.host, .door], 0), count: layout.others) + [([.host, .door], 1), (.host, 1)]
+    var hosts = [(Roles, UInt8)](repeating: ([.host, .door, .bridge, .home], 0), count: layout.homes)
+    for _ in 0..<layout.others { hosts.append(([.host, .door], 0)) }
+    hosts += [([.host, .door], 1), (.host, 1)]
     let root = folder.path
     machines = try hosts.enumerated().map { index, host in
       try SimulatedMachine(index, roles: host.0, trustClass: host.1, in: network, under: root, time)
@@ -50,7 +50,11 @@ final class ServiceWorld {
     game = SimulatedGame(machines, links, home, time)
   }
 
-  deinit { time.clear() }
+  /// Breaks the reference cycles.
+  deinit {
+    time.clear()
+    for node in lives { node.services = nil }
+  }
 
   var nodes: [SimulatedNode] { machines.compactMap(\.node) }
   var operators: [SimulatedMachine] { machines.filter(\.isOperators) }

@@ -1,4 +1,5 @@
 import NodeCore
+import SecureChannel
 import Wire
 
 /// A model of the links between nodes. Like TCP, a link keeps the order, and delivers after a short cut what it has held.

@@ -22,7 +22,7 @@ final class SimulatedNode: ServiceShell {
   unowned let machine: SimulatedMachine
   let loop: SimulatedLoop
   private(set) var settings: Settings
-  private(set) var services: PortableServices?
+  var services: PortableServices?
   /// These two are what the services have told the node last.
   private(set) var phase: StopPhase?
   private(set) var aliasSecret: [UInt8]?
