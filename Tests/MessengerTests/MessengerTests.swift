@@ -187,7 +187,7 @@ struct MessengerTests {
 
   @Test func messagesCanGainFields() {
     struct Later: Publication {
-      static let subject = Subject.census
+      static let subject = MessageSubject.census
       static let route = Route.fromBridge
       let number: Int
       let added: String?

@@ -3,7 +3,7 @@ import Wire
 
 struct Order: Call, Hashable {
   typealias Answer = Int
-  static let subject = Subject.crashReport
+  static let subject = MessageSubject.crashReport
   static let route = Route.toBridge
   static let patience: Duration? = nil
   var id: Int
@@ -11,20 +11,20 @@ struct Order: Call, Hashable {
 }
 
 struct Inquiry: Call {
-  static let subject = Subject.consoleText
+  static let subject = MessageSubject.consoleText
   static let route = Route.amongOperators
   static let patience: Duration? = .seconds(20)
 }
 
 struct Piece: Fetch {
-  static let subject = Subject.backupPiece
+  static let subject = MessageSubject.backupPiece
   static let route = Route.amongOperators
   static let patience = Duration.seconds(60)
   let offset: Int
 }
 
 struct Report: Publication {
-  static let subject = Subject.limit
+  static let subject = MessageSubject.limit
   static let route = Route.toBridge
   var key: UInt64 = 0
   var number: Int
@@ -33,7 +33,7 @@ struct Report: Publication {
 }
 
 struct Notice: Publication {
-  static let subject = Subject.census
+  static let subject = MessageSubject.census
   static let route = Route.fromBridge
   let number: Int
   var life: Duration { .seconds(100) }
@@ -65,7 +65,7 @@ final class Network {
   private(set) var second: UInt64 = 0
   private(set) var sentCount = 0
   private(set) var handled: [Handled] = []
-  private(set) var endings: [[(id: CallID, result: Result<Response, CallFailure>)]]
+  private(set) var endings: [[(id: CallID, result: Result<CallResponse, CallFailure>)]]
   private(set) var drops: [DropReason] = []
   private var runs: [UInt64]
 
@@ -88,7 +88,7 @@ final class Network {
   func restart(_ host: Int) {
     runs[host] = chance.next()
     messengers[host] = MessengerCore(run: runs[host])
-    let types: [any Message.Type] = [Order.self, Inquiry.self, Piece.self, Report.self, Notice.self]
+    let types: [any ServiceMessage.Type] = [Order.self, Inquiry.self, Piece.self, Report.self, Notice.self]
     for type in types { messengers[host].accept(type) }
     packets.removeAll { $0.from == host || $0.to == host }
     endings[host] = []
@@ -142,15 +142,15 @@ final class Network {
     deliver()
   }
 
-  private func serve(_ message: any Message, _ ticket: Ticket, at host: Int) {
+  private func serve(_ message: any ServiceMessage, _ ticket: CallTicket, at host: Int) {
     switch message {
     case let order as Order where !postpones:
       handled.append(Handled(order: order.id, host: host, run: runs[host]))
       at(host) { $0.answer(call: ticket, with: .answer(-order.id), in: $1) }
     case let piece as Piece:
       let bytes = files[host].map { Array($0.dropFirst(piece.offset).prefix(10)) }
-      at(host) { $0.answer(fetch: ticket, with: bytes.map(Outcome.answer) ?? .refusal("no such file"), in: $1) }
-    default: at(host) { $0.answer(call: ticket, with: Outcome<Receipt>.postponed, in: $1) }
+      at(host) { $0.answer(fetch: ticket, with: bytes.map(CallOutcome.answer) ?? .refusal("no such file"), in: $1) }
+    default: at(host) { $0.answer(call: ticket, with: CallOutcome<Receipt>.postponed, in: $1) }
     }
   }
 }

@@ -26,7 +26,7 @@ struct Envelope: Sendable {
   }
 
   let kind: Kind
-  /// A later release may send one that `Subject` lacks.
+  /// A later release may send one that `MessageSubject` lacks.
   let subject: UInt8
   let serial: Serial
   /// What is left of a publication's life, in milliseconds.

@@ -3,9 +3,9 @@ package import Wire
 package enum MessengerEffect: Sendable {
   case send([UInt8], by: Route, to: HostID)
   /// A `Call` or a `Fetch`, which needs an `answer`.
-  case called(any Message, Ticket)
+  case called(any ServiceMessage, CallTicket)
   /// Each call and fetch ends once.
-  case ended(CallID, Result<Response, CallFailure>)
+  case ended(CallID, Result<CallResponse, CallFailure>)
   /// The count for this reason has reached a power of two. The latest message was this host's.
   case dropped(DropReason, from: HostID, count: UInt64)
 }
@@ -29,7 +29,7 @@ package struct MessengerCore: Sendable {
   /// What a host may send to the bridge about one subject in a tick, and what the smallest message counts.
   private static let (bytesPerTick, leastCost): (Int, Int) = (256 << 10, 4 << 10)
 
-  private var types: [UInt8: any Message.Type] = [:]
+  private var types: [UInt8: any ServiceMessage.Type] = [:]
   private var serials: Serial
   private var open: OpenCalls = OpenCalls()
   private var served: ServedCalls = ServedCalls()
@@ -43,7 +43,7 @@ package struct MessengerCore: Sendable {
   package init(run: UInt64) { serials = Serial(run: run) }
 
   /// Other messages are ignored, and other calls refused.
-  package mutating func accept(_ type: any Message.Type) {
+  package mutating func accept(_ type: any ServiceMessage.Type) {
     precondition(types[type.subject.rawValue] == nil && type.sizeLimit <= MessengerCore.bodyLimit)
     types[type.subject.rawValue] = type
   }
@@ -83,18 +83,20 @@ package struct MessengerCore: Sendable {
     begin(fetch, at: hosts.map(Destination.host), patience: Question.patience, in: view)
   }
 
-  package mutating func answer(call ticket: Ticket, with outcome: Outcome<some Encodable>, in view: MessengerView) {
+  package mutating func answer(
+    call ticket: CallTicket, with outcome: CallOutcome<some Encodable>, in view: MessengerView
+  ) {
     finish(ticket, outcome, isKept: true, in: view) {
       MessageCoding.encode($0).flatMap { $0.count <= MessengerCore.bodyLimit ? $0 : nil }
     }
   }
 
   /// Pieces are large, so a repeated fetch is handled again.
-  package mutating func answer(fetch ticket: Ticket, with outcome: Outcome<[UInt8]>, in view: MessengerView) {
+  package mutating func answer(fetch ticket: CallTicket, with outcome: CallOutcome<[UInt8]>, in view: MessengerView) {
     finish(ticket, outcome, isKept: false, in: view) { $0.count <= MessengerCore.pieceSize ? $0 : nil }
   }
 
-  private mutating func begin<Question: Message>(
+  private mutating func begin<Question: ServiceMessage>(
     _ question: Question, at destinations: [Destination], patience: Duration?, in view: MessengerView
   ) -> CallID {
     let id = CallID(number: serials.next().count)
@@ -115,7 +117,8 @@ package struct MessengerCore: Sendable {
   }
 
   private mutating func finish<Answer>(
-    _ ticket: Ticket, _ outcome: Outcome<Answer>, isKept: Bool, in view: MessengerView, encode: (Answer) -> [UInt8]?
+    _ ticket: CallTicket, _ outcome: CallOutcome<Answer>, isKept: Bool, in view: MessengerView,
+    encode: (Answer) -> [UInt8]?
   ) {
     guard case .working = served.state(of: ticket) else { return }
     let parcel: Parcel
@@ -173,7 +176,8 @@ package struct MessengerCore: Sendable {
       if let ending = open.receive(envelope, from: host, by: route) { effects.append(.ended(ending.id, ending.result)) }
       sendCalls(in: view)
     case .call:
-      serve(envelope, Ticket(host: host, subject: envelope.subject, route: route, serial: envelope.serial), in: view)
+      serve(
+        envelope, CallTicket(host: host, subject: envelope.subject, route: route, serial: envelope.serial), in: view)
     case .publication:
       guard let type = types[envelope.subject] as? any Publication.Type,
         let value = read(type, from: envelope, of: host, by: route) as? any Publication
@@ -182,7 +186,7 @@ package struct MessengerCore: Sendable {
     }
   }
 
-  private mutating func serve(_ envelope: Envelope, _ ticket: Ticket, in view: MessengerView) {
+  private mutating func serve(_ envelope: Envelope, _ ticket: CallTicket, in view: MessengerView) {
     guard let type = types[envelope.subject], !(type is any Publication.Type) else {
       return post([ticket.refusal("its release does not know this call")], in: view)
     }
@@ -198,8 +202,8 @@ package struct MessengerCore: Sendable {
     }
   }
 
-  private mutating func read(_ type: any Message.Type, from envelope: Envelope, of host: HostID, by route: Route)
-    -> (any Message)?
+  private mutating func read(_ type: any ServiceMessage.Type, from envelope: Envelope, of host: HostID, by route: Route)
+    -> (any ServiceMessage)?
   {
     if route != type.route {
       drop(.wrongRoute, from: host)
@@ -229,7 +233,7 @@ package struct MessengerCore: Sendable {
     if count.nonzeroBitCount == 1 { effects.append(.dropped(reason, from: host, count: count)) }
   }
 
-  private static func body<Value: Message>(of message: Value) -> [UInt8]? {
+  private static func body<Value: ServiceMessage>(of message: Value) -> [UInt8]? {
     MessageCoding.encode(message).flatMap { $0.count <= min(Value.sizeLimit, bodyLimit) ? $0 : nil }
   }
 }

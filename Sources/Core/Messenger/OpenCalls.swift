@@ -31,7 +31,7 @@ extension CallFailure {
 }
 
 /// The answer to a call, or a fetched piece.
-package struct Response: Hashable, Sendable {
+package struct CallResponse: Hashable, Sendable {
   package let host: HostID
   package let bytes: [UInt8]
 
@@ -46,11 +46,11 @@ package struct Response: Hashable, Sendable {
 /// This host's calls and fetches until they end. Those with the same subject and destination go one at a time, so they
 /// keep their order, and a save on the same link waits for one of them at most.
 struct OpenCalls: Sendable {
-  typealias Ending = (id: CallID, result: Result<Response, CallFailure>)
+  typealias Ending = (id: CallID, result: Result<CallResponse, CallFailure>)
 
   struct Entry: Sendable {
     let id: CallID
-    let subject: Subject
+    let subject: MessageSubject
     let route: Route
     let body: [UInt8]
     let patience: Duration?
@@ -68,7 +68,7 @@ struct OpenCalls: Sendable {
   }
 
   private struct Queue: Hashable {
-    let subject: Subject
+    let subject: MessageSubject
     let destination: Destination?
 
     init(of entry: Entry) { (subject, destination) = (entry.subject, entry.destinations.first) }
@@ -76,7 +76,7 @@ struct OpenCalls: Sendable {
 
   private var entries: [Entry] = []
 
-  func count(of subject: Subject) -> Int { entries.count { $0.subject == subject } }
+  func count(of subject: MessageSubject) -> Int { entries.count { $0.subject == subject } }
 
   mutating func add(_ entry: Entry) { entries.append(entry) }
 
@@ -115,7 +115,7 @@ struct OpenCalls: Sendable {
     guard envelope.kind == .answer else {
       return fail(index, .refused(String(decoding: envelope.body.prefix(MessengerCore.reasonLimit), as: UTF8.self)))
     }
-    return (entries.remove(at: index).id, .success(Response(host: host, bytes: envelope.body)))
+    return (entries.remove(at: index).id, .success(CallResponse(host: host, bytes: envelope.body)))
   }
 
   /// Nil if another host is left to ask.

@@ -18,7 +18,7 @@ struct ReceivedValues: Sendable {
   }
 
   /// By publisher and key. The publisher is nil for the bridge, because a new bridge replaces the old one's values.
-  private var tables: [Subject: [HostID?: [UInt64: Held]]] = [:]
+  private var tables: [MessageSubject: [HostID?: [UInt64: Held]]] = [:]
 
   /// Returns false if the host has too many keys.
   mutating func store<Value: Publication>(

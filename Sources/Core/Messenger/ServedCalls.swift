@@ -1,7 +1,7 @@
 package import Wire
 
 /// Stands for a call or a fetch that this host has yet to answer.
-package struct Ticket: Hashable, Sendable {
+package struct CallTicket: Hashable, Sendable {
   /// The caller.
   package let host: HostID
   let subject: UInt8
@@ -15,7 +15,7 @@ package struct Ticket: Hashable, Sendable {
   func refusal(_ reason: String) -> Parcel { parcel(.refusal, Array(reason.utf8.prefix(MessengerCore.reasonLimit))) }
 }
 
-package enum Outcome<Answer: Sendable>: Sendable {
+package enum CallOutcome<Answer: Sendable>: Sendable {
   case answer(Answer)
   case refusal(String)
   /// The call has had no effect. The caller repeats it, and it is handled again.
@@ -41,13 +41,13 @@ struct ServedCalls: Sendable {
 
   private var last: [Source: (serial: Serial, state: State)] = [:]
 
-  func state(of ticket: Ticket) -> State {
+  func state(of ticket: CallTicket) -> State {
     guard let known = last[Source(host: ticket.host, subject: ticket.subject)] else { return .open }
     if known.serial == ticket.serial { return known.state }
     return ticket.serial.precedes(known.serial) ? .superseded : .open
   }
 
-  mutating func set(_ state: State, for ticket: Ticket) {
+  mutating func set(_ state: State, for ticket: CallTicket) {
     last[Source(host: ticket.host, subject: ticket.subject)] = (ticket.serial, state)
   }
 }

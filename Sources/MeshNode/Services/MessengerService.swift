@@ -16,8 +16,8 @@ final class MessengerService: Service {
 
   unowned let shell: Shell
   private var core: MessengerCore
-  private var handlers: [Subject: (any Message, Ticket) -> Void] = [:]
-  private var callers: [CallID: (Result<Response, CallFailure>) -> Void] = [:]
+  private var handlers: [MessageSubject: (any ServiceMessage, CallTicket) -> Void] = [:]
+  private var callers: [CallID: (Result<CallResponse, CallFailure>) -> Void] = [:]
 
   init(_ shell: Shell) {
     self.shell = shell
@@ -43,7 +43,7 @@ final class MessengerService: Service {
   /// The handler answers once, now or later.
   func serve<Question: Call>(
     calls type: Question.Type,
-    _ handler: @escaping (Question, HostID, @escaping (Outcome<Question.Answer>) -> Void) -> Void
+    _ handler: @escaping (Question, HostID, @escaping (CallOutcome<Question.Answer>) -> Void) -> Void
   ) {
     accept(type) { [weak self] question, ticket in
       handler(question, ticket.host) { outcome in self?.run { $0.answer(call: ticket, with: outcome, in: $1) } }
@@ -51,7 +51,7 @@ final class MessengerService: Service {
   }
 
   func serve<Question: Fetch>(
-    fetches type: Question.Type, _ handler: @escaping (Question, @escaping (Outcome<[UInt8]>) -> Void) -> Void
+    fetches type: Question.Type, _ handler: @escaping (Question, @escaping (CallOutcome<[UInt8]>) -> Void) -> Void
   ) {
     accept(type) { [weak self] question, ticket in
       handler(question) { outcome in self?.run { $0.answer(fetch: ticket, with: outcome, in: $1) } }
@@ -69,8 +69,9 @@ final class MessengerService: Service {
   }
 
   /// `done` may run before this returns.
-  func fetch(_ question: some Fetch, from hosts: [HostID], then done: @escaping (Result<Response, CallFailure>) -> Void)
-  {
+  func fetch(
+    _ question: some Fetch, from hosts: [HostID], then done: @escaping (Result<CallResponse, CallFailure>) -> Void
+  ) {
     let id: CallID = core.fetch(question, from: hosts, in: view)
     callers[id] = done
     carryOut()
@@ -104,7 +105,9 @@ final class MessengerService: Service {
     return release.flatMap { $0.level < ProtocolLevel(major: 0, minor: 6) ? $0.version : nil }
   }
 
-  private func accept<Question: Message>(_ type: Question.Type, _ handler: @escaping (Question, Ticket) -> Void) {
+  private func accept<Question: ServiceMessage>(
+    _ type: Question.Type, _ handler: @escaping (Question, CallTicket) -> Void
+  ) {
     core.accept(type)
     handlers[Question.subject] = { message, ticket in
       if let question = message as? Question { handler(question, ticket) }

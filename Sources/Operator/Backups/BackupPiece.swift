@@ -5,7 +5,7 @@ import SystemPackage
 
 /// Asks another class 0 host for a piece of a backup. One that is shorter than `MessengerCore.pieceSize` ends its file.
 package struct BackupPiece: Fetch {
-  package static let subject: Subject = .backupPiece
+  package static let subject: MessageSubject = .backupPiece
   package static let route: Route = .amongOperators
   package static let patience: Duration = .seconds(120)
 

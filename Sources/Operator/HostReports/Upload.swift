@@ -3,7 +3,7 @@ package import Messenger
 
 /// A host's console lines and events, for the serving bridge.
 package struct TextUpload: Call, Hashable {
-  package static let subject: Subject = .consoleText
+  package static let subject: MessageSubject = .consoleText
   package static let route: Route = .toBridge
   package static let sizeLimit: Int = 128 << 10
   package static let patience: Duration? = nil
@@ -16,7 +16,7 @@ package struct TextUpload: Call, Hashable {
 
 /// It has a subject of its own, so that a crash never waits behind text.
 package struct CrashUpload: Call, Hashable {
-  package static let subject: Subject = .crashReport
+  package static let subject: MessageSubject = .crashReport
   package static let route: Route = .toBridge
   package static let sizeLimit: Int = 128 << 10
   package static let patience: Duration? = nil

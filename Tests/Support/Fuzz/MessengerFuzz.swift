@@ -6,7 +6,7 @@ enum MessengerFuzz {
   private struct Question: Call {
     typealias Answer = [HostID]
 
-    static let subject: Subject = .consoleText
+    static let subject: MessageSubject = .consoleText
     static let route: Route = .amongOperators
     static let patience: Duration? = .seconds(1)
 
@@ -14,7 +14,7 @@ enum MessengerFuzz {
   }
 
   private struct Value: Publication {
-    static let subject: Subject = .limit
+    static let subject: MessageSubject = .limit
     static let route: Route = .toBridge
 
     let key: UInt64

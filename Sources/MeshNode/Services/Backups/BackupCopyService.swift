@@ -78,11 +78,11 @@ final class BackupCopyService: Service {
       && others.count { $0.0 > 0 && $0 < own } < BackupCopyService.keepers
   }
 
-  private func serve(_ piece: BackupPiece, then answer: @escaping (Outcome<[UInt8]>) -> Void) {
+  private func serve(_ piece: BackupPiece, then answer: @escaping (CallOutcome<[UInt8]>) -> Void) {
     let book = BackupBook(shared.book)
     let daily: String? = book.results.dailyBackup.flatMap { isOwn($0) ? $0.path : nil }
     let named: [String] = [book.schedule?.folder ?? ""].filter { !$0.isEmpty }
-    let read: @Sendable () -> Outcome<[UInt8]> = { [backupShelf] in
+    let read: @Sendable () -> CallOutcome<[UInt8]> = { [backupShelf] in
       do throws(Fault) {
         return .answer(try piece.read(from: [backupShelf] + named.map(backupShelf.moved), daily: daily))
       } catch {
@@ -119,7 +119,7 @@ final class BackupCopyService: Service {
     }
   }
 
-  private func take(_ response: Response, for job: Job, into copy: BackupCopy) {
+  private func take(_ response: CallResponse, for job: Job, into copy: BackupCopy) {
     let step: @Sendable () throws(Fault) -> BackupCopy = { () throws(Fault) in
       var copy: BackupCopy = copy
       try copy.take(response.bytes)

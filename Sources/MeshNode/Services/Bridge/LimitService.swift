@@ -11,7 +11,7 @@ import Wire
 /// so that home's `status` has all.
 final class LimitService: Service {
   private struct Report: Publication {
-    static let subject: Subject = .limit
+    static let subject: MessageSubject = .limit
     static let route: Route = .toBridge
 
     let isBeyond: Bool

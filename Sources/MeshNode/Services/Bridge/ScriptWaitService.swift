@@ -11,7 +11,7 @@ import Wire
 /// `status` has all.
 final class ScriptWaitService: Service {
   private struct Wait: Publication {
-    static let subject: Subject = .scriptWait
+    static let subject: MessageSubject = .scriptWait
     static let route: Route = .toBridge
     static let sizeLimit: Int = 2 << 10
 

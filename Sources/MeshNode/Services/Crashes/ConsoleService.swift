@@ -2,6 +2,7 @@ import Configuration
 import Control
 import EventLoop
 import HostReports
+import Logging
 import Messenger
 import NodeCore
 import NodeRuntime
@@ -92,7 +93,7 @@ final class ConsoleService: Service {
   }
 
   /// This host gets its own uploads if it becomes the bridge while they wait. It has their content already.
-  private func take(_ sent: TextUpload, of host: HostID) -> Outcome<Receipt> {
+  private func take(_ sent: TextUpload, of host: HostID) -> CallOutcome<Receipt> {
     guard host != identity.host else { return .answer(Receipt()) }
     let (name, trusted, time): (HostName, Bool, Timestamp) = (hostName(host), isTrusted(host), now)
     let upload: TextUpload = gates[host, default: UploadGate()].admit(sent, from: name, trusted: trusted, at: time)
@@ -103,7 +104,7 @@ final class ConsoleService: Service {
     return .answer(Receipt())
   }
 
-  private func take(_ sent: CrashUpload, of host: HostID) -> Outcome<Receipt> {
+  private func take(_ sent: CrashUpload, of host: HostID) -> CallOutcome<Receipt> {
     guard host != identity.host else { return .answer(Receipt()) }
     let (trusted, time): (Bool, Timestamp) = (isTrusted(host), now)
     guard let crash = gates[host, default: UploadGate()].admit(sent, trusted: trusted, at: time) else {

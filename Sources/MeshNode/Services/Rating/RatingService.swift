@@ -20,7 +20,7 @@ final class RatingService: Service {
   typealias Verdicts = (observer: HostID, standings: [HostID: HostStanding])
 
   private struct Ratings: Publication {
-    static let subject: Subject = .ratings
+    static let subject: MessageSubject = .ratings
     static let route: Route = .fromBridge
     static let sizeLimit: Int = MessengerCore.bodyLimit
 

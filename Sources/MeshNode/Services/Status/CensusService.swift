@@ -16,7 +16,7 @@ final class CensusService: Service {
 
   /// One leaves each second. A world with more shards sends its pages in turn.
   private struct Page: Publication {
-    static let subject: Subject = .census
+    static let subject: MessageSubject = .census
     static let route: Route = .fromBridge
     static let sizeLimit: Int = 64 << 10
     static let shardCount: Int = 64

@@ -1,7 +1,7 @@
 package import Wire
 
 /// Identifies a type of message on the link. A retired number is never used again.
-package enum Subject: UInt8, Sendable {
+package enum MessageSubject: UInt8, Sendable {
   case census = 1
   case limit = 2
   case scriptWait = 3
@@ -36,19 +36,19 @@ package enum Destination: Hashable, Sendable {
 }
 
 /// It travels as JSON. A later release may add optional fields, which an earlier one ignores.
-package protocol Message: Codable, Sendable {
-  static var subject: Subject { get }
+package protocol ServiceMessage: Codable, Sendable {
+  static var subject: MessageSubject { get }
   static var route: Route { get }
   /// In bytes of JSON, and at most `MessengerCore.bodyLimit`.
   static var sizeLimit: Int { get }
 }
 
-extension Message {
+extension ServiceMessage {
   package static var sizeLimit: Int { 16 << 10 }
 }
 
 /// It is repeated until it is answered. A host handles it once, unless its node restarts meanwhile.
-package protocol Call: Message {
+package protocol Call: ServiceMessage {
   associatedtype Answer: Codable & Sendable = Receipt
   /// How long a host may take. Nil: for ever.
   static var patience: Duration? { get }
@@ -60,13 +60,13 @@ package struct Receipt: Codable, Hashable, Sendable {
 }
 
 /// Asks for a piece of a file, from the first of several hosts that has it. A host may handle it more than once.
-package protocol Fetch: Message {
+package protocol Fetch: ServiceMessage {
   /// How long each host may take.
   static var patience: Duration { get }
 }
 
 /// Each receiver keeps a host's latest value for each key, until it expires.
-package protocol Publication: Message {
+package protocol Publication: ServiceMessage {
   var key: UInt64 { get }
   /// From the time of publishing.
   var life: Duration { get }
