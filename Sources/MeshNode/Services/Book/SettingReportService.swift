@@ -10,7 +10,7 @@ import Wire
 /// Tells the class 0 hosts which shared values wait on each host, and what a new one could clash with there.
 final class SettingReportService: Service {
   private struct Report: Publication, Equatable {
-    static let subject: Subject = .settingReport
+    static let subject: MessageSubject = .settingReport
     static let route: Route = .toBridge
     static let sizeLimit: Int = 2 << 10
     static let waitingLimit: Int = 10
@@ -23,7 +23,7 @@ final class SettingReportService: Service {
 
   /// A class 0 host's own report. The bridge adds those that it has got.
   private struct Reports: Publication, Equatable {
-    static let subject: Subject = .settingReports
+    static let subject: MessageSubject = .settingReports
     static let route: Route = .amongOperators
     static let hostLimit: Int = 100
     static let sizeLimit: Int = MessengerCore.bodyLimit
