@@ -1,6 +1,7 @@
 import Configuration
 import Control
 import Testing
+import Wire
 
 /// `mesh-ctl config set` and `config unset`.
 final class SettingCommands: Activity {
