@@ -32,7 +32,7 @@ struct RollingUpgradeTests {
         try #require(lab.waitForOwners(copies: 3, within: 120).missing == [])
         #expect(load.wait(for: 10, within: 30) == [], "writes stall after \(member.name)")
         let allPlay = LabClock.wait(upTo: 60, every: 0.2) {
-          let reply: PlayersReply? = lab.ask(lab.members[0], .bridge(.players(on: nil, after: 0)), within: 5)
+          let reply: PlayersReply? = lab.ask(lab.members[0], PlayersRequest(), within: 5)
           return play.hasAllServers && play.report.entered == players + play.report.disconnected
             && reply?.players.count(where: { $0.state == .playing }) == players
         }
@@ -105,7 +105,7 @@ struct RollingUpgradeTests {
       try installCurrentNode(into: bin)
       for member in lab.members { try restart(member, in: lab) }
       let isPinned = LabClock.wait(upTo: 60) {
-        (lab.ask(home, .shards(.explain(map: town)), within: 5) as PlacementReply?)?.shard.pinned?.name
+        (lab.ask(home, PlacementRequest(map: town), within: 5) as PlacementReply?)?.shard.pinned?.name
           == lab.members[2].name
       }
       #expect(isPinned)
@@ -149,7 +149,7 @@ struct RollingUpgradeTests {
     var kills: [UInt64] = []
     let isMet = LabClock.wait(upTo: 30, every: 0.2) {
       let states: [MapStateReply] = lab.members.compactMap {
-        lab.ask($0, .shards(.mapState(map: LabPlay.maps[0])), within: 5)
+        lab.ask($0, MapStateRequest(map: LabPlay.maps[0]), within: 5)
       }
       kills = states.filter { $0.source == .owner }.flatMap(\.bosses).map(\.hp)
       return kills == [total]

@@ -139,14 +139,14 @@ private struct StoredData {
   /// The first use of the operator's key replaces the expiring certificate of a release up to 0.4.0.
   private func expectEndlessCertificate(_ space: Workspace) throws {
     let isEndless: Bool = LabClock.wait(upTo: 30) {
-      let status: StatusReply? = try? connect(space).ask(.status)
+      let status: StatusReply? = try? connect(space).ask(StatusRequest())
       return status?.own.certificateNotAfter == .never
     }
     #expect(isEndless)
   }
 
   private func mapState(_ space: Workspace) throws -> [String] {
-    let state: MapStateReply = try connect(space).ask(.shards(.mapState(map: "prontera")))
+    let state: MapStateReply = try connect(space).ask(MapStateRequest(map: "prontera"))
     #expect(state.bosses.count == 1)
     return state.counts.map { "map state: \($0.records) of type \($0.type)" }
       + state.bosses.map { "map state: the boss of \($0.map) has \($0.hp) HP" }

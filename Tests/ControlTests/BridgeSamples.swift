@@ -168,27 +168,28 @@ enum BridgeSamples {
 
   // MARK: Answers
 
-  static func answers(to request: BridgeRequest) -> [[UInt8]] {
-    switch request {
-    case .status, .close: return [away.line()]
-    case .frames: return [frames.line()]
-    case .queue: return [queue.line()]
-    case .players("prontera", _): return [who.line()]
-    case .players(let map?, _): return [Fault(.mapUnknown, ["name": map]).line()]
-    case .players(nil, let account):
-      // Two at once, as a node with many players does it.
-      var slice = players
-      let left = players.players.filter { $0.account > account }
-      slice.players = Array(left.prefix(2))
-      slice.more = left.count > 2
-      return [slice.line()]
-    case .player("Ayla"): return [player.line()]
-    case .player(let name): return [Fault(.playerUnknown, ["name": name]).line()]
-    }
+  /// Two at once, as a node with many players does it.
+  private static func page(after account: UInt32) -> PlayersReply {
+    var slice = players
+    let left = players.players.filter { $0.account > account }
+    slice.players = Array(left.prefix(2))
+    slice.more = left.count > 2
+    return slice
   }
 
   static func answers(to request: any ServiceRequest) -> [[UInt8]] {
     switch request {
+    case is BridgeStatusRequest, is CloseGameRequest: [away.line()]
+    case is BridgeFramesRequest: [frames.line()]
+    case is BridgeQueueRequest: [queue.line()]
+    case let request as PlayersRequest:
+      switch request.map {
+      case nil: [page(after: request.after).line()]
+      case "prontera": [who.line()]
+      case let map?: [Fault(.mapUnknown, ["name": map]).line()]
+      }
+    case let request as PlayerRequest:
+      [request.name == "Ayla" ? player.line() : Fault(.playerUnknown, ["name": request.name]).line()]
     case is GameLogsRequest: [GameLogsScreenTests.reply.line()]
     case is CallsRequest: [CallsScreenTests.reply.line()]
     case is ClientsRequest, is BlockRequest, is UnblockRequest: [ClientsScreenTests.reply.line()]

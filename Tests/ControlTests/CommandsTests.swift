@@ -110,8 +110,8 @@ struct CommandsTests {
     let home = try FakeNode(
       .answer { [bridge, members] request in
         switch request {
-        case .bridge: [bridge.line()]
-        case .members: [members.line()]
+        case is BridgeStatusRequest: [bridge.line()]
+        case is MembersRequest: [members.line()]
         default: [LeaveReply(at: Samples.now, state: .left, drainSeconds: 0).line()]
         }
       })

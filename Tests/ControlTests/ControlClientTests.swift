@@ -19,9 +19,9 @@ struct ControlClientTests {
     let path = node.path
     try await onThread {
       let client = try ControlClient(socket: path, timeout: .seconds(10))
-      #expect(try client.ask(.status) == Samples.degraded)
+      #expect(try client.ask(StatusRequest()) == Samples.degraded)
       // The same connection serves the next request.
-      #expect(try client.ask(.members) == Samples.members)
+      #expect(try client.ask(MembersRequest()) == Samples.members)
       try client.send(.events(.init(follow: true)))
       let first = try client.next(EventsReply.self, within: .seconds(10))
       let second = try client.next(EventsReply.self, within: .seconds(10))
@@ -58,7 +58,7 @@ struct ControlClientTests {
       nonisolated(unsafe) var notices = 0
       client.onSlow = { notices += 1 }
       defer { #expect(notices == 1) }
-      let _: StatusReply = try client.ask(.status)
+      let _: StatusReply = try client.ask(StatusRequest())
     }
     #expect(fault?.code == "M003" && fault?.exitCode == .noNode)
   }
@@ -74,7 +74,7 @@ struct ControlClientTests {
       let node = try FakeNode(.bytes(bytes))
       let path = node.path
       let fault = try await fault {
-        let _: StatusReply = try ControlClient(socket: path, timeout: .seconds(10)).ask(.status)
+        let _: StatusReply = try ControlClient(socket: path, timeout: .seconds(10)).ask(StatusRequest())
       }
       #expect(fault?.code == "M005" && fault?.sentence.contains(reason) == true, "\(fault?.sentence ?? "")")
     }
@@ -85,7 +85,7 @@ struct ControlClientTests {
     let node = try FakeNode(.answer { _ in [refusal.line()] })
     let path = node.path
     let fault = try await fault {
-      let _: StatusReply = try ControlClient(socket: path, timeout: .seconds(10)).ask(.status)
+      let _: StatusReply = try ControlClient(socket: path, timeout: .seconds(10)).ask(StatusRequest())
     }
     #expect(fault == refusal && fault?.exitCode == .notPermitted)
   }

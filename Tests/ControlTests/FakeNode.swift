@@ -6,7 +6,7 @@ import Glibc
 final class FakeNode: @unchecked Sendable {
   enum Behaviour: Sendable {
     /// Lines to write for a request; the connection stays open.
-    case answer(@Sendable (ControlRequest) -> [[UInt8]])
+    case answer(@Sendable (any ServiceRequest) -> [[UInt8]])
     /// Raw bytes after the first request, then the connection is closed.
     case bytes([UInt8])
     /// Reads and says nothing.
@@ -63,7 +63,7 @@ final class FakeNode: @unchecked Sendable {
           write(bytes, connection)
           return
         case .answer(let answers):
-          guard let request = try? ControlRequest(line: line) else { return }
+          guard let request = try? ControlRequest.decode(line) else { return }
           for answer in answers(request) { write(answer, connection) }
         }
       }
@@ -84,35 +84,33 @@ final class FakeNode: @unchecked Sendable {
     try FakeNode(
       .answer { request in
         switch request {
-        case .status: [Samples.degraded.line()]
-        case .members: [Samples.members.line()]
-        case .events(let query):
+        case is StatusRequest: [Samples.degraded.line()]
+        case is MembersRequest: [Samples.members.line()]
+        case let query as EventsRequest:
           query.follow
             ? [Samples.events.line(), EventsReply(at: Samples.now, events: [later]).line()] : [Samples.events.line()]
-        case .doctor:
+        case is DoctorRequest:
           [DoctorReply(at: Samples.now, checks: Samples.doctor.checks.filter { nodeChecks.contains($0.name) }).line()]
-        case .leave:
+        case is LeaveRequest:
           [
             LeaveReply(at: Samples.now, state: .leaving, drainSeconds: 1).line(),
             LeaveReply(at: Samples.now, state: .left, drainSeconds: 0).line(),
           ]
-        case .revoke: [RevokeReply(at: Samples.now, host: Samples.gef2, state: .adopted).line()]
-        case .reload:
+        case is RevokeRequest: [RevokeReply(at: Samples.now, host: Samples.gef2, state: .adopted).line()]
+        case is ReloadSettingsRequest:
           [
             ReloadReply(
               at: Samples.now, origin: "p2p_athena.conf", changed: ["p2p_settings.node.log_level"],
               afterRestart: ["p2p_settings.network.listen"], warnings: ["C031: `x` is not known"]
             ).line()
           ]
-        case .certificates: [CertificatesReply(at: Samples.now, certificates: []).line()]
-        case .renew: [RenewReply(at: Samples.now, results: []).line()]
-        case .world: [Fault(.badRequest, ["reason": "no worlds here"]).line()]
-        case .shards(let request): ShardSamples.answers(to: request)
-        case .word(.takeover): [ShardSamples.leftOver.line()]
-        case .word: [ShardSamples.voters.line()]
-        case .bridge(let request): BridgeSamples.answers(to: request)
-        case .ofService(let request): BridgeSamples.answers(to: request.fields)
-        case .firewall: [Fault(.firewallRefused, ["reason": "this host is not a bridge"]).line()]
+        case is CertificatesRequest: [CertificatesReply(at: Samples.now, certificates: []).line()]
+        case is RenewRequest: [RenewReply(at: Samples.now, results: []).line()]
+        case let request as any ShardRequest: ShardSamples.answers(to: request)
+        case is TakeoverRequest: [ShardSamples.leftOver.line()]
+        case is VotersRequest, is AdoptVotersRequest, is UncleanTakeoverRequest: [ShardSamples.voters.line()]
+        case is any FirewallRequest: [Fault(.firewallRefused, ["reason": "this host is not a bridge"]).line()]
+        default: BridgeSamples.answers(to: request)
         }
       })
   }

@@ -10,15 +10,15 @@ struct HistoryCommandsTests {
   private let asked: Asked
 
   private final class Asked: Sendable {
-    private let requests = Mutex<[StateRestore]>([])
+    private let requests = Mutex<[StateRestoreRequest]>([])
 
-    func note(_ request: ControlRequest) {
-      guard case .shards(.restore(let restore)) = request else { return }
+    func note(_ request: any ServiceRequest) {
+      guard let restore = request as? StateRestoreRequest else { return }
       requests.withLock { $0.append(restore) }
     }
 
     /// What was not only to be shown.
-    var carriedOut: [StateRestore] { requests.withLock { $0.filter { $0.plan != nil } } }
+    var carriedOut: [StateRestoreRequest] { requests.withLock { $0.filter { $0.plan != nil } } }
     var snapshots: [UInt64] { requests.withLock { $0.map(\.snapshot) } }
   }
 
@@ -28,7 +28,7 @@ struct HistoryCommandsTests {
     node = try FakeNode(
       .answer { request in
         asked.note(request)
-        guard case .shards(let shards) = request else {
+        guard let shards = request as? any ShardRequest else {
           return [Fault(.badRequest, ["reason": "not asked for here"]).line()]
         }
         return ShardSamples.answers(to: shards)
@@ -75,7 +75,7 @@ struct HistoryCommandsTests {
       "state", "restore", "prt", "--snapshot", "388", "--confirm", "388-41", "--reason", "items doubled")
     #expect(done.code == 0 && done.output.contains("epoch 42, sequence 90033"))
     #expect(
-      asked.carriedOut == [StateRestore(shard: "prt", snapshot: 388, plan: "388-41", reason: "items doubled")])
+      asked.carriedOut == [StateRestoreRequest(shard: "prt", snapshot: 388, plan: "388-41", reason: "items doubled")])
     let moment = Timestamp(seconds: Samples.now.seconds - 3_700)
     let typed = try await Program.runOnTerminal(
       ["--socket", node.path, "--utc", "state", "restore", "prt", "--at", "\(moment)", "--reason", "doubled"],

@@ -7,7 +7,7 @@ import Testing
   private final class Home: Sendable {
     let moves = Mutex(0)
 
-    func answer(_ request: ControlRequest, target role: HomeStatus.Role) -> [UInt8] {
+    func answer(_ request: any ServiceRequest, target role: HomeStatus.Role) -> [UInt8] {
       let count = moves.withLock { moves in
         if request.changesSomething { moves += 1 }
         return moves

@@ -175,7 +175,7 @@ struct PastesTests {
     let certificate = try content("two/keys/certificate")
     let node = try FakeNode(
       .answer { request in
-        guard case .certificates = request else { return [] }
+        guard request is CertificatesRequest else { return [] }
         let host = HostName(id: "b1130112e8f85295", name: "prt-2")
         let entry = CertificatesReply.Entry(host: host, state: .alive, certificate: certificate)
         return [CertificatesReply(at: Samples.now, certificates: [entry]).line()]

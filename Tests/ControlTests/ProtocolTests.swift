@@ -2,64 +2,64 @@ import Control
 import Testing
 
 struct RequestsTests {
-  private static let all: [ControlRequest] = [
-    .status, .members, .events(.init(since: Samples.now, limit: 10, follow: true)), .events(.init()),
-    .doctor(checks: []), .doctor(checks: ["udp-in"]), .leave, .revoke(revocation: [0, 255, 7], reason: "disk stolen"),
-    .reload,
-    .certificates(of: ["prt-1"]), .renew(certificates: [[1, 2, 3], [4]]),
-    .world(.show), .world(.document(version: .max)), .world(.publish(file: "/a b/c.world")),
-    .world(.activate(version: 3)),
-    .shards(.ring), .shards(.maps), .shards(.explain(map: "prontera")),
-    .shards(.get(shard: "prt", key: [0x61])), .shards(.get(shard: "prt", key: [0xff, 0])),
-    .shards(
-      .write(
-        StateWrite(
-          shard: "prt", key: [0x61], value: [1, 2, 0xff], durability: .normal, expected: 0, client: 7, clientSequence: 9
-        ))),
-    .shards(.write(StateWrite(shard: "prt", key: [0x61], value: nil))),
-    .shards(.list(shard: "prt", prefix: [], after: [0x62], limit: 5)), .shards(.watch(shard: "prt", prefix: [0x61])),
-    .shards(.drain(host: nil)), .shards(.undrain(host: "n2")), .shards(.pin(map: "prontera", host: "n2")),
-    .shards(.unpin(map: "prontera")), .shards(.history(shard: "prt")),
-    .shards(.restore(StateRestore(shard: "prt", snapshot: 412))),
-    .shards(.restore(StateRestore(shard: "prt", snapshot: .max, plan: "412-41", reason: "items doubled"))),
-    .service(CallsRequest()), .service(ClientsRequest(name: nil)), .service(ClientsRequest(name: "192.0.2.7")),
-    .service(BlockRequest(name: "2000001", seconds: 600)), .service(UnblockRequest(name: "2000001")),
-    .service(CrashesRequest(id: 3)), .service(LiftRequest(id: 3)), .service(ConsoleRequest(shard: "prt", after: 7)),
-    .bridge(.status), .bridge(.frames), .bridge(.queue), .bridge(.players(on: nil, after: 0)),
-    .bridge(.players(on: "prontera", after: .max)), .bridge(.player("Ayla")),
-    .service(DrillRequest(name: nil)), .service(DrillRequest(name: "prt")), .service(DrillHistoryRequest()),
-    .service(DrillScheduleRequest(minute: 270)),
-    .service(DrillScheduleRequest(minute: nil)), .bridge(.close),
-    .firewall(.status), .firewall(.list(host: "n2", includesClosed: true, after: 4)), .firewall(.show(id: 4)),
-    .firewall(.history(character: "Ayla")), .firewall(.diff(character: "Ayla", from: 1, to: 2)),
-    .firewall(.touched(host: "n2", since: Timestamp(seconds: 1_800_000_000), after: 7)),
-    .firewall(.change(.drop(id: 4), plan: nil, reason: nil)),
-    .firewall(.change(.releaseHost("n2"), plan: "ab", reason: "honest")),
-    .firewall(.change(.release(id: 4, overwrites: true, disconnects: false), plan: "ab", reason: "honest")),
-    .firewall(.change(.restore(character: "Ayla", version: 3, disconnects: true), plan: "ab", reason: "minted")),
+  private static let all: [any ServiceRequest] = [
+    StatusRequest(), MembersRequest(), EventsRequest(since: Samples.now, limit: 10, follow: true), EventsRequest(),
+    DoctorRequest(checks: []), DoctorRequest(checks: ["udp-in"]), LeaveRequest(),
+    RevokeRequest(revocation: [0, 255, 7], reason: "disk stolen"), ReloadSettingsRequest(),
+    CertificatesRequest(hosts: ["prt-1"]), RenewRequest(certificates: [[1, 2, 3], [4]]),
+    WorldRequest(), WorldDocumentRequest(version: .max), WorldPublishRequest(file: "/a b/c.world"),
+    WorldActivateRequest(version: 3),
+    RingRequest(), MapsRequest(), PlacementRequest(map: "prontera"),
+    StateGetRequest(shard: "prt", key: [0x61]), StateGetRequest(shard: "prt", key: [0xff, 0]),
+    StatePutRequest(
+      shard: "prt", key: [0x61], value: [1, 2, 0xff], durability: .normal, expected: 0, client: 7, clientSequence: 9),
+    StateDeleteRequest(shard: "prt", key: [0x61]),
+    StateListRequest(shard: "prt", prefix: [], after: [0x62], limit: 5),
+    StateWatchRequest(shard: "prt", prefix: [0x61]),
+    DrainRequest(host: nil), UndrainRequest(host: "n2"), PinRequest(map: "prontera", host: "n2"),
+    UnpinRequest(map: "prontera"), StateHistoryRequest(shard: "prt"), StateRestoreRequest(shard: "prt", snapshot: 412),
+    StateRestoreRequest(shard: "prt", snapshot: .max, plan: "412-41", reason: "items doubled"),
+    CallsRequest(), ClientsRequest(name: nil), ClientsRequest(name: "192.0.2.7"),
+    BlockRequest(name: "2000001", seconds: 600), UnblockRequest(name: "2000001"),
+    CrashesRequest(id: 3), LiftRequest(id: 3), ConsoleRequest(shard: "prt", after: 7),
+    BridgeStatusRequest(), BridgeFramesRequest(), BridgeQueueRequest(), PlayersRequest(),
+    PlayersRequest(map: "prontera", after: .max), PlayerRequest(name: "Ayla"),
+    DrillRequest(name: nil), DrillRequest(name: "prt"), DrillHistoryRequest(), DrillScheduleRequest(minute: 270),
+    DrillScheduleRequest(minute: nil), CloseGameRequest(),
+    FirewallStatusRequest(), IncidentsRequest(host: "n2", all: true, after: 4), IncidentRequest(id: 4),
+    CharacterHistoryRequest(character: "Ayla"), CharacterDiffRequest(character: "Ayla", version: 1, to: 2),
+    TouchedRequest(host: "n2", since: Timestamp(seconds: 1_800_000_000), after: 7), FirewallDropRequest(id: 4),
+    FirewallReleaseRequest(.host("n2"), plan: "ab", reason: "honest"),
+    FirewallReleaseRequest(.save(id: 4, overwrite: true, disconnect: false), plan: "ab", reason: "honest"),
+    CharacterRestoreRequest(character: "Ayla", version: 3, disconnect: true, plan: "ab", reason: "minted"),
+    VotersRequest(), AdoptVotersRequest(signed: [1, 2, 0xff], reason: "why"), TakeoverRequest(map: "geffen"),
+    UncleanTakeoverRequest(map: "geffen", signed: [0xff], reason: "fire"),
   ]
 
   @Test func everyRequestComesBackFromItsLine() throws {
     for request in RequestsTests.all {
       let line = request.line()
       #expect(line.last == 0x0a && line.dropLast().allSatisfy { $0 != 0x0a })
-      #expect(try ControlRequest(line: line.dropLast()) == request)
+      let isSame = AnyHashable(try ControlRequest.decode(line.dropLast())) == AnyHashable(request)
+      #expect(isSame, "\(request)")
     }
-    let line = String(decoding: ControlRequest.events(.init(follow: true)).line(), as: UTF8.self)
+    let line = String(decoding: EventsRequest(follow: true).line(), as: UTF8.self)
     #expect(line == #"{"control":1,"follow":true,"limit":200,"request":"events"}"# + "\n")
   }
 
   @Test func unknownFieldsAreIgnoredAndLimitsHold() throws {
     let line = #"{"control":1,"request":"events","limit":100000000,"new":{"a":[1]}}"#
-    #expect(try ControlRequest(line: line.utf8) == .events(.init(limit: EventsQuery.limitMaximum)))
-    #expect(try ControlRequest(line: #"{"control":1,"request":"events","limit":-1}"#.utf8) == .events(.init(limit: 1)))
+    #expect(try ControlRequest.decode(line.utf8) as? EventsRequest == EventsRequest(limit: EventsRequest.limitMaximum))
+    let negative = #"{"control":1,"request":"events","limit":-1}"#
+    #expect(try ControlRequest.decode(negative.utf8) as? EventsRequest == EventsRequest(limit: 1))
     // Known to other requests, and of another type there.
-    #expect(try ControlRequest(line: #"{"control":1,"request":"status","key":5,"shard":[]}"#.utf8) == .status)
-    #expect(try ControlRequest(line: #"{"control":1,"request":"maps","since":5,"hosts":7}"#.utf8) == .shards(.maps))
+    #expect(try ControlRequest.decode(#"{"control":1,"request":"status","key":5,"shard":[]}"#.utf8).verb == "status")
+    #expect(try ControlRequest.decode(#"{"control":1,"request":"maps","since":5,"hosts":7}"#.utf8).verb == "maps")
+    #expect(try ControlRequest.decode(#"{"control":1,"request":"maps","shard":5}"#.utf8).verb == "maps")
   }
 
   @Test func aFieldOfAnotherTypeIsNamedByItsRequest() {
-    #expect { try ControlRequest(line: #"{"control":1,"request":"state.get","shard":5}"#.utf8) } throws: {
+    #expect { try ControlRequest.decode(#"{"control":1,"request":"state.get","shard":5}"#.utf8) } throws: {
       ($0 as? Fault)?.sentence.contains("a field of `state.get` is not of its type") ?? false
     }
   }
@@ -78,11 +78,11 @@ struct RequestsTests {
     "{\"control\":1,\"request\":\"status\",\"x\":\"" + String(repeating: "x", count: ControlRequest.lineLimit) + "\"}",
   ])
   func badLinesAreRefused(line: String) {
-    #expect { try ControlRequest(line: line.utf8) } throws: { ($0 as? Fault)?.code == ErrorCode.badRequest.rawValue }
+    #expect { try ControlRequest.decode(line.utf8) } throws: { ($0 as? Fault)?.code == ErrorCode.badRequest.rawValue }
   }
 
   @Test func anotherVersionIsNamed() {
-    #expect { try ControlRequest(line: #"{"control":2,"request":"status"}"#.utf8) } throws: {
+    #expect { try ControlRequest.decode(#"{"control":2,"request":"status"}"#.utf8) } throws: {
       ($0 as? Fault)?.sentence == "the request has control version 2, this node speaks 1"
     }
   }
@@ -94,8 +94,23 @@ struct RequestsTests {
           "leave", "revoke", "reload", "renew", "world-publish", "world-activate", "state.put", "state.delete",
           "drain", "undrain", "pin", "unpin", "state.restore", "clients.block", "clients.unblock", "crashes.lift",
           "drill.run", "drill.run", "drill.schedule", "drill.schedule", "bridge.close", "firewall.release", "firewall.release",
-          "char.restore",
+          "char.restore", "voters-adopt", "takeover-unclean",
         ])
+  }
+
+  @Test func onlyWritesOfStateEscapeTheAudit() {
+    let verbs = ServiceContract.all.flatMap(\.requests).filter { !$0.isAudited }.map { $0.verb }
+    #expect(verbs == ["state.put", "state.delete"])
+  }
+
+  @Test func onlyTheseRequestsGoToTheBridge() {
+    let verbs = Set(RequestsTests.all.filter { type(of: $0).isForBridge }.map { $0.verb })
+    #expect(
+      verbs == [
+        "bridge.calls", "clients", "clients.block", "clients.unblock", "crashes.lift", "drill.run", "drill.history",
+        "drill.schedule", "firewall.status", "firewall.list", "firewall.show", "firewall.release", "firewall.drop",
+        "char.history", "char.diff", "char.touched", "char.restore",
+      ])
   }
 }
 
@@ -174,13 +189,13 @@ struct RepliesTests {
   @Test func bytesHaveOneText() throws {
     for count in 0..<10 {
       let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 97 &+ 251) }
-      let request = ControlRequest.revoke(revocation: bytes, reason: "")
-      #expect(try ControlRequest(line: request.line().dropLast()) == request)
+      let request = RevokeRequest(revocation: bytes, reason: "")
+      #expect(try ControlRequest.decode(request.line().dropLast()) as? RevokeRequest == request)
       #expect(CertificatesReply.Entry(host: Samples.gef2, state: .alive, certificate: bytes).certificateBytes == bytes)
     }
     for text in ["-_9", "A", "AAAAA", "AA==", "A+8", " AA", "ÄÄ"] {
       let line = "{\"control\":1,\"request\":\"revoke\",\"revocation\":\"\(text)\"}"
-      #expect(throws: Fault.self, "\(text)") { try ControlRequest(line: line.utf8) }
+      #expect(throws: Fault.self, "\(text)") { try ControlRequest.decode(line.utf8) }
     }
   }
 }

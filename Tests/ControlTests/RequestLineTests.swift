@@ -96,7 +96,7 @@ struct RequestLineTests {
   /// The line that the node would forward and hash, or its refusal.
   private static func outcome(of line: String) -> String {
     do throws(Fault) {
-      let request = try ControlRequest(line: line.utf8)
+      let request = try ControlRequest.decode(line.utf8)
       let access = request.changesSomething ? "changes" : "reads"
       return "\(access) \(String(decoding: request.line().dropLast(), as: UTF8.self))"
     } catch {

@@ -11,18 +11,17 @@ struct ShardCommandsTests {
 
   /// What the node was asked that changes something or reads state.
   private final class Asked: Sendable {
-    private let requests = Mutex<[ShardRequest]>([])
+    private let requests = Mutex<[[UInt8]]>([])
 
-    func note(_ request: ControlRequest) {
-      guard case .shards(let request) = request, request != .ring, request != .maps else { return }
+    func note(_ request: any ServiceRequest) {
       switch request {
-      case .explain, .mapState, .drainPlan: return
+      case is RingRequest, is MapsRequest, is PlacementRequest, is MapStateRequest, is DrainPlanRequest: break
+      case is any ShardRequest: requests.withLock { $0.append(request.line()) }
       default: break
       }
-      requests.withLock { $0.append(request) }
     }
 
-    func take() -> [ShardRequest] {
+    func take() -> [[UInt8]] {
       requests.withLock { list in
         defer { list = [] }
         return list
@@ -37,8 +36,8 @@ struct ShardCommandsTests {
       .answer { request in
         asked.note(request)
         switch request {
-        case .members: return [Samples.members.line()]
-        case .shards(let shards): return ShardSamples.answers(to: shards)
+        case is MembersRequest: return [Samples.members.line()]
+        case let shards as any ShardRequest: return ShardSamples.answers(to: shards)
         default: return [Fault(.badRequest, ["reason": "not asked for here"]).line()]
         }
       })
@@ -149,7 +148,7 @@ struct ShardCommandsTests {
     let json = try await run("drain", "-y", "--json")
     let lines = json.output.split(separator: "\n").compactMap { JSONLine.decode(DrainReply.self, from: Array($0.utf8)) }
     #expect(lines.map(\.shards) == [4, 3, 0] && lines.map(\.done) == [false, false, true] && json.errors.isEmpty)
-    #expect(asked.take() == [.drain(host: nil)])
+    #expect(asked.take() == [DrainRequest(host: nil).line()])
     let detached = try await run("drain", "mor-1", "-y", "--detach")
     #expect(detached.output == "mor-1 is being drained: 4 shards and 6 replicas are there\n" && detached.code == 0)
     let shown = try await onTerminal("drain", "mor-1", answer: "y")
@@ -159,16 +158,16 @@ struct ShardCommandsTests {
     let stopped = try await onTerminal("drain", "mor-1", answer: "n")
     #expect(stopped.code == 5 && stopped.output.contains("M114") && asked.take() == [])
     #expect(try await run("undrain", "mor-1").output == "mor-1 gets shards again\n")
-    #expect(asked.take() == [.undrain(host: "mor-1")])
+    #expect(asked.take() == [UndrainRequest(host: "mor-1").line()])
   }
 
   @Test func patienceEndsTheWatchingOnly() async throws {
     let slow = try FakeNode(
       .answer { request in
         switch request {
-        case .members: [Samples.members.line()]
-        case .shards(.ring): [ShardSamples.ring.line()]
-        case .shards(.drainPlan): [ShardSamples.drainPlan.line()]
+        case is MembersRequest: [Samples.members.line()]
+        case is RingRequest: [ShardSamples.ring.line()]
+        case is DrainPlanRequest: [ShardSamples.drainPlan.line()]
         default: [ShardSamples.drain(3, 5).line()]
         }
       })
@@ -189,9 +188,9 @@ struct ShardCommandsTests {
     let stuck = try FakeNode(
       .answer { request in
         switch request {
-        case .members: [Samples.members.line()]
-        case .shards(.ring): [ShardSamples.ring.line()]
-        case .shards(.drainPlan): [plan.line()]
+        case is MembersRequest: [Samples.members.line()]
+        case is RingRequest: [ShardSamples.ring.line()]
+        case is DrainPlanRequest: [plan.line()]
         default: [ShardSamples.drain(1, 1).line()]
         }
       })
@@ -220,10 +219,10 @@ struct ShardCommandsTests {
     let other = try FakeNode(
       .answer { request in
         switch request {
-        case .members: [volunteers.line()]
-        case .shards(.explain): [ShardSamples.placement.line()]
-        case .shards(.ring): [answer.line()]
-        case .shards(.drainPlan): [ShardSamples.drainBlind.line()]
+        case is MembersRequest: [volunteers.line()]
+        case is PlacementRequest: [ShardSamples.placement.line()]
+        case is RingRequest: [answer.line()]
+        case is DrainPlanRequest: [ShardSamples.drainBlind.line()]
         default: [ShardSamples.drain(0, 0).line()]
         }
       })
@@ -254,7 +253,7 @@ struct ShardCommandsTests {
     #expect(try await run("state", "get", "prt", "greeting").output == "hello\n")
     #expect(try await run("state", "get", "prt", "greeting", "--plain").output == "greeting\thello\t17\n")
     #expect(try await run("state", "get", "prt", "00ff", "--hex").output == "c0ffee\n")
-    #expect(asked.take().last == .get(shard: "prt", key: [0, 0xff]))
+    #expect(asked.take().last == StateGetRequest(shard: "prt", key: [0, 0xff]).line())
     let missing = try await run("state", "get", "prt", "nothing")
     #expect(missing.code == 1 && missing.output.isEmpty && missing.errors == "there is no key nothing in prt\n")
     let elsewhere = try await run("state", "get", "pay", "greeting")
@@ -266,28 +265,30 @@ struct ShardCommandsTests {
     #expect(try await run("state", "list", "prt", "--hex").errors == "more keys follow: --after 6772656574696e67\n")
     _ = try await run("state", "list", "prt", "--prefix", "g", "--after", "ga", "--limit", "7")
     #expect(
-      asked.take().last == .list(shard: "prt", prefix: Array("g".utf8), after: Array("ga".utf8), limit: 7))
+      asked.take().last
+        == StateListRequest(shard: "prt", prefix: Array("g".utf8), after: Array("ga".utf8), limit: 7).line())
   }
 
   @Test func stateIsWritten() async throws {
     #expect(try await run("state", "put", "prt", "greeting", "hi").output == "written: sequence 18 in epoch 3\n")
-    #expect(asked.take() == [.write(StateWrite(shard: "prt", key: Array("greeting".utf8), value: Array("hi".utf8)))])
+    #expect(
+      asked.take() == [StatePutRequest(shard: "prt", key: Array("greeting".utf8), value: Array("hi".utf8)).line()])
     _ = try await run(
       "state", "put", "prt", "00ff", "c0", "--hex", "--class", "normal", "--expect", "17", "--client", "7",
       "--client-sequence", "9")
     #expect(
       asked.take() == [
-        .write(
-          StateWrite(
-            shard: "prt", key: [0, 0xff], value: [0xc0], durability: .normal, expected: 17, client: 7, clientSequence: 9
-          ))
+        StatePutRequest(
+          shard: "prt", key: [0, 0xff], value: [0xc0], durability: .normal, expected: 17, client: 7, clientSequence: 9
+        ).line()
       ])
     let volatile = try await run("state", "put", "prt", "a", "b", "--class", "volatile")
     #expect(volatile.output == "written: in epoch 3, not in the log\n")
     _ = try await run("state", "put", "prt", "a", standardInput: "from\u{0}input\n")
-    #expect(asked.take().last == .write(StateWrite(shard: "prt", key: [0x61], value: Array("from\u{0}input\n".utf8))))
+    #expect(
+      asked.take().last == StatePutRequest(shard: "prt", key: [0x61], value: Array("from\u{0}input\n".utf8)).line())
     _ = try await run("state", "delete", "prt", "a", "--expect", "17")
-    #expect(asked.take() == [.write(StateWrite(shard: "prt", key: [0x61], value: nil, expected: 17))])
+    #expect(asked.take() == [StateDeleteRequest(shard: "prt", key: [0x61], expected: 17).line()])
     let conflict = try await run("state", "put", "prt", "greeting", "hi", "--expect", "0")
     #expect(conflict.code == 5 && conflict.errors.contains("its sequence is 17"))
     #expect(conflict.errors.contains("mesh-ctl state get prt greeting"))

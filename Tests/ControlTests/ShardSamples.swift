@@ -187,50 +187,52 @@ enum ShardSamples {
       copy(Samples.gef2, true, .silent), copy(pay1, true, .damaged, 7, 1_377), copy(mor1, false, .whole, 7, 1_203),
     ])
 
-  static func answers(to request: ShardRequest) -> [[UInt8]] {
+  static func answers(to request: any ShardRequest) -> [[UInt8]] {
     switch request {
-    case .ring: return [ring.line()]
-    case .maps: return [maps.line()]
-    case .explain(let map):
-      switch map {
+    case is RingRequest: return [ring.line()]
+    case is MapsRequest: return [maps.line()]
+    case let request as PlacementRequest:
+      switch request.map {
       case "prontera", "prt": return [placement.line()]
       case "geffen": return [unowned.line()]
-      default: return [Fault(.mapUnknown, ["name": map]).line()]
+      default: return [Fault(.mapUnknown, ["name": request.map]).line()]
       }
-    case .mapState: return [MapStateScreenTests.state.line()]
-    case .get(let shard, let key):
-      guard shard != "pay" else { return [Fault(.shardElsewhere, ["shard": "pay", "owner": "pay-1"]).line()] }
+    case is MapStateRequest: return [MapStateScreenTests.state.line()]
+    case let request as StateGetRequest:
+      let key = request.key
+      guard request.shard != "pay" else { return [Fault(.shardElsewhere, ["shard": "pay", "owner": "pay-1"]).line()] }
       switch key {
       case Array("greeting".utf8): return [value.line()]
       case [0, 0xff]: return [StateReply(shard: "prt", key: key, value: [0xc0, 0xff, 0xee], sequence: 4).line()]
       default: return [StateReply(shard: "prt", key: key, value: nil, sequence: 0).line()]
       }
-    case .write(let write):
+    case let write as any StateWriteRequest:
       guard write.expected == nil || write.expected == 17 else {
         return [Fault(.stateConflict, ["shard": "prt", "key": "greeting", "sequence": "17"]).line()]
       }
       return [StateWriteReply(shard: "prt", epoch: 3, sequence: write.durability == .volatile ? 0 : 18).line()]
-    case .list: return [list.line()]
-    case .watch: return changes.map { $0.line() }
-    case .history(let shard):
-      guard shard == "prt" else {
-        return [StateHistoryReply(shard: shard, host: home, owner: false, snapshots: []).line()]
+    case is StateListRequest: return [list.line()]
+    case is StateWatchRequest: return changes.map { $0.line() }
+    case let request as StateHistoryRequest:
+      guard request.shard == "prt" else {
+        return [StateHistoryReply(shard: request.shard, host: home, owner: false, snapshots: []).line()]
       }
       return [history.line()]
-    case .restore(let wanted):
+    case let wanted as StateRestoreRequest:
       guard let plan = wanted.plan else { return [restore(wanted.snapshot, done: false).line()] }
       guard plan == "\(wanted.snapshot)-41" else {
         return [Fault(.planChanged, ["plan": "\(wanted.snapshot)-41"]).line()]
       }
       return [restore(wanted.snapshot, done: true).line()]
-    case .drainPlan: return [drainPlan.line()]
-    case .drain: return [drain(4, 6).line(), drain(3, 5).line(), drain(0, 0).line()]
-    case .undrain:
+    case is DrainPlanRequest: return [drainPlan.line()]
+    case is DrainRequest: return [drain(4, 6).line(), drain(3, 5).line(), drain(0, 0).line()]
+    case is UndrainRequest:
       var reply = drain(0, 0)
       reply.draining = false
       return [reply.line()]
-    case .pin: return [pin.line()]
-    case .unpin: return [PinReply(at: Samples.now, shard: "prt", maps: prt.maps, host: nil).line()]
+    case is PinRequest: return [pin.line()]
+    case is UnpinRequest: return [PinReply(at: Samples.now, shard: "prt", maps: prt.maps, host: nil).line()]
+    default: return [Fault(.badRequest, ["reason": "the fake node has no sample for this request"]).line()]
     }
   }
 }

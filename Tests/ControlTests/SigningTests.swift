@@ -11,7 +11,7 @@ struct SigningTests {
   /// Answers with one certificate and keeps what it is asked to do.
   private final class Recorder: Sendable {
     let certificate: [UInt8]
-    let requests = Mutex<[ControlRequest]>([])
+    let requests = Mutex<[any ServiceRequest]>([])
 
     init(_ certificate: [UInt8]) { self.certificate = certificate }
 
@@ -21,12 +21,13 @@ struct SigningTests {
           requests.withLock { $0.append(request) }
           let host = HostName(id: "b1130112e8f85295", name: "prt-2")
           switch request {
-          case .certificates(let names):
-            let isKnown = names.isEmpty || names.contains("prt-2")
+          case let request as CertificatesRequest:
+            let isKnown = request.hosts.isEmpty || request.hosts.contains("prt-2")
             let entry = CertificatesReply.Entry(host: host, state: .alive, certificate: certificate)
             return [CertificatesReply(at: Samples.now, certificates: isKnown ? [entry] : []).line()]
-          case .revoke: return [RevokeReply(at: Samples.now, host: host, state: .adopted).line()]
-          case .renew: return [RenewReply(at: Samples.now, results: [.init(host: host, state: .delivered)]).line()]
+          case is RevokeRequest: return [RevokeReply(at: Samples.now, host: host, state: .adopted).line()]
+          case is RenewRequest:
+            return [RenewReply(at: Samples.now, results: [.init(host: host, state: .delivered)]).line()]
           default: return []
           }
         })
@@ -70,7 +71,7 @@ struct SigningTests {
       ["--socket", node.path, "--timeout", "20s"] + arguments + ["--passphrase-file", "passphrase"], in: folder.path)
   }
 
-  private var changes: [ControlRequest] { recorder.requests.withLock { $0.filter(\.changesSomething) } }
+  private var changes: [any ServiceRequest] { recorder.requests.withLock { $0.filter(\.changesSomething) } }
 
   @Test func revocationsAreSignedAndConfirmed() async throws {
     let unasked = try await run("revoke", "prt-2", "--reason", "key-stolen")
@@ -84,12 +85,12 @@ struct SigningTests {
 
     let done = try await run("revoke", "prt-2", "--reason", "key-stolen", "--confirm", "prt-2")
     #expect(done.code == 0, "\(done.errors)")
-    guard case .revoke(let bytes, let reason) = changes.first else {
+    guard let request = changes.first as? RevokeRequest else {
       Issue.record("no revocation came")
       return
     }
-    #expect(reason == "key-stolen")
-    let revocation = try bytes.withUnsafeBytes { try Revocation($0) }
+    #expect(request.reason == "key-stolen")
+    let revocation = try request.revocation.withUnsafeBytes { try Revocation($0) }
     #expect(revocation.isSigned(by: network.operators, of: network.id))
     #expect(revocation.hostID == certificate.hostID && revocation.reason == .keyStolen)
   }
@@ -102,11 +103,11 @@ struct SigningTests {
     let done = try await run(
       "revoke", key.description, "--reason", "disk stolen", "--confirm", key.hostID.description)
     #expect(done.code == 0, "\(done.errors)")
-    guard case .revoke(let bytes, "disk stolen") = changes.first else {
+    guard let request = changes.first as? RevokeRequest, request.reason == "disk stolen" else {
       Issue.record("no revocation came")
       return
     }
-    let revocation = try bytes.withUnsafeBytes { try Revocation($0) }
+    let revocation = try request.revocation.withUnsafeBytes { try Revocation($0) }
     #expect(revocation.hostID == key.hostID && revocation.reason == .unspecified)
   }
 
@@ -126,7 +127,7 @@ struct SigningTests {
   func renewalsChangeOnlyTheTime(host: String) async throws {
     let done = try await run("renew", host, "--days", "30")
     #expect(done.code == 0 && done.output.contains("prt-2\tdelivered"), "\(done.errors)")
-    guard case .renew(let renewed) = changes.first, let bytes = renewed.first else {
+    guard let bytes = (changes.first as? RenewRequest)?.certificates.first else {
       Issue.record("no certificate came")
       return
     }

@@ -13,22 +13,22 @@ struct VotersCommandsTests {
   private final class Recorder: Sendable {
     let voters = Mutex(ShardSamples.voters)
     let left = Mutex(ShardSamples.leftOver)
-    let requests = Mutex<[OperatorRequest]>([])
+    let requests = Mutex<[any ServiceRequest]>([])
 
     func node() throws -> FakeNode {
       try FakeNode(
         .answer { [self] request in
-          if case .word(let word) = request, word.changesSomething { requests.withLock { $0.append(word) } }
+          if request.changesSomething { requests.withLock { $0.append(request) } }
           switch request {
-          case .members: return [Samples.members.line()]
-          case .word(.takeover), .word(.takeUncleanly): return [left.withLock { $0 }.line()]
-          case .word: return [voters.withLock { $0 }.line()]
+          case is MembersRequest: return [Samples.members.line()]
+          case is TakeoverRequest, is UncleanTakeoverRequest: return [left.withLock { $0 }.line()]
+          case is VotersRequest, is AdoptVotersRequest: return [voters.withLock { $0 }.line()]
           default: return [Fault(.badRequest, ["reason": "not asked for here"]).line()]
           }
         })
     }
 
-    func take() -> [OperatorRequest] {
+    func take() -> [any ServiceRequest] {
       requests.withLock { list in
         defer { list = [] }
         return list
@@ -92,18 +92,18 @@ struct VotersCommandsTests {
     #expect(try await set("home", "home", "prt-1", "-y").errors.contains("a host is named twice"))
     #expect(try await set("tiny", "-y").errors.contains("give HOST:STORE"))
     #expect(try await set("home", "--rebuild", "--reason", "x", "--confirm", "0").errors.contains("M115"))
-    #expect(recorder.take() == [])
+    #expect(recorder.take().isEmpty)
 
     let done = try await set("mor-1", "-y", "--reason", "moving house")
     #expect(done.code == 0 && done.output == "set 3 of voters is published\n", "\(done.errors)")
-    guard case .adoptVoters(let signed, "moving house")? = recorder.take().first else {
+    guard let request = recorder.take().first as? AdoptVotersRequest, request.reason == "moving house" else {
       Issue.record("no set came")
       return
     }
     let expected = VoterSetDescription(
       number: 3, voters: [try seat(ShardSamples.mor1)],
       previous: try [ShardSamples.home, ShardSamples.prt1, ShardSamples.pay1].map(seat))
-    try expectSigned(signed, expected)
+    try expectSigned(request.signed, expected)
   }
 
   @Test func aRebuildIsTypedAndHasAReason() async throws {
@@ -115,14 +115,14 @@ struct VotersCommandsTests {
     #expect(unnamed.code == 64 && unnamed.errors.contains("--confirm"))
     let wrong = try await set("home", "--rebuild", "--reason", "fire", "--confirm", "00000000")
     #expect(wrong.code == 5 && wrong.errors.contains("M057"))
-    #expect(recorder.take() == [])
+    #expect(recorder.take().isEmpty)
     let dry = try await set("home", "--rebuild", "--gone", "gef-2", "--dry-run")
     #expect(dry.errors.contains("replicas that only they have are lost"))
     let number = String(try #require(dry.errors.firstMatch(of: /Plan ([0-9a-f]{8}):/)).1)
     let done = try await set(
       "home", "--rebuild", "--gone", "gef-2", "--reason", "fire", "--confirm", number)
     #expect(done.code == 0, "\(done.errors)")
-    guard case .adoptVoters(let signed, "fire")? = recorder.take().first else {
+    guard let request = recorder.take().first as? AdoptVotersRequest, request.reason == "fire" else {
       Issue.record("no set came")
       return
     }
@@ -130,7 +130,7 @@ struct VotersCommandsTests {
     let expected = VoterSetDescription(
       number: 2, voters: [try seat(ShardSamples.home)], previous: [VoterSeat(host: gone, store: 0xa1)],
       isRebuild: true, gone: [gone])
-    try expectSigned(signed, expected)
+    try expectSigned(request.signed, expected)
   }
 
   private func take(_ arguments: String...) async throws -> Program.Outcome {
@@ -149,7 +149,7 @@ struct VotersCommandsTests {
     #expect(try await run("takeover", "geffen", "--host", "mor-1").code == 64)
     recorder.left.withLock { $0.state = .acting }
     #expect(try await run("takeover", "geffen").code == 0)
-    #expect(recorder.take() == [])
+    #expect(recorder.take().isEmpty)
   }
 
   @Test func anUncleanTakeoverIsTypedSignedAndHasAReason() async throws {
@@ -167,18 +167,20 @@ struct VotersCommandsTests {
       [
         "--socket", node.path, "takeover", "geffen", "--unclean", "--reason", "fire", "--passphrase-file", "passphrase",
       ], in: folder.path, answers: [("to go on: ", "y")])
-    #expect(typed.code == 5 && recorder.take() == [])
+    #expect(typed.code == 5 && recorder.take().isEmpty)
 
     let number = String(try #require(dry.errors.firstMatch(of: /Plan ([0-9a-f]{8}):/)).1)
     let done = try await take("--reason", "fire", "--confirm", number)
     #expect(done.code == 0 && done.output == "gef is owned by pay-1 (epoch 7)\n", "\(done.errors)")
-    guard case .takeUncleanly("geffen", let signed, "fire")? = recorder.take().first else {
+    guard let request = recorder.take().first as? UncleanTakeoverRequest, request.map == "geffen",
+      request.reason == "fire"
+    else {
       Issue.record("no order came")
       return
     }
     let host = try #require(HostID(ShardSamples.pay1.id))
     let expected = UncleanOrder(shard: ShardID(rawValue: 0xb7), version: 88, host: host)
-    try expectSigned(signed, expected.signed(Signature()), over: expected.signedBytes())
+    try expectSigned(request.signed, expected.signed(Signature()), over: expected.signedBytes())
   }
 
   @Test func noOrderIsGivenWhereTheRulesSuffice() async throws {
@@ -211,20 +213,4 @@ struct VotersCommandsTests {
     }
     #expect(isSigned)
   }
-
-  @Test func requestsSurviveTheLine() throws {
-    for request: OperatorRequest in [
-      .voters, .adoptVoters(signed: [1, 2, 0xff], reason: "why"), .takeover(map: "geffen"),
-      .takeUncleanly(map: "geffen", signed: [0xff], reason: "fire"),
-    ] {
-      #expect(try ControlRequest(line: request.asLine.dropLast()) == .word(request))
-    }
-    #expect(throws: Fault.self) { try ControlRequest(line: Array(#"{"control":1,"request":"voters-adopt"}"#.utf8)) }
-    #expect(
-      !OperatorRequest.voters.changesSomething && OperatorRequest.adoptVoters(signed: [], reason: "").changesSomething)
-  }
-}
-
-extension OperatorRequest {
-  var asLine: [UInt8] { ControlRequest.word(self).line() }
 }

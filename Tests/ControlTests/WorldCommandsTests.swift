@@ -214,7 +214,7 @@ struct WorldCommandsTests {
     #expect(unsigned.code == 4 && unsigned.errors.contains("M074"), "told before a node is asked")
     _ = try await sign("izlude-1.world")
     let document = try WorldBundle(content("izlude-1.world")).document
-    let asked = Mutex<[ControlRequest]>([])
+    let asked = Mutex<[[UInt8]]>([])
     let now = Samples.now
     func version(_ number: UInt64, _ state: WorldReply.State, here: Int, waits: String? = nil) -> WorldReply.Version {
       WorldReply.Version(
@@ -230,19 +230,19 @@ struct WorldCommandsTests {
         version: 2, maps: 3, mapsHere: 1, bytes: 2_400_000, bytesPerSecond: 600_000, secondsLeft: 4))
     let node = try FakeNode(
       .answer { request in
-        asked.withLock { $0.append(request) }
+        asked.withLock { $0.append(request.line()) }
         switch request {
-        case .world(.show): return [reply.line()]
-        case .world(.document(let version)) where version == 1:
-          return [WorldDocumentReply(version: version, document: document.bytes).line()]
-        case .world(.document(let version)):
-          return [Fault(.worldUnknown, ["version": "\(version)"]).line()]
-        case .world(.publish):
+        case is WorldRequest: return [reply.line()]
+        case let request as WorldDocumentRequest where request.version == 1:
+          return [WorldDocumentReply(version: 1, document: document.bytes).line()]
+        case let request as WorldDocumentRequest:
+          return [Fault(.worldUnknown, ["version": "\(request.version)"]).line()]
+        case is WorldPublishRequest:
           return [
             WorldChangeReply(at: now, version: 1, root: document.mark.root.hex, state: .active, missing: 0).line()
           ]
-        case .world(.activate(let version)):
-          return [Fault(.worldIncomplete, ["version": "\(version)", "have": "1", "total": "3"]).line()]
+        case let request as WorldActivateRequest:
+          return [Fault(.worldIncomplete, ["version": "\(request.version)", "have": "1", "total": "3"]).line()]
         default: return []
         }
       })
@@ -264,7 +264,7 @@ struct WorldCommandsTests {
     let published = try await ask("world", "publish", "izlude-1.world")
     #expect(published.code == 0, "\(published.errors)")
     let real = URL(filePath: folder.path + "/izlude-1.world").resolvingSymlinksInPath().path
-    #expect(asked.withLock { $0 }.contains(.world(.publish(file: real))))
+    #expect(asked.withLock { $0 }.contains(WorldPublishRequest(file: real).line()))
     let activated = try await ask("world", "activate", "2")
     #expect(activated.code == 3 && activated.errors.contains("M079"))
     let second = try await ask("world", "build", "--rathena", "ra", "-o", "mine.world")
@@ -287,6 +287,6 @@ struct WorldCommandsTests {
     for line in [
       #"{"control":1,"request":"world-publish"}"#, #"{"control":1,"request":"world-publish","file":"relative"}"#,
       #"{"control":1,"request":"world-activate"}"#, #"{"control":1,"request":"world-document","version":-1}"#,
-    ] { #expect(throws: Fault.self, "\(line)") { try ControlRequest(line: line.utf8) } }
+    ] { #expect(throws: Fault.self, "\(line)") { try ControlRequest.decode(line.utf8) } }
   }
 }

@@ -7,7 +7,7 @@ import Testing
   private func entry(_ verb: String, _ result: AuditEntry.Result = .done) -> AuditEntry {
     AuditEntry(
       at: Timestamp(seconds: 1_790_000_000), user: 1_000, verb: verb, target: "prt-1",
-      request: AuditTrail.digest(of: .leave), result: result)
+      request: AuditTrail.digest(of: LeaveRequest()), result: result)
   }
 
   private final class Scratch {

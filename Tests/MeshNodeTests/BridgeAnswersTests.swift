@@ -14,12 +14,12 @@ extension ShellTests {
       try await onOwnThread {
         let scratch = ScratchFolder()
         let port = try StartupTests.freePort()
-        let process = try bridge(in: scratch, port: port, "bridge.char_server=127.0.0.1:\(port + 5)")
+        let process = try Self.bridge(in: scratch, port: port, "bridge.char_server=127.0.0.1:\(port + 5)")
         defer { process.kill() }
-        func ask<Answer: Reply>(_ request: BridgeRequest) throws -> Answer {
-          try ControlClient(socket: scratch.path + "/n1/data/control.sock", timeout: .seconds(5)).ask(.bridge(request))
+        func ask<Answer: Reply>(_ request: any ServiceRequest) throws -> Answer {
+          try ControlClient(socket: scratch.path + "/n1/data/control.sock", timeout: .seconds(5)).ask(request)
         }
-        func fault(_ request: BridgeRequest) -> String? {
+        func fault(_ request: any ServiceRequest) -> String? {
           do {
             let _: PlayersReply = try ask(request)
             return nil
@@ -29,7 +29,7 @@ extension ShellTests {
         }
         var status: BridgeReply?
         _ = LabClock.wait(upTo: 20) {
-          status = try? ask(.status)
+          status = try? ask(BridgeStatusRequest())
           // It answers before it has begun its life.
           return status?.charServer != nil
         }
@@ -37,14 +37,14 @@ extension ShellTests {
         #expect(reply.view.host.name == "home" && reply.view.role == .standby && reply.view.bridge == nil)
         #expect(reply.charServer?.linked == false && reply.charServer?.address == "127.0.0.1:\(port + 5)")
         #expect(reply.servers.isEmpty && reply.maps?.world == 0 && reply.verdict.health == .degraded)
-        let frames: BridgeFramesReply = try ask(.frames)
+        let frames: BridgeFramesReply = try ask(BridgeFramesRequest())
         #expect(frames.bridge?.up == 0 && frames.latest.isEmpty)
-        let queue: BridgeQueueReply = try ask(.queue)
+        let queue: BridgeQueueReply = try ask(BridgeQueueRequest())
         #expect(queue.waiting?.frames == 0 && queue.shards.isEmpty)
-        let players: PlayersReply = try ask(.players(on: nil, after: 0))
+        let players: PlayersReply = try ask(PlayersRequest())
         #expect(players.players.isEmpty && players.total == 0 && !players.more)
-        #expect(fault(.players(on: "prontera", after: 0)) == ErrorCode.noWorld.rawValue)
-        #expect(fault(.player("Ayla")) == ErrorCode.playerUnknown.rawValue)
+        #expect(fault(PlayersRequest(map: "prontera")) == ErrorCode.noWorld.rawValue)
+        #expect(fault(PlayerRequest(name: "Ayla")) == ErrorCode.playerUnknown.rawValue)
       }
     }
 
@@ -53,12 +53,13 @@ extension ShellTests {
       try await onOwnThread {
         let scratch = ScratchFolder()
         let port = try StartupTests.freePort()
-        let process = try bridge(
+        let process = try Self.bridge(
           in: scratch, port: port, "bridge.char_server=127.0.0.1:\(port + 5)", trustClass: trustClass)
         defer { process.kill() }
         var status: StatusReply?
         _ = LabClock.wait(upTo: 20) {
-          status = try? ControlClient(socket: scratch.path + "/n1/data/control.sock", timeout: .seconds(5)).ask(.status)
+          status = try? ControlClient(socket: scratch.path + "/n1/data/control.sock", timeout: .seconds(5)).ask(
+            StatusRequest())
           return status != nil
         }
         let warnings = try #require(status, "\(process.logTail(lines: 20))").warnings
@@ -71,7 +72,7 @@ extension ShellTests {
       try await onOwnThread {
         let scratch = ScratchFolder()
         // An address for documentation: no machine has it.
-        let process = try bridge(in: scratch, port: StartupTests.freePort(), "bridge.char_door=192.0.2.5:6121")
+        let process = try Self.bridge(in: scratch, port: StartupTests.freePort(), "bridge.char_door=192.0.2.5:6121")
         defer { process.kill() }
         #expect(LabClock.wait(upTo: 20) { process.logTail(lines: 20).contains(ErrorCode.startWaits.rawValue) })
         let words = process.logTail(lines: 20)
@@ -80,7 +81,7 @@ extension ShellTests {
     }
 
     /// The only node of a network of its own: a bridge with `setting`, whose output is in `log`.
-    private func bridge(in scratch: ScratchFolder, port: UInt16, _ setting: String, trustClass: UInt8 = 0) throws
+    static func bridge(in scratch: ScratchFolder, port: UInt16, _ setting: String, trustClass: UInt8 = 0) throws
       -> LabProcess
     {
       try TestNetwork(seed: 5).admit(

@@ -18,14 +18,14 @@ extension ShellTests {
       var waiting: [ControlConnection] = []
       private var socket: ControlSocket?
 
-      func answer(_ request: ControlRequest, for connection: ControlConnection) -> ControlAnswer {
+      func answer(_ request: any ServiceRequest, for connection: ControlConnection) -> ControlAnswer {
         switch request {
-        case .doctor:
+        case is DoctorRequest:
           waiting.append(connection)
           return .later
-        case .events(let query):
+        case let query as EventsRequest:
           return query.follow ? .follow(query) : .line(events.reply(to: query, at: Timestamp(nanoseconds: 1)).line())
-        case .leave:
+        case is LeaveRequest:
           waiting.append(connection)
           connection.send(
             LeaveReply(at: Timestamp(nanoseconds: 1), state: .leaving, drainSeconds: 1).line(), isLast: false)
@@ -36,7 +36,7 @@ extension ShellTests {
         }
       }
 
-      func refusedChange(_ request: ControlRequest, by user: UInt32) { refused.append(request.verb) }
+      func refusedChange(_ request: any ServiceRequest, by user: UInt32) { refused.append(request.verb) }
 
       func stalled(by: UInt64, now: Now) {}
       func received(_ datagram: UnsafeMutableRawBufferPointer, from: Endpoint, on: Datagrams, now: Now) {}
@@ -189,7 +189,7 @@ extension ShellTests {
         var status = stat()
         #expect(stat(path, &status) == 0 && status.st_mode & 0o777 == 0o660)
         guard let client = RawClient(path) else { return #expect(Bool(false), "no connection") as Void }
-        let line = String(decoding: ControlRequest.status.line(), as: UTF8.self)
+        let line = String(decoding: StatusRequest().line(), as: UTF8.self)
         client.send(line + line + line)
         #expect(client.read(lines: 3).split(separator: "\n").count == 3)
         client.send(line)
@@ -201,7 +201,7 @@ extension ShellTests {
     func pipelined() async throws {
       try await run { path, _ in
         guard let client = RawClient(path) else { return #expect(Bool(false), "no connection") as Void }
-        let line = ControlRequest.status.line()
+        let line = StatusRequest().line()
         let count = (60 << 10) / line.count
         for _ in 0..<20 {
           client.send(Array((0..<count).map { _ in line }.joined()))
@@ -214,7 +214,7 @@ extension ShellTests {
     func bytewise() async throws {
       try await run { path, _ in
         guard let client = RawClient(path) else { return #expect(Bool(false), "no connection") as Void }
-        for byte in ControlRequest.status.line() { client.send([byte]) }
+        for byte in StatusRequest().line() { client.send([byte]) }
         #expect(client.read(lines: 1).contains("mesh.revoke/1"))
       }
     }
@@ -250,7 +250,7 @@ extension ShellTests {
       try await run { path, _ in
         var clients = (0..<ControlSocket.connectionLimit).compactMap { _ in RawClient(path) }
         for client in clients {
-          client.send(ControlRequest.status.line())
+          client.send(StatusRequest().line())
           #expect(client.read(lines: 1).contains("mesh.revoke/1"))
         }
         guard let another = RawClient(path) else { return #expect(Bool(false), "no connection") as Void }
@@ -259,7 +259,7 @@ extension ShellTests {
         var answer = ""
         for _ in 0..<200 where !answer.contains("mesh.revoke/1") {
           guard let next = RawClient(path) else { continue }
-          next.send(ControlRequest.status.line())
+          next.send(StatusRequest().line())
           answer = next.read(lines: 1)
           usleep(5_000)
         }
@@ -274,12 +274,12 @@ extension ShellTests {
           return #expect(Bool(false), "no connection") as Void
         }
         half.send("{\"control\":1")
-        idle.send(ControlRequest.status.line())
+        idle.send(StatusRequest().line())
         #expect(idle.read(lines: 1).contains("mesh.revoke/1"))
         // The node's clock, not the test's: half a request has 5 s, an idle client 60 s.
         onLoop { _, socket in socket.tick(at: SystemClock.monotonic + 6_000_000_000) }
         #expect(half.read() == "" && half.hasEnded)
-        idle.send(ControlRequest.status.line())
+        idle.send(StatusRequest().line())
         #expect(idle.read(lines: 1).contains("mesh.revoke/1"))
         onLoop { _, socket in socket.tick(at: SystemClock.monotonic + 61_000_000_000) }
         #expect(idle.read() == "" && idle.hasEnded)
@@ -298,7 +298,7 @@ extension ShellTests {
             }
           }
         }
-        client.send(ControlRequest.leave.line())
+        client.send(LeaveRequest().line())
         #expect(client.read(lines: 1).contains("\"leaving\""))
         answer(.leaving, isLast: false)
         #expect(client.read(lines: 1).contains("\"leaving\""))
@@ -320,7 +320,7 @@ extension ShellTests {
           return #expect(Bool(false), "no connection") as Void
         }
         do {
-          try client.send(.events(EventsQuery(follow: true)))
+          try client.send(EventsRequest(follow: true))
           let past = try client.next(EventsReply.self, within: .seconds(10))
           #expect(past?.events.map(\.text) == ["first"])
           onLoop { server, socket in
@@ -339,7 +339,7 @@ extension ShellTests {
     func slowFollower() async throws {
       try await run { path, onLoop in
         guard let client = try? ControlClient(socket: path, timeout: .seconds(10)),
-          let _ = try? client.send(.events(EventsQuery(follow: true))),
+          let _ = try? client.send(EventsRequest(follow: true)),
           let first = try? client.next(EventsReply.self, within: .seconds(10)), first.events.isEmpty
         else { return #expect(Bool(false), "no connection") as Void }
         let text = String(repeating: "x", count: 4_000)
@@ -373,7 +373,7 @@ extension ShellTests {
     func leave() async throws {
       try await run { path, onLoop in
         guard let client = RawClient(path) else { return #expect(Bool(false), "no connection") as Void }
-        client.send(ControlRequest.leave.line())
+        client.send(LeaveRequest().line())
         #expect(client.read(lines: 1).contains("\"leaving\""))
         onLoop { server, _ in
           guard let server = server as? Server else { return }

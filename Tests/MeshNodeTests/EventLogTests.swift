@@ -28,7 +28,7 @@ struct EventLogTests {
 
   @Test("the newest of the past are shown, up to the limit")
   func limit() {
-    let reply = filled(10, capacity: 100).reply(to: EventsQuery(limit: 3), at: at(20))
+    let reply = filled(10, capacity: 100).reply(to: EventsRequest(limit: 3), at: at(20))
     #expect(reply.events.map(\.sequence) == [8, 9, 10])
     #expect(reply.missed == 0, "nobody asked for the others")
   }
@@ -36,13 +36,13 @@ struct EventLogTests {
   @Test("from a moment on; what is not kept any more is counted")
   func since() {
     let log = filled(10, capacity: 6)
-    let late = log.reply(to: EventsQuery(since: at(8)), at: at(20))
+    let late = log.reply(to: EventsRequest(since: at(8)), at: at(20))
     #expect(late.events.map(\.sequence) == [8, 9, 10])
     #expect(late.missed == 0)
-    let early = log.reply(to: EventsQuery(since: at(2)), at: at(20))
+    let early = log.reply(to: EventsRequest(since: at(2)), at: at(20))
     #expect(early.events.map(\.sequence) == [5, 6, 7, 8, 9, 10])
     #expect(early.missed == 4)
-    let cut = log.reply(to: EventsQuery(since: at(8), limit: 1), at: at(20))
+    let cut = log.reply(to: EventsRequest(since: at(8), limit: 1), at: at(20))
     #expect(cut.events.map(\.sequence) == [10])
     #expect(cut.missed == 2)
   }
@@ -56,7 +56,7 @@ struct EventLogTests {
         subject: HostName(id: "0123456789abcdef", name: String(repeating: "n", count: 31)),
         text: String(repeating: "x", count: 200), code: .hostDead, at: at(1_780_000_000))
     }
-    let line = log.reply(to: EventsQuery(limit: EventsQuery.limitMaximum), at: at(1_780_000_001)).line()
+    let line = log.reply(to: EventsRequest(limit: EventsRequest.limitMaximum), at: at(1_780_000_001)).line()
     #expect(line.count < replyLineLimit)
     #expect(log.events(from: 1, limit: .max).events.count == EventLog.capacity)
   }

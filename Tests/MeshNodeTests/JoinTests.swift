@@ -33,17 +33,17 @@ extension ShellTests {
           self.port = port
         }
 
-        func ask<Answer: Reply>(_ request: ControlRequest, within seconds: Int = 5) -> Answer? {
+        func ask<Answer: Reply>(_ request: any ServiceRequest, within seconds: Int = 5) -> Answer? {
           guard let client = try? ControlClient(socket: folder + "/data/control.sock", timeout: .seconds(seconds))
           else { return nil }
           return try? client.ask(request)
         }
 
-        var status: StatusReply? { ask(.status) }
+        var status: StatusReply? { ask(StatusRequest()) }
         func member(_ name: String) -> MemberReport? {
-          (ask(.members) as MembersReply?)?.members.first { $0.name == name }
+          (ask(MembersRequest()) as MembersReply?)?.members.first { $0.name == name }
         }
-        var events: [EventReport] { (ask(.events(EventsQuery())) as EventsReply?)?.events ?? [] }
+        var events: [EventReport] { (ask(EventsRequest()) as EventsReply?)?.events ?? [] }
       }
 
       init(_ count: Int) throws {
@@ -110,14 +110,15 @@ extension ShellTests {
         let program = try #require(ProgramDigest.measure(mesh.binaries + "/mesh-node"))
         let digits = program.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
         for name in ["n1", "n2", "n3"] { #expect(mesh.hosts[0].member(name)?.build == digits) }
-        let doctor = try #require(mesh.hosts[1].ask(.doctor(checks: ["clock", "mtu"]), within: 20) as DoctorReply?)
+        let doctor = try #require(
+          mesh.hosts[1].ask(DoctorRequest(checks: ["clock", "mtu"]), within: 20) as DoctorReply?)
         #expect(doctor.checks.map(\.status) == [.ok, .ok], "\(doctor.checks)")
         #expect(doctor.checks.last?.sentence == "datagrams of full size (1232 bytes) pass both ways with 2 of 2 hosts")
 
         #expect(mesh.hosts[2].process?.terminate(within: 15) == .exited(0), mesh.tails)
         #expect(mesh.agree(2, Array(mesh.hosts[..<2])), mesh.tails)
         #expect(mesh.hosts[0].member("n3")?.state == .left)
-        let left: LeaveReply? = mesh.hosts[1].ask(.leave)
+        let left: LeaveReply? = mesh.hosts[1].ask(LeaveRequest())
         #expect(left?.state == .leaving)
         #expect(mesh.hosts[1].process?.waitForEnding(within: 15) == .exited(0), mesh.tails)
         let trail = AuditTrail(folder: mesh.hosts[1].folder + "/data")
@@ -164,15 +165,15 @@ extension ShellTests {
         }
         var forged = bytes
         forged[80] ^= 1
-        let refused: RevokeReply? = mesh.hosts[0].ask(.revoke(revocation: forged, reason: "no"))
+        let refused: RevokeReply? = mesh.hosts[0].ask(RevokeRequest(revocation: forged, reason: "no"))
         #expect(refused == nil && mesh.hosts[0].member("n3")?.state == .alive)
-        let reply: RevokeReply? = mesh.hosts[0].ask(.revoke(revocation: bytes, reason: "stolen"))
+        let reply: RevokeReply? = mesh.hosts[0].ask(RevokeRequest(revocation: bytes, reason: "stolen"))
         #expect(reply?.state == .adopted)
         for host in mesh.hosts[..<2] {
           #expect(
             LabClock.wait(upTo: 10) { host.status?.hosts.revoked == 1 && host.status?.hosts.alive == 2 }, mesh.tails)
         }
-        let again: RevokeReply? = mesh.hosts[1].ask(.revoke(revocation: bytes, reason: ""))
+        let again: RevokeReply? = mesh.hosts[1].ask(RevokeRequest(revocation: bytes, reason: ""))
         #expect(again?.state == .known)
         let written = try AuditTrail(folder: mesh.hosts[0].folder + "/data").entries(limit: 9).entries
         #expect(written.map(\.result) == [.failed, .done] && written.allSatisfy { $0.verb == "revoke" })
@@ -198,7 +199,7 @@ extension ShellTests {
         try mesh.startAll()
         #expect(mesh.agree(2), mesh.tails)
         let renewed = try mesh.network.certificate(for: host.key, "n2", from: SystemClock.now.wallSeconds - 1)
-        let reply: RenewReply? = mesh.hosts[0].ask(.renew(certificates: [renewed.bytes]))
+        let reply: RenewReply? = mesh.hosts[0].ask(RenewRequest(certificates: [renewed.bytes]))
         #expect(reply?.results.map(\.state) == [.sent], "\(reply as Any)")
         let end = Timestamp(seconds: renewed.notAfter)
         #expect(LabClock.wait(upTo: 20) { host.status?.own.certificateNotAfter == end }, mesh.tails)
@@ -245,7 +246,7 @@ extension ShellTests {
         let revocation = Revocation(
           of: revoked.key, in: mesh.network.network.id, reason: .keyStolen, issued: now, by: mesh.network.signer)
         let bytes = written(Revocation.size) { revocation.write(to: &$0) }
-        let reply: RevokeReply? = home.ask(.revoke(revocation: bytes, reason: "stolen"))
+        let reply: RevokeReply? = home.ask(RevokeRequest(revocation: bytes, reason: "stolen"))
         #expect(reply?.state == .adopted)
         for host in [revoked, limited, back] { try mesh.start(host) }
         #expect(mesh.agree(2, [home, back], within: 40), mesh.tails)

@@ -72,7 +72,7 @@ extension ShellTests {
           logPath: scratch.path + "/run\(runs).log")
       }
 
-      func ask<Answer: Reply>(_ request: ControlRequest) -> Answer? {
+      func ask<Answer: Reply>(_ request: any ServiceRequest) -> Answer? {
         guard let client = try? ControlClient(socket: socket, timeout: .seconds(5)) else { return nil }
         return try? client.ask(request)
       }
@@ -82,7 +82,7 @@ extension ShellTests {
         var fault: Fault?
         let isMet = LabClock.wait(upTo: 20) {
           do throws(Fault) {
-            let _: StatusReply = try ControlClient(socket: socket, timeout: .seconds(1)).ask(.status)
+            let _: StatusReply = try ControlClient(socket: socket, timeout: .seconds(1)).ask(StatusRequest())
           } catch {
             fault = error
           }
@@ -95,7 +95,7 @@ extension ShellTests {
       func waitUntilUp() -> StatusReply? {
         var status: StatusReply?
         _ = LabClock.wait(upTo: 20) {
-          status = ask(.status)
+          status = ask(StatusRequest())
           return status != nil
         }
         return status
@@ -199,7 +199,7 @@ extension ShellTests {
         defer { process.kill() }
         let cause = host.waitUntilRefused(with: .startWaits)?.sentence
         #expect(cause?.contains(isBehind ? "M552" : "M017") == true, "\(process.logTail())")
-        #expect(LabClock.wait(upTo: 20) { (host.ask(.leave) as LeaveReply?)?.state == .left })
+        #expect(LabClock.wait(upTo: 20) { (host.ask(LeaveRequest()) as LeaveReply?)?.state == .left })
         #expect(process.waitForEnding(within: 15) == .exited(0), "\(process.logTail())")
       }
     }
@@ -393,11 +393,11 @@ extension ShellTests {
 
         // The same by request, with an answer and a line in the audit log for each.
         let client = try ControlClient(socket: host.socket, timeout: .seconds(5))
-        let refused = #expect(throws: Fault.self) { try client.ask(.reload) as ReloadReply }
+        let refused = #expect(throws: Fault.self) { try client.ask(ReloadSettingsRequest()) as ReloadReply }
         #expect(refused?.code == ErrorCode.configurationBroken.rawValue && refused?.evidence.isEmpty == false)
         host.scratch.write(
           "n1/p2p_athena.conf", "p2p_settings: { node.log_level: debug, supervisor.warm_standby: 3 }\n")
-        let reply: ReloadReply = try client.ask(.reload)
+        let reply: ReloadReply = try client.ask(ReloadSettingsRequest())
         let changed = ["p2p_settings.node.log_level", "p2p_settings.supervisor.warm_standby"]
         #expect(reply.changed == changed && reply.afterRestart.isEmpty, "\(reply)")
         #expect(process.terminate(within: 15) == .exited(0), "\(process.logTail())")

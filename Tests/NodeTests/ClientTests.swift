@@ -20,7 +20,7 @@ extension NodeTests {
           try lab.runControl(["clients"] + words + ["--socket", lab.members[0].socket])
         }
         func ask(_ subject: String?) -> ClientsReply? {
-          lab.ask(lab.members[0], .service(ClientsRequest(name: subject)), within: 5)
+          lab.ask(lab.members[0], ClientsRequest(name: subject), within: 5)
         }
         func client(_ words: String...) throws -> LabProcess {
           try LabProcess(

@@ -41,7 +41,7 @@ extension NodeTests {
         let kinds = Set(cached.map { $0.drop { $0 != "." } })
         #expect(kinds.isSuperset(of: [".world", ".map"]), "\(cached): \(connect.process.logTail(lines: 10))")
         let areReported = LabClock.wait(upTo: 40, every: 0.5) {
-          let clients: ClientsReply? = lab.ask(lab.members[0], .service(ClientsRequest(name: nil)), within: 5)
+          let clients: ClientsReply? = lab.ask(lab.members[0], ClientsRequest(name: nil), within: 5)
           return clients?.connect.contains { $0.resumed > 0 } == true
         }
         #expect(areReported)

@@ -62,7 +62,7 @@ extension NodeTests {
         try scene.succeed(1, "join", scene.succeed(0, "invite", "--class", "0").token, "--name", "prt", "--yes")
         try scene.succeed(0, "pin", "prontera", "home", "--yes")
         func hasStandby() -> Bool? {
-          (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.contains { $0.state == .standby }
+          (scene.ask(0, BridgeStatusRequest()) as BridgeReply?)?.servers.contains { $0.state == .standby }
         }
         try #require(LabClock.wait(upTo: 120) { servingHost(scene) == "home" && hasStandby() == true })
         // The owner looks for standbys every 5 s.
@@ -80,8 +80,10 @@ extension NodeTests {
     /// `status` names a host that cannot install the files, at home and on that host, until the cause is gone.
     private func checkBlockedHost(_ scene: SetupScene, script: String) throws {
       func blockedHosts(seenFrom host: Int) -> [String?]? {
-        (scene.ask(host, .status) as StatusReply?)?.warnings.filter { $0.code == ErrorCode.rollOutFailed.rawValue }
-          .map(\.subject?.name)
+        (scene.ask(host, StatusRequest()) as StatusReply?)?.warnings.filter {
+          $0.code == ErrorCode.rollOutFailed.rawValue
+        }
+        .map(\.subject?.name)
       }
       let obstacle = scene.node(1) + "/rathena" + script
       try scene.write("", to: obstacle + "/file")
@@ -93,13 +95,13 @@ extension NodeTests {
     }
 
     private func servingHost(_ scene: SetupScene) -> String? {
-      (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.first { $0.state == .serving }?.host.name
+      (scene.ask(0, BridgeStatusRequest()) as BridgeReply?)?.servers.first { $0.state == .serving }?.host.name
     }
 
     /// Of the active world on a host other than home.
     private func catalogue(_ scene: SetupScene) throws -> ClientCatalogue {
-      let version = try #require((scene.ask(1, .world(.show)) as WorldReply?)?.active)
-      let bytes = try #require((scene.ask(1, .world(.document(version: version))) as WorldDocumentReply?)?.bytes)
+      let version = try #require((scene.ask(1, WorldRequest()) as WorldReply?)?.active)
+      let bytes = try #require((scene.ask(1, WorldDocumentRequest(version: version)) as WorldDocumentReply?)?.bytes)
       return try #require(SignedWorld(bytes).world.catalogue)
     }
 
@@ -155,7 +157,7 @@ extension NodeTests {
 
       try scene.succeed(0, "deploy", "--discard", "--yes")
       #expect(scene.text(program) == original)
-      #expect((scene.ask(0, .world(.show)) as WorldReply?)?.versions.map(\.version) == [1])
+      #expect((scene.ask(0, WorldRequest()) as WorldReply?)?.versions.map(\.version) == [1])
       try scene.expectPlayersGetIn(from: 2)
     }
   }

@@ -26,7 +26,7 @@ extension NodeTests {
         return try run(words + ["--confirm", plan.plan, "--reason", "a test", "--json"])
       }
 
-      var status: FirewallReply? { lab.ask(lab.members[0], .firewall(.status), within: 5) }
+      var status: FirewallReply? { lab.ask(lab.members[0], FirewallStatusRequest(), within: 5) }
 
       func quarantined(_ host: Lab.Member) -> FirewallHost? {
         status?.hosts.first { $0.host.name == host.name && $0.quarantined }

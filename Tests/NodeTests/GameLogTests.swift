@@ -45,7 +45,7 @@ extension NodeTests {
         }
         defer { lab.stop() }
         let (bridge, volunteer) = (lab.members[0], lab.members[1])
-        func report() -> GameLogsReply? { lab.ask(bridge, .service(GameLogsRequest()), within: 5) }
+        func report() -> GameLogsReply? { lab.ask(bridge, GameLogsRequest(), within: 5) }
         func expect(_ states: [GameLogsReply.State]) {
           #expect(
             LabClock.wait(upTo: 90, every: 0.5) { report()?.hosts.map(\.state) == states },

@@ -46,7 +46,7 @@ extension NodeTests {
       try await onOwnThread {
         let (lab, play) = try start(voters: 0)
         defer { lab.stop() }
-        let voters: VotersReply? = lab.ask(lab.members[0], .word(.voters), within: 5)
+        let voters: VotersReply? = lab.ask(lab.members[0], VotersRequest(), within: 5)
         #expect(voters?.voters.count == 3)
         try fill(lab, play)
         for member in lab.members {

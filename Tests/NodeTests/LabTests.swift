@@ -75,7 +75,7 @@ extension NodeTests.MeshTests {
       let socket = "\(run.scratch)/temporary/\(folder)/n\(node)/data/control.sock"
       var status: StatusReply?
       _ = LabClock.wait(upTo: 60, every: 0.5) {
-        status = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
+        status = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(StatusRequest())
         return status?.warnings.isEmpty == true
       }
       #expect(status?.warnings.map(\.sentence) == [], "n\(node)")

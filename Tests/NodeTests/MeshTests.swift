@@ -123,7 +123,7 @@ extension NodeTests {
             try lab.start(away)
             #expect(
               LabClock.wait(upTo: 20) { lab.status(of: away, within: 2) != nil }, "\(away.process?.logTail() ?? "")")
-            let doctor: DoctorReply? = lab.ask(away, .doctor(checks: ["udp-in", "udp-out"]), within: 30)
+            let doctor: DoctorReply? = lab.ask(away, DoctorRequest(checks: ["udp-in", "udp-out"]), within: 30)
             let answer = doctor.map { "\($0.checks)" } ?? "no answer"
             let failed = try #require(doctor?.checks.first { $0.status == .fail }, "\(direction): \(answer)")
             let port = direction == "in" ? away.port : home.port
@@ -150,7 +150,7 @@ extension NodeTests {
           let joined = lab.agree(on: 2, among: [home, away], within: 20)
           #expect(joined.agreed, explain(joined, lab))
           func hardware(of member: Lab.Member) -> Finding? {
-            let doctor: DoctorReply? = lab.ask(member, .doctor(checks: ["hardware"]), within: 30)
+            let doctor: DoctorReply? = lab.ask(member, DoctorRequest(checks: ["hardware"]), within: 30)
             return doctor?.checks.first
           }
           let isWarned = LabClock.wait(upTo: 60) { hardware(of: away)?.status == .warn }

@@ -27,7 +27,7 @@ extension NodeTests.PlayTests {
       defer { withExtendedLifetime(internet) { lab.stop() } }
       let (play, town) = (try #require(lab.play), LabPlay.maps[0])
       func nat(at member: Lab.Member) -> Finding? {
-        (lab.ask(member, .doctor(checks: ["nat"]), within: 20) as DoctorReply?)?.checks.first
+        (lab.ask(member, DoctorRequest(checks: ["nat"]), within: 20) as DoctorReply?)?.checks.first
       }
       #expect(nat(at: lab.members[0])?.sentence.hasPrefix("no NAT") == true)
       #expect(nat(at: lab.members[1])?.evidence.first == "relays: n1", "\(String(describing: nat(at: lab.members[1])))")

@@ -34,7 +34,7 @@ extension NodeTests {
         try scene.imitate("container")
         let setup = try scene.succeed(0, "setup", scene.tree(0), "--yes")
         #expect(!setup.errors.contains(ErrorCode.trialNotIsolated.rawValue), setup.comment)
-        let status: StatusReply? = scene.ask(0, .status)
+        let status: StatusReply? = scene.ask(0, StatusRequest())
         #expect(status?.warnings.map(\.code).contains(ErrorCode.memoryNotLocked.rawValue) == true)
         try scene.expectPlayersGetIn(from: 2)
         try checkTrial(scene)

@@ -130,9 +130,9 @@ private final class Asked {
     self.shard = shard
     reading = try ControlClient(socket: member.socket, timeout: .seconds(10))
     writing = try ControlClient(socket: member.socket, timeout: .seconds(10))
-    try reading.send(.shards(.get(shard: shard, key: Array("probe".utf8))))
+    try reading.send(StateGetRequest(shard: shard, key: Array("probe".utf8)))
     try writing.send(
-      .shards(.write(StateWrite(shard: shard, key: Array("probe".utf8), value: Array("probe".utf8)))))
+      StatePutRequest(shard: shard, key: Array("probe".utf8), value: Array("probe".utf8)))
   }
 
   /// `nil`: refused.

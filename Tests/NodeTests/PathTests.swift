@@ -36,7 +36,7 @@ extension NodeTests {
         let token = try scene.succeed(0, "invite", "--class", "0", "--hosts", "2").token
         try scene.succeed(1, "join", token, "--yes", "--no-maps", "--name", "second", "--address", "10.77.0.42")
         try scene.succeed(2, "join", token, "--yes", "--name", "named", "--address", Self.ownName)
-        let members = (scene.ask(0, .members) as MembersReply?)?.members.compactMap(\.address)
+        let members = (scene.ask(0, MembersRequest()) as MembersReply?)?.members.compactMap(\.address)
         #expect(members?.sorted() == ["10.77.0.1:7000", "10.77.0.3:7000", "10.77.0.42:7000"])
         try scene.expectPlayersGetIn(from: 1)
 

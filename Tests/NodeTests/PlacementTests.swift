@@ -17,7 +17,7 @@ extension NodeTests {
         var rankings: Set<[HostName]> { Set(told.map { $0.candidates.map(\.host) }) }
         // The steward's ranking changes until all hosts have reported, and a host answers from a copy for 2 s.
         _ = LabClock.wait(upTo: 20) {
-          told = lab.members.compactMap { lab.ask($0, .shards(.explain(map: map)), within: 5) }
+          told = lab.members.compactMap { lab.ask($0, PlacementRequest(map: map), within: 5) }
           return told.count == 5 && rankings.count == 1
             && told.allSatisfy { $0.candidates.count == 5 && $0.candidates.contains(where: \.incumbent) }
         }
@@ -32,7 +32,7 @@ extension NodeTests {
         let leaving = owned(by: owner, shards)
         var drawn: DrainPlanReply?
         _ = LabClock.wait(upTo: 20) {
-          drawn = lab.ask(owner, .shards(.drainPlan(host: nil)), within: 5)
+          drawn = lab.ask(owner, DrainPlanRequest(host: nil), within: 5)
           // While replicas are still being placed, the forecast counts those copies too.
           return drawn?.forecast?.staying == [] && drawn?.forecast?.takers.map(\.copies).reduce(0, +) == drawn?.copies
         }
@@ -42,7 +42,7 @@ extension NodeTests {
         #expect(forecast.takers.reduce(0) { $0 + $1.shards } == leaving.count)
         #expect(forecast.takers.reduce(0) { $0 + $1.copies } == plan.copies)
         let client = try ControlClient(socket: owner.socket, timeout: .seconds(10))
-        try client.send(.shards(.drain(host: nil)))
+        try client.send(DrainRequest(host: nil))
         let began = LabClock.now
         var last: DrainReply?
         while last?.done != true { last = try client.next(DrainReply.self, within: .seconds(60)) }
@@ -68,9 +68,9 @@ extension NodeTests {
         var status: StatusReply?
         let isTold = LabClock.wait(upTo: 30, every: 0) {
           // Refused from the moment on at which it has failed.
-          let write = StateWrite(shard: shard, key: Array("k".utf8), value: value)
-          _ = try? client.ask(.shards(.write(write))) as StateWriteReply
-          status = lab.ask(owner, .status, within: 5)
+          let write = StatePutRequest(shard: shard, key: Array("k".utf8), value: value)
+          _ = try? client.ask(write) as StateWriteReply
+          status = lab.ask(owner, StatusRequest(), within: 5)
           return status?.warnings.contains { $0.code == ErrorCode.storeHasFailed.rawValue } == true
         }
         #expect(isTold && status?.verdict.health == .unhealthy, "\(owner.process?.logTail() ?? "")")
@@ -89,7 +89,7 @@ extension NodeTests {
         #expect(screen.status == 4 && screen.output.contains("this host cannot keep data any more"))
         func hosts(showing code: ErrorCode) -> Int {
           lab.members.count { member in
-            let status: StatusReply? = lab.ask(member, .status, within: 5)
+            let status: StatusReply? = lab.ask(member, StatusRequest(), within: 5)
             return status?.warnings.contains { $0.reportedCode ?? $0.code == code.rawValue } == true
           }
         }

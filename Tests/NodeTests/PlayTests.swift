@@ -25,7 +25,7 @@ extension NodeTests {
       var shards: [MapsReply.Shard?] = []
       let agree = LabClock.wait(upTo: 30, every: 0.2) {
         shards = lab.members.map { member in
-          (lab.ask(member, .shards(.maps), within: 5) as MapsReply?)?.shards.first { $0.maps.contains(town) }
+          (lab.ask(member, MapsRequest(), within: 5) as MapsReply?)?.shards.first { $0.maps.contains(town) }
         }
         return shards.allSatisfy {
           $0?.players == PlayTests.players && $0?.standbys?.isEmpty == false && $0?.standbys == shards[0]?.standbys
@@ -62,7 +62,7 @@ extension NodeTests {
           }
           #expect(
             seen != nil && drill?.output.contains("all 50 players played on") == true, "\(String(describing: drill))")
-          let history: DrillsReply? = lab.ask(lab.members[0], .service(DrillHistoryRequest()), within: 5)
+          let history: DrillsReply? = lab.ask(lab.members[0], DrillHistoryRequest(), within: 5)
           #expect(history?.drills.last?.silence?.measured == PlayTests.players, "\(String(describing: history))")
           expectSameCensus(lab, of: town)
           let report = try play.stopPlayers()
@@ -85,7 +85,7 @@ extension NodeTests {
           #expect(whole.missing.isEmpty, "\(whole.missing)")
           // The bridge may have called it before it knew that it has map-servers.
           let finds = LabClock.wait(upTo: 20, every: 0.2) {
-            let reply: BridgeReply? = lab.ask(victim, .bridge(.status), within: 5)
+            let reply: BridgeReply? = lab.ask(victim, BridgeStatusRequest(), within: 5)
             return reply?.verdict.health == .ok
           }
           #expect(finds, "\(victim.name) does not find the bridge")
@@ -111,7 +111,7 @@ extension NodeTests {
         func expectAll(_ health: Health) {
           var replies: [StatusReply?] = []
           let agree = LabClock.wait(upTo: 60, every: 0.2) {
-            replies = lab.members.map { lab.ask($0, .status, within: 5) }
+            replies = lab.members.map { lab.ask($0, StatusRequest(), within: 5) }
             return replies.allSatisfy { $0?.verdict.health == health && $0?.play?.online == 100 }
           }
           #expect(agree, "\(replies.map { ($0?.verdict, $0?.play) })")

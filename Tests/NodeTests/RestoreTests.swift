@@ -39,9 +39,9 @@ extension NodeTests.SetupTests {
       #expect(scene.text(tree + "/conf/battle_athena.conf") == "feature.roulette: off\n")
       #expect(try scene.succeed(2, "config", "show", "--changed").output.contains("hold_limit: 77"))
       #expect(try scene.succeed(2, "config", "show", "--changed").output.contains("hourly_zeny: 123"))
-      let placed: PlacementReply? = scene.ask(2, .shards(.explain(map: "prontera")))
-      #expect(placed?.shard.pinned?.id == (scene.ask(2, .status) as StatusReply?)?.own.id && placed != nil)
-      #expect((scene.ask(2, .world(.show)) as WorldReply?)?.active ?? 0 > 10)
+      let placed: PlacementReply? = scene.ask(2, PlacementRequest(map: "prontera"))
+      #expect(placed?.shard.pinned?.id == (scene.ask(2, StatusRequest()) as StatusReply?)?.own.id && placed != nil)
+      #expect((scene.ask(2, WorldRequest()) as WorldReply?)?.active ?? 0 > 10)
       #expect(try restore(into: tree).errors.contains("belongs to a mesh"))
 
       let again = try scene.succeed(2, "invite", "--class", "0", "--operator-key", scene.folder + "/withdrawn").token
@@ -56,8 +56,8 @@ extension NodeTests.SetupTests {
 
   /// Returns the folder of the second host's copy.
   private func makeBackup(_ scene: SetupScene) throws -> String {
-    func warnings() -> [String] { (scene.ask(0, .status) as StatusReply?)?.warnings.map(\.code) ?? [] }
-    func status(_ host: Int) -> BackupStatusReply? { scene.ask(host, .service(BackupStatusRequest())) }
+    func warnings() -> [String] { (scene.ask(0, StatusRequest()) as StatusReply?)?.warnings.map(\.code) ?? [] }
+    func status(_ host: Int) -> BackupStatusReply? { scene.ask(host, BackupStatusRequest()) }
     #expect(LabClock.wait(upTo: 30) { status(1)?.schedule?.minute == 270 }, "a daily backup needs no command")
     #expect(try scene.run(scene.command(0, ["backup", "list"])).errors.contains("neither a command nor a folder"))
     func schedule(inSeconds delay: Int) throws {

@@ -207,7 +207,7 @@ final class SetupScene {
       sourceLocation: location)
   }
 
-  func ask<Answer: Reply>(_ host: Int, _ request: ControlRequest) -> Answer? {
+  func ask<Answer: Reply>(_ host: Int, _ request: any ServiceRequest) -> Answer? {
     try? ControlClient(socket: node(host) + "/data/control.sock", timeout: .seconds(5)).ask(request)
   }
 

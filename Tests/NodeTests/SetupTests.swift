@@ -11,7 +11,7 @@ extension NodeTests {
         guard let scene = try SetupScene(name: "five") else { return }
         let plain = try scene.homeConfiguration()
         try scene.succeed(0, "setup", scene.tree(0), "--yes")
-        #expect((scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.map(\.state) == [.serving])
+        #expect((scene.ask(0, BridgeStatusRequest()) as BridgeReply?)?.servers.map(\.state) == [.serving])
         #expect(try scene.serverPassword() + "\n" == scene.text(scene.node(0) + "/keys/char-link"))
         #expect(scene.text(scene.tree(0) + "/conf/subnet_athena.conf").contains("\nsubnet: 255.255.0.0"))
         // The end of a tunnel, and a VPN that comes up later.
@@ -35,9 +35,9 @@ extension NodeTests {
         let log = scene.node(0) + "/invitations.log"
         try #require(
           LabClock.wait(upTo: 30) { scene.text(log).contains("the operator key is locked") }, "\(scene.text(log))")
-        #expect((scene.ask(0, .word(.voters)) as VotersReply?)?.voters.count == 3)
+        #expect((scene.ask(0, VotersRequest()) as VotersReply?)?.voters.count == 3)
         let isPlaced = LabClock.wait(upTo: 30) {
-          let placement: PlacementReply? = scene.ask(0, .shards(.explain(map: "prontera")))
+          let placement: PlacementReply? = scene.ask(0, PlacementRequest(map: "prontera"))
           return Set(placement?.candidates.filter(\.eligible).map(\.host.shown) ?? []) == ["home", "prt"]
         }
         #expect(isPlaced)
@@ -48,7 +48,7 @@ extension NodeTests {
         try scene.succeed(0, "pin", "prontera", "prt", "--yes")
         try #require(
           LabClock.wait(upTo: 30) {
-            (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.contains {
+            (scene.ask(0, BridgeStatusRequest()) as BridgeReply?)?.servers.contains {
               $0.host.name == "prt" && $0.state == .serving
             } == true
           })
@@ -73,7 +73,7 @@ extension NodeTests {
         let outcome = try scene.run(["sh", "-c", "echo y | script --quiet --return --command \"$0\" /dev/null", line])
         try #require(outcome.code == 0, outcome.comment)
         #expect(outcome.output.contains("Put all maps into one shard"), outcome.comment)
-        let status: StatusReply? = scene.ask(0, .status)
+        let status: StatusReply? = scene.ask(0, StatusRequest())
         #expect(status?.own.name == "host1")
       }
     }
@@ -119,13 +119,13 @@ extension NodeTests {
       _ = players.terminate(within: 5)
       #expect(try scene.database.rows("SELECT id FROM vendings", in: "ragnarok").isEmpty)
       #expect(try scene.mapServerProcesses(1).isEmpty)
-      #expect((scene.ask(1, .shards(.maps)) as MapsReply?)?.shards.map(\.owner?.name).contains("prt") == false)
+      #expect((scene.ask(1, MapsRequest()) as MapsReply?)?.shards.map(\.owner?.name).contains("prt") == false)
 
       try scene.succeed(0, "setup", scene.tree(0), "--yes")
       try scene.expectPlayersGetIn(from: 2)
       // The operator's pin has lasted, and counts again after the fresh start.
       let isBack = LabClock.wait(upTo: 90, every: 0.2) {
-        (scene.ask(0, .bridge(.status)) as BridgeReply?)?.servers.contains {
+        (scene.ask(0, BridgeStatusRequest()) as BridgeReply?)?.servers.contains {
           $0.host.name == "prt" && $0.state == .serving
         } == true
       }
@@ -163,14 +163,14 @@ extension NodeTests {
     /// A repeated command restarts nothing.
     private func checkRepeats(_ scene: SetupScene, token: String) throws {
       func processes() -> [String] {
-        [0, 1].map { "\((scene.ask($0, .status) as StatusReply?)?.own.processId ?? 0)" }
+        [0, 1].map { "\((scene.ask($0, StatusRequest()) as StatusReply?)?.own.processId ?? 0)" }
           + [scene.text(scene.tree(0) + "/.char-server.pid")]
       }
       let before = processes()
       try scene.succeed(0, "setup", "--yes")
       try scene.succeed(1, "join", token, "--yes")
       #expect(processes() == before)
-      #expect((scene.ask(0, .world(.show)) as WorldReply?)?.active == 1)
+      #expect((scene.ask(0, WorldRequest()) as WorldReply?)?.active == 1)
     }
 
     private func checkPrivateDatabase(_ scene: SetupScene) throws {
@@ -184,7 +184,9 @@ extension NodeTests {
       #expect(answers("SELECT IF(TIMESTAMPDIFF(MINUTE, UTC_TIMESTAMP(), NOW()) = 345, 1, (SELECT 1 UNION SELECT 2))"))
       let file = scene.node(1) + "/data/database/data/server.pid"
       func warns() -> Bool? {
-        (scene.ask(1, .status) as StatusReply?)?.warnings.contains { $0.code == ErrorCode.privateDatabaseDown.rawValue }
+        (scene.ask(1, StatusRequest()) as StatusReply?)?.warnings.contains {
+          $0.code == ErrorCode.privateDatabaseDown.rawValue
+        }
       }
       // Without its settings, the server cannot be restarted.
       let path = scene.tree(1) + "/conf/import/inter_conf.txt"
@@ -235,7 +237,10 @@ extension NodeTests {
 
     private func checkWrongPassphrase(_ scene: SetupScene) throws {
       func state() -> [String] {
-        ["\((scene.ask(0, .status) as StatusReply?)?.own.processId ?? 0)", scene.text(scene.node(0) + "/setup.conf")]
+        [
+          "\((scene.ask(0, StatusRequest()) as StatusReply?)?.own.processId ?? 0)",
+          scene.text(scene.node(0) + "/setup.conf"),
+        ]
       }
       let (before, file) = (state(), scene.folder + "/passphrase")
       let passphrase: String = scene.text(file)
@@ -280,7 +285,7 @@ extension NodeTests {
       // As if the welcome had been lost: the host has its keys and the inviter has used up the token.
       try scene.succeed(1, "join", token, "--no-maps", "--name", "prt")
       try scene.succeed(1, "leave")
-      try #require(LabClock.wait(upTo: 10) { (scene.ask(1, .status) as StatusReply?) == nil })
+      try #require(LabClock.wait(upTo: 10) { (scene.ask(1, StatusRequest()) as StatusReply?) == nil })
       for name in ["network", "certificate", "invitation"] { unlink("\(scene.node(1))/keys/\(name)") }
       try scene.succeed(1, "join", token, "--no-maps", "--name", "prt")
 

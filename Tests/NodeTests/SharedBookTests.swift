@@ -62,7 +62,7 @@ extension NodeTests.PlacementTests {
       first.process?.kill()
       try #require(lab.agree(on: 4, among: Array(lab.members.dropFirst()), within: 60).agreed)
       expectEverywhere("the pin at the next steward", among: own.dropFirst()) { member in
-        let reply: PlacementReply? = lab.ask(member, .shards(.explain(map: shard)), within: 5)
+        let reply: PlacementReply? = lab.ask(member, PlacementRequest(map: shard), within: 5)
         return reply?.shard.pinned?.name == last.name && reply?.shard.owner?.name == last.name
       }
       try run(at: last, "renew", volunteer.name, "--passphrase-file", lab.folder + "/passphrase")
@@ -78,7 +78,7 @@ extension NodeTests.PlacementTests {
         !has("operator", at: $0) && rate(at: $0).isEmpty
       }
       expectEverywhere("the end of the drain", among: own) { member in
-        (lab.ask(member, .shards(.ring), within: 5) as RingReply?)?.hosts.contains(where: \.draining) == false
+        (lab.ask(member, RingRequest(), within: 5) as RingReply?)?.hosts.contains(where: \.draining) == false
       }
       try FileManager.default.copyItem(
         atPath: lab.folder + "/withdrawn", toPath: lab.members[1].folder + "/keys/operator")

@@ -22,14 +22,14 @@ extension SetupScene {
     return Data(book[key.upperBound...].dropFirst(9).prefix(32))
   }
 
-  fileprivate func status(_ host: Int) -> StatusReply? { ask(host, .status) }
+  fileprivate func status(_ host: Int) -> StatusReply? { ask(host, StatusRequest()) }
 
   fileprivate func ringEntry(of name: String) -> RingReply.Host? {
-    (ask(0, .shards(.ring)) as RingReply?)?.hosts.first { $0.host.name == name }
+    (ask(0, RingRequest()) as RingReply?)?.hosts.first { $0.host.name == name }
   }
 
   fileprivate var servingHost: String? {
-    (ask(0, .bridge(.status)) as BridgeReply?)?.servers.first { $0.state == .serving }?.host.name
+    (ask(0, BridgeStatusRequest()) as BridgeReply?)?.servers.first { $0.state == .serving }?.host.name
   }
 
   fileprivate func expectOK(_ hosts: Int..., location: SourceLocation = #_sourceLocation) {
@@ -61,7 +61,7 @@ extension NodeTests {
 
         let second = try deploy("the second riddle")
         #expect(!second.errors.contains("prt"), second.comment)
-        #expect(LabClock.wait(upTo: 60) { (scene.ask(1, .world(.show)) as WorldReply?)?.active == 2 })
+        #expect(LabClock.wait(upTo: 60) { (scene.ask(1, WorldRequest()) as WorldReply?)?.active == 2 })
         scene.expectOK(0, 1)
         #expect(try scene.succeed(1, "deploy", "--status").output.contains("keeps only replicas"))
         try scene.succeed(1, "doctor", "hardware")

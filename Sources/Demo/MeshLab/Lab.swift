@@ -206,14 +206,14 @@ package final class Lab {
   // MARK: looking
 
   package func status(of member: Member, within seconds: Double = 5) -> StatusReply? {
-    ask(member, .status, within: seconds)
+    ask(member, StatusRequest(), within: seconds)
   }
 
   package func members(seenBy member: Member, within seconds: Double = 5) -> MembersReply? {
-    ask(member, .members, within: seconds)
+    ask(member, MembersRequest(), within: seconds)
   }
 
-  package func ask<Answer: Reply>(_ member: Member, _ request: ControlRequest, within seconds: Double) -> Answer? {
+  package func ask<Answer: Reply>(_ member: Member, _ request: any ServiceRequest, within seconds: Double) -> Answer? {
     guard let client = try? ControlClient(socket: member.socket, timeout: .milliseconds(Int64(seconds * 1000)))
     else { return nil }
     return try? client.ask(request)

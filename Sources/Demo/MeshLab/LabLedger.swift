@@ -220,10 +220,10 @@ struct LabState {
     var after: [UInt8]?
     while true {
       let page: StateListReply = try client.ask(
-        .shards(.list(shard: shard, prefix: [], after: after, limit: ShardRequest.listLimit)))
+        StateListRequest(shard: shard, prefix: [], after: after, limit: StateListRequest.limitMaximum))
       for entry in page.entries {
         guard let key = entry.key.bytes else { continue }
-        let reply: StateReply = try client.ask(.shards(.get(shard: shard, key: key)))
+        let reply: StateReply = try client.ask(StateGetRequest(shard: shard, key: key))
         // A key that goes between list and get would be missing, and nothing deletes here.
         guard let value = reply.value?.bytes else { continue }
         items[String(decoding: key, as: UTF8.self)] = Item(

@@ -137,7 +137,7 @@ final class LabWriter {
       var write = LabWrite(
         key: isChain ? "chain/\(client)" : "once/\(client)/\(sequence)", value: value(sequence), isChain: isChain,
         sent: LabClock.now)
-      let request = StateWrite(
+      let request = StatePutRequest(
         shard: shard, key: Array(write.key.utf8), value: Array(write.value.utf8), durability: .critical,
         expected: isChain ? chain : nil, client: client, clientSequence: sequence)
       if let reply = repeated(request, &write) {
@@ -158,13 +158,13 @@ final class LabWriter {
     return text + String(repeating: "x", count: max(0, options.valueSize - text.utf8.count))
   }
 
-  private func repeated(_ request: StateWrite, _ write: inout LabWrite) -> StateWriteReply? {
+  private func repeated(_ request: StatePutRequest, _ write: inout LabWrite) -> StateWriteReply? {
     var stopSeen: Double?
     refusals = [:]
     while true {
       write.tries += 1
       do throws(Fault) {
-        let reply: StateWriteReply = try open().ask(.shards(.write(request)))
+        let reply: StateWriteReply = try open().ask(request)
         if failed == place { failed = nil }
         isHint = false
         return reply

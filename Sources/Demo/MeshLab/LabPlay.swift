@@ -92,7 +92,7 @@ package final class LabPlay {
 
   /// Players who have a door and a map-server, as the bridge knows them.
   package var servedPlayers: Int {
-    let reply: PlayersReply? = bridge.flatMap { lab.ask($0, .bridge(.players(on: nil, after: 0)), within: 5) }
+    let reply: PlayersReply? = bridge.flatMap { lab.ask($0, PlayersRequest(), within: 5) }
     return reply?.players.count { $0.state == .playing && $0.door != nil } ?? 0
   }
 
@@ -203,7 +203,7 @@ package final class LabPlay {
   /// How many players have their socket at this host.
   package func playerCount(atDoorOf member: Lab.Member) -> Int {
     let reply: PlayersReply? = bridge.flatMap {
-      lab.ask($0, .bridge(.players(on: nil, after: 0)), within: 5)
+      lab.ask($0, PlayersRequest(), within: 5)
     }
     return reply?.players.count { $0.door?.name == member.name } ?? 0
   }
@@ -275,7 +275,7 @@ package final class LabPlay {
 
   /// As the bridge tells them; none while it does not answer.
   private var servers: [BridgeReply.MapServer] {
-    let reply: BridgeReply? = bridge.flatMap { lab.ask($0, .bridge(.status), within: 5) }
+    let reply: BridgeReply? = bridge.flatMap { lab.ask($0, BridgeStatusRequest(), within: 5) }
     return reply?.servers ?? []
   }
 

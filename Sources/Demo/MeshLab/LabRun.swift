@@ -160,7 +160,7 @@ package struct LabRun {
     var options = options
     options.plays = false
     let lab = try Lab(options)
-    let shards: MapsReply? = lab.members.lazy.compactMap { lab.ask($0, .shards(.maps), within: 2) }.first
+    let shards: MapsReply? = lab.members.lazy.compactMap { lab.ask($0, MapsRequest(), within: 2) }.first
     guard let shards else { throw LabError("its nodes do not answer yet") }
     say(LabRun.table(shards.shards, lab))
     showWays(into: lab)
@@ -178,8 +178,8 @@ package struct LabRun {
   private func write(_ lab: Lab, _ shard: MapsReply.Shard) throws(LabError) {
     guard let owner = lab.members.first(where: { $0.name == shard.owner?.name }) else { return }
     for (key, value) in [("greeting", "hello from the lab"), ("weather", "rain")] {
-      let write = StateWrite(shard: shard.name, key: Array(key.utf8), value: Array(value.utf8))
-      guard let _: StateWriteReply = lab.ask(owner, .shards(.write(write)), within: 10) else {
+      let write = StatePutRequest(shard: shard.name, key: Array(key.utf8), value: Array(value.utf8))
+      guard let _: StateWriteReply = lab.ask(owner, write, within: 10) else {
         throw LabError("\(owner.name) does not take a write to \(shard.name)")
       }
     }

@@ -63,12 +63,14 @@ extension Lab {
     if let shards = world.shards { build += ["--shards", shards] }
     let copies = "map_settings.replication_factor=\(world.copies)"
     for setting in requirements + [copies] { build += ["--set", setting] }
-    let hasCandidates = { (self.ask(self.members[0], .world(.show), within: 10) as WorldReply?)?.suggestedVoters != nil }
+    let hasCandidates = {
+      (self.ask(self.members[0], WorldRequest(), within: 10) as WorldReply?)?.suggestedVoters != nil
+    }
     guard world.voters > 0 || LabClock.wait(upTo: 30, for: hasCandidates) else {
       throw LabError("\(members[0].name) suggests no voters")
     }
     for member in members.dropFirst(world.firstVoter).prefix(world.voters) {
-      guard let reply: WorldReply = ask(member, .world(.show), within: 10) else {
+      guard let reply: WorldReply = ask(member, WorldRequest(), within: 10) else {
         throw LabError("\(member.name) does not say which voter it is")
       }
       build += ["--voter", reply.voter]
@@ -82,7 +84,7 @@ extension Lab {
   /// Placement skips hosts that joined less than 5 s ago, so an earlier world would get owners and replicas by chance.
   private func waitUntilStable() throws(LabError) {
     let running: [Member] = members.filter(\.isRunning)
-    let query: ControlRequest = .events(EventsQuery(limit: EventsQuery.limitMaximum))
+    let query: EventsRequest = EventsRequest(limit: EventsRequest.limitMaximum)
     for observer in running {
       var missing: Set<String> = Set(running.map(\.name)).subtracting([observer.name])
       _ = LabClock.wait(upTo: 60, every: 0.1) {
@@ -127,7 +129,7 @@ extension Lab {
   package func shards(within seconds: Double = 2) -> [MapsReply.Shard] {
     var found: [String: (shard: MapsReply.Shard, isOwn: Bool)] = [:]
     for member in members where member.isRunning && !member.isFrozen {
-      guard let reply: MapsReply = ask(member, .shards(.maps), within: seconds) else { continue }
+      guard let reply: MapsReply = ask(member, MapsRequest(), within: seconds) else { continue }
       for shard in reply.shards {
         let isOwn = shard.owner?.name == member.name
         guard let before = found[shard.name] else {

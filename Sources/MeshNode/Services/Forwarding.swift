@@ -36,7 +36,7 @@ final class ForwardingService: Service {
   init(_ shell: Shell) { self.shell = shell }
 
   /// Returns the host that will answer. Nil: this host answers or refuses.
-  func forward(_ request: ControlRequest, for client: ControlConnection) -> HostID? {
+  func forward(_ request: any ServiceRequest, for client: ControlConnection) -> HostID? {
     // Two hosts that disagree about the bridge must not pass a request back and forth.
     guard !(client is RemoteClient), let host = place(of: request), host != identity.host, sharesBook(host),
       shell.linkedHosts.contains(host)
@@ -49,15 +49,12 @@ final class ForwardingService: Service {
     return host
   }
 
-  private func place(of request: ControlRequest) -> HostID? {
-    switch request {
+  private func place(of request: any ServiceRequest) -> HostID? {
     // Only the steward follows the players at another host's door.
-    case .shards(.drain(let name?)) where (try? shell.host(named: name)) != identity.host:
-      shell.stewardship.stewardHost(seenBy: identity.host)
-    case .firewall: shell.roles.bridge
-    case .ofService(let service) where type(of: service.fields).isForBridge: shell.roles.bridge
-    default: nil
+    if let name = (request as? DrainRequest)?.host, (try? shell.host(named: name)) != identity.host {
+      return shell.stewardship.stewardHost(seenBy: identity.host)
     }
+    return type(of: request).isForBridge ? shell.roles.bridge : nil
   }
 
   func tick(_ count: UInt64) {
@@ -92,7 +89,7 @@ final class ForwardingService: Service {
       guard guests.count < ControlSocket.connectionLimit else {
         throw Fault(.tooManyClients, ["limit": "\(ControlSocket.connectionLimit)"])
       }
-      if case .line(let answer)? = try desk?.answer(ControlRequest(line: line), for: client) {
+      if case .line(let answer)? = try desk?.answer(ControlRequest.decode(line), for: client) {
         return client.send(answer)
       }
       guests.append((host, number, client))

@@ -17,6 +17,10 @@ protocol Service: AnyObject {
   func follow(_ event: NodeEvent)
   /// `nil` for a request that belongs to another service.
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer?
+  /// In place of `answer`, for a change of which the audit log should say more than whether it was done.
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer?
   /// For `status`.
   var warnings: [Warning] { get }
   /// After `shell.settings` has changed.
@@ -32,6 +36,9 @@ extension Service {
   func tick(_ count: UInt64) {}
   func follow(_ event: NodeEvent) {}
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? { nil }
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer? { nil }
   var warnings: [Warning] { [] }
   func reloaded() {}
   func homeRoleChanged(from before: HomeRole) {}

@@ -17,7 +17,10 @@ final class Services: ShellServices {
   private let mapServers: MapServerService
   private let variables: VariableService
   private let all: [any Service]
-  private let routes: ControlDesk.Routes
+  private let status: StatusService
+  private let doctor: DoctorService
+  private let shards: ShardService
+  private let worldService: WorldService
   private let orders: OrderFile
   private let reporter: StewardReporter
   private let machine: MachineService
@@ -72,7 +75,7 @@ final class Services: ShellServices {
     let (health, backups) = (HealthService(shell), BackupService(shell, shared: shared))
     // The order matters. An event is announced before its consequences are. `deploy` reports which map-servers are
     // outdated, so `mapServers` must have seen a new world before it. `rollback` precedes the database's writers.
-    all = [
+    let sources: [any Service] = [
       AnnouncementService(shell, placement: placement, deploy: deploy), reporter, rating, machine, placement, drains,
       waits, shards, voters, worlds, bridge, rollback,
       tree, site, mapServers,
@@ -89,23 +92,28 @@ final class Services: ShellServices {
       secrets, aliases, backups, BackupCopyService(shell, shared: shared), BottleneckService(shell), home,
       HomeEnrolment(shell, home: home), BackupCareService(shell, shared: shared),
     ]
-    routes = ControlDesk.Routes(
-      status: StatusService(
-        shell, placement: placement, census: census, worlds: worlds, extensions: extensions, rating: rating,
-        sources: all),
-      members: MembersService(shell, placement: placement, machines: machine, rating: rating), doctor: doctor,
-      shards: shards, worlds: WorldService(shell, voters: voters, deploy: deploy), voters: voters,
-      takeovers: TakeoverService(shell, placement: placement, waits: waits), bridge: bridge, firewall: firewall)
-    doctor.status = routes.status
-    control = ControlDesk(shell, routes, services: all, forwarding: forwarding)
+    let status = StatusService(
+      shell, placement: placement, census: census, worlds: worlds, extensions: extensions, rating: rating,
+      sources: sources)
+    worldService = WorldService(shell, voters: voters, deploy: deploy)
+    let answering: [any Service] = [
+      status, worldService, MembersService(shell, placement: placement, machines: machine, rating: rating),
+      TakeoverService(shell, placement: placement, waits: waits), NodeControlService(shell), CertificateService(shell),
+    ]
+    all = sources + answering
+    self.status = status
+    self.doctor = doctor
+    self.shards = shards
+    doctor.status = status
+    control = ControlDesk(shell, services: all, forwarding: forwarding)
     forwarding.desk = control
     (self.mapServers, self.orders, self.reporter, self.machine) = (mapServers, orders, reporter, machine)
     self.home = home
-    routes.status.home = { home.status }
+    status.home = { home.status }
     // Other hosts find these services' warnings themselves.
     let common: [any Service] = [voters, maintenance, backups, callSites, extensions]
     health.ownWarnings = { [unowned self] in
-      routes.status.ownWarnings(now: SystemClock.now)
+      self.status.ownWarnings(now: SystemClock.now)
         + all.filter { service in !common.contains { $0 === service } }.flatMap(\.warnings)
     }
     home.roleChanged = { [unowned self] before in for service in all { service.homeRoleChanged(from: before) } }
@@ -135,21 +143,21 @@ final class Services: ShellServices {
 
   func stalled(by span: UInt64) { mapServers.stalled(by: span) }
   func follow(_ event: NodeEvent) { for service in all { service.follow(event) } }
-  func committed(_ shard: ShardID, through position: Position) { routes.shards.tellWatches(shard, position) }
+  func committed(_ shard: ShardID, through position: Position) { shards.tellWatches(shard, position) }
   func reloaded() { for service in all { service.reloaded() } }
   func stop() { for service in all { service.stop() } }
 
-  var verdict: Verdict { routes.status.statusReply().verdict }
+  var verdict: Verdict { status.statusReply().verdict }
 
-  func replied(_ reply: WorldOutcome, to request: UInt64) { routes.worlds.replied(reply, to: request) }
-  func replied(_ reply: ShardReply, to request: UInt64) { routes.shards.replied(reply, to: request) }
+  func replied(_ reply: WorldOutcome, to request: UInt64) { worldService.replied(reply, to: request) }
+  func replied(_ reply: ShardReply, to request: UInt64) { shards.replied(reply, to: request) }
 
   func fetched(_ content: Result<ShardContent, SnapshotRefusal>, for request: UInt64) {
-    routes.shards.fetched(content, for: request)
+    shards.fetched(content, for: request)
   }
 
   func measured(_ bytes: UInt64, in span: UInt64) { machine.measured(bytes, in: span) }
-  func doctorIsDue(now: Now) { routes.doctor.doctorIsDue(now: now) }
+  func doctorIsDue(now: Now) { doctor.doctorIsDue(now: now) }
   func prepareHomeMove(whenDone done: @escaping () -> Void) {
     variables.finish { [home] in home.prepareMove(then: done) }
   }

@@ -60,15 +60,15 @@ final class StartWait: ControlAnswering, LoopClient {
     loop?.schedule(Deadline(at: SystemClock.monotonic &+ delay, timer: Wire.Timer(kind: 0)))
   }
 
-  func answer(_ request: ControlRequest, for connection: ControlConnection) -> ControlAnswer {
-    guard case .leave = request else { return .line(fault.line()) }
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) -> ControlAnswer {
+    guard request is LeaveRequest else { return .line(fault.line()) }
     end(after: StartWait.lastWords, stopping: true)
     connection.finish(LeaveReply(at: Timestamp(nanoseconds: SystemClock.wall), state: .left, drainSeconds: 0).line())
     return .later
   }
 
   /// The audit log belongs to a running node.
-  func refusedChange(_ request: ControlRequest, by user: UInt32) {}
+  func refusedChange(_ request: any ServiceRequest, by user: UInt32) {}
 
   func due(_ timer: Wire.Timer, at: UInt64, now: Now) { loop?.stop() }
   func stalled(by: UInt64, now: Now) {}

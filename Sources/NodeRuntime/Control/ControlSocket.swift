@@ -7,15 +7,15 @@ package enum ControlAnswer {
   case line([UInt8])
   /// By a later call of `ControlConnection.send`.
   case later
-  case follow(EventsQuery)
+  case follow(EventsRequest)
 }
 
 /// Who knows the answers.
 package protocol ControlAnswering: AnyObject {
   var events: EventLog { get }
-  func answer(_ request: ControlRequest, for connection: ControlConnection) -> ControlAnswer
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) -> ControlAnswer
   /// Somebody who may not asked for a change.
-  func refusedChange(_ request: ControlRequest, by user: UInt32)
+  func refusedChange(_ request: any ServiceRequest, by user: UInt32)
 }
 
 /// The control socket: a Unix socket (mode 0660) that speaks to `mesh-ctl` and to nobody else. The kernel says who is at
@@ -75,12 +75,12 @@ package final class ControlSocket: ListenerClient {
 
   package func acceptFailed(_ error: UVError, by listener: Listener) { refusedConnections &+= 1 }
 
-  func answer(_ request: ControlRequest, _ connection: ControlConnection) -> ControlAnswer {
+  func answer(_ request: any ServiceRequest, _ connection: ControlConnection) -> ControlAnswer {
     loop.begin("request " + request.verb)
     return answering.answer(request, for: connection)
   }
 
-  func refusedChange(_ request: ControlRequest, by user: UInt32) { answering.refusedChange(request, by: user) }
+  func refusedChange(_ request: any ServiceRequest, by user: UInt32) { answering.refusedChange(request, by: user) }
 
   /// Verbs are a fixed set, so this table is bounded.
   func count(_ verb: String) { requests[verb, default: 0] &+= 1 }

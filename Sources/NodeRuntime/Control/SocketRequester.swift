@@ -70,9 +70,9 @@ package final class SocketRequester: StreamClient, ControlRequester {
     while case .waiting = phase, let end = buffer[searched...].firstIndex(of: 0x0a) {
       let line = buffer[..<end]
       searched = 0
-      let request: ControlRequest
+      let request: any ServiceRequest
       do throws(Fault) {
-        request = try ControlRequest(line: line)
+        request = try ControlRequest.decode(line)
       } catch {
         return refuse(error)
       }
@@ -89,7 +89,7 @@ package final class SocketRequester: StreamClient, ControlRequester {
     }
   }
 
-  private func answer(_ request: ControlRequest) {
+  private func answer(_ request: any ServiceRequest) {
     phase = .answering
     server.count(request.verb)
     guard isPrivileged || !request.changesSomething else {
@@ -139,7 +139,7 @@ package final class SocketRequester: StreamClient, ControlRequester {
 
   // MARK: Following events
 
-  private func follow(_ query: EventsQuery) {
+  private func follow(_ query: EventsRequest) {
     let reply = server.events.reply(to: query, at: server.wall)
     guard put(reply.line()) else { return }
     buffer.removeAll()

@@ -6,7 +6,7 @@ package import Control
 /// as missed, so followers cost no memory of their own.
 package final class EventLog {
   /// As many as a request may ask for.
-  package static let capacity = EventsQuery.limitMaximum
+  package static let capacity = EventsRequest.limitMaximum
 
   /// Grows to `capacity`, then the oldest place is used again.
   private var ring: [EventReport] = []
@@ -54,7 +54,7 @@ package final class EventLog {
   }
 
   /// The latest events that a query asks for, and how many that it asks for are left out.
-  package func reply(to query: EventsQuery, at now: Timestamp) -> EventsReply {
+  package func reply(to query: EventsRequest, at now: Timestamp) -> EventsReply {
     var first = oldestSequence
     var missed = 0
     if let since = query.since {

@@ -77,7 +77,7 @@ package final class ControlClient {
   }
 
   /// One request, one answer.
-  package func ask<Answer: Reply>(_ request: ControlRequest, for type: Answer.Type = Answer.self) throws(Fault)
+  package func ask<Answer: Reply>(_ request: any ServiceRequest, for type: Answer.Type = Answer.self) throws(Fault)
     -> Answer
   {
     try send(request)
@@ -85,7 +85,7 @@ package final class ControlClient {
     return answer
   }
 
-  package func send(_ request: ControlRequest) throws(Fault) {
+  package func send(_ request: any ServiceRequest) throws(Fault) {
     let line = request.line()
     let deadline = ContinuousClock.now + timeout
     var sent = 0

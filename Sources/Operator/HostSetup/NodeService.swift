@@ -42,7 +42,7 @@ package struct NodeService {
       ? "through systemd (\(unit)), also at boot" : "detached, without systemd; not at boot"
   }
 
-  package var status: StatusReply? { try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status) }
+  package var status: StatusReply? { try? ControlClient(socket: socket, timeout: .seconds(5)).ask(StatusRequest()) }
   /// Also of a node that waits to start.
   private var process: RunningProcess? {
     (try? ControlClient(socket: socket, timeout: .seconds(5)))?.nodeProcess.map { RunningProcess(identifier: $0) }
@@ -153,7 +153,7 @@ package struct NodeService {
     // A waiting node has no socket during an attempt.
     let hasAnswered: Bool = Polling.wait(upTo: NodeService.startTime) {
       do throws(Fault) {
-        let _: StatusReply = try ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
+        let _: StatusReply = try ControlClient(socket: socket, timeout: .seconds(5)).ask(StatusRequest())
         cause = nil
         return true
       } catch {

@@ -37,7 +37,7 @@ package struct AuditTrail: Sendable {
   }
 
   /// Names a request without repeating it: it may hold more than a log should.
-  package static func digest(of request: ControlRequest) -> String {
+  package static func digest(of request: any ServiceRequest) -> String {
     String(hash(of: request.line()).prefix(32))
   }
 

@@ -54,7 +54,7 @@ extension LabPlay {
   func answerTimes(_ question: AnswerTimes.Question, _ load: AnswerLoad) throws(LabError) -> AnswerTimes {
     var times = try load.measure(
       question, charServer: charDoorPort, login: nextLogins(), binaries: lab.options.binaries, folder: lab.folder)
-    let status: BridgeReply? = bridge.flatMap { lab.ask($0, .bridge(.status), within: 5) }
+    let status: BridgeReply? = bridge.flatMap { lab.ask($0, BridgeStatusRequest(), within: 5) }
     times.inBridge = status?.rates?.passedWithin
     return times
   }

@@ -39,7 +39,7 @@ final class CoverageRecorder {
 
   private func frames() -> [String] {
     mesh.hosts.flatMap { host in
-      ((try? host.ask(.bridge(.frames)) as BridgeFramesReply)?.commands ?? []).flatMap { count -> [String] in
+      ((try? host.ask(BridgeFramesRequest()) as BridgeFramesReply)?.commands ?? []).flatMap { count -> [String] in
         guard let command = Int(count.command, radix: 16) else { return [] }
         let seen: [Occurrence] =
           (count.fromServers > 0 ? [.frame(fromMapServer: command)] : [])

@@ -47,7 +47,7 @@ final class NarrowLinkTests {
     let doors = mesh.hosts.filter { $0 !== owner }.map(\.name)
     try game.loop.wait(for: "`status` to name \(namesLink ? "a" : "no") link", upTo: 90) {
       try street.play(for: 1)
-      let warnings = (try owner.ask(.status) as StatusReply).warnings
+      let warnings = (try owner.ask(StatusRequest()) as StatusReply).warnings
       return warnings.contains { $0.isOne(of: [.linkSlow]) && doors.contains($0.subject?.name ?? "") } == namesLink
     }
   }

@@ -91,7 +91,7 @@ struct ReplayedEventTests {
     // The shard that runs the clock events of NPCs without a map fails.
     test("replay.clock", leaving: once) { player in
       try player.ask("replay_war 2")
-      let leader = (try mesh.home.ask(.service(CallsRequest())) as CallsReply).leader
+      let leader = (try mesh.home.ask(CallsRequest()) as CallsReply).leader
       guard let leader else { throw LabError("no shard runs the world's clock events") }
       return leader
     }

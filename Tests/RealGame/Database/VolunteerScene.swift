@@ -70,7 +70,8 @@ struct VolunteerScene {
 
   private func awaitRefusedPin(of volunteer: Host) throws {
     try mesh.wait(for: "a restricted shard on class 0, and `status` to explain the pin") {
-      let text: String = try (mesh.home.ask(.status) as StatusReply).warnings.map(\.sentence).joined(separator: "\n")
+      let text: String = try (mesh.home.ask(StatusRequest()) as StatusReply).warnings.map(\.sentence).joined(
+        separator: "\n")
       guard text.contains("despite the pin"), text.contains("on class 0 hosts") else { return false }
       return mesh.serving(Self.shard) != nil && volunteer.mapServer(of: Self.shard) == nil
     }

@@ -176,7 +176,7 @@ struct WebsiteTests {
     try mesh.pin("geffen", to: second)
     try stage.awaitAnswers()
     try mesh.wait(for: "the notice about the closed shop") {
-      (try mesh.home.ask(.status) as StatusReply).warnings.contains { $0.isOne(of: [.shopValueLost]) }
+      (try mesh.home.ask(StatusRequest()) as StatusReply).warnings.contains { $0.isOne(of: [.shopValueLost]) }
     }
     try awaitCurrencies(["7"])
     try cast[2].buy(1, fromShopOf: cast[1])

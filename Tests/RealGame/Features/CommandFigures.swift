@@ -86,7 +86,7 @@ struct CommandFigures {
     try mesh.drain(mesh.hosts[2], waits: true)
     try mesh.remove(mesh.hosts[2])
     try game.loop.wait(for: "the loss of host3", every: 0.5) {
-      (try mesh.home.ask(.status) as StatusReply).hosts.alive == mesh.hosts.count
+      (try mesh.home.ask(StatusRequest()) as StatusReply).hosts.alive == mesh.hosts.count
     }
     try run("replace host3 host4 --yes \(key)")
     try mesh.settle()

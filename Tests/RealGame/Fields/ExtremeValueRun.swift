@@ -166,5 +166,7 @@ struct ExtremeValueRun {
     try game.meshed.awaitText("20000000") { try victim.insist("zeny") }
   }
 
-  private func warningCodes() throws -> [String] { (try mesh.home.ask(.status) as StatusReply).warnings.map(\.code) }
+  private func warningCodes() throws -> [String] {
+    (try mesh.home.ask(StatusRequest()) as StatusReply).warnings.map(\.code)
+  }
 }

@@ -50,7 +50,7 @@ struct TurnFigures {
   private func note(_ title: String) throws {
     try game.loop.run(for: 3)
     let turns = try mesh.hosts.map { host in
-      let own = (try host.ask(.status) as StatusReply).own
+      let own = (try host.ask(StatusRequest()) as StatusReply).own
       return "\(host.name) \((1_000 * (own.longestTurnSeconds ?? .nan)).shown) ms (\(own.longestTurnCause ?? "none"))"
     }
     Report.write("figure: longest turn during \(title): \(turns.joined(separator: ", "))")

@@ -93,13 +93,13 @@ final class Host {
   }
 
   /// Asks the control socket.
-  func ask<Answer: Reply>(_ request: ControlRequest) throws -> Answer {
+  func ask<Answer: Reply>(_ request: any ServiceRequest) throws -> Answer {
     try ControlClient(socket: nodeFolder + "/data/control.sock", timeout: .seconds(20)).ask(request)
   }
 
   /// Whether `status` says that scripts have been waiting for long.
   func reportsWaitingScripts() throws -> Bool {
-    (try ask(.status) as StatusReply).warnings.contains { $0.code == ErrorCode.scriptsWait.rawValue }
+    (try ask(StatusRequest()) as StatusReply).warnings.contains { $0.code == ErrorCode.scriptsWait.rawValue }
   }
 
   func awaitEndOfWaitReport() throws {
@@ -108,14 +108,16 @@ final class Host {
 
   /// How many frames with this command the node has exchanged with its map-servers.
   func frameCount(of command: String) throws -> UInt64 {
-    let counts = (try ask(.bridge(.frames)) as BridgeFramesReply).commands?.first { $0.command == command }
+    let counts = (try ask(BridgeFramesRequest()) as BridgeFramesReply).commands?.first { $0.command == command }
     return counts.map { $0.fromServers + $0.toServers } ?? 0
   }
 
   /// As the operator's unit does at boot.
   func startNode() throws {
     try machine.launch([directory + "/bin/mesh-node"] + gameOption, in: directory, log: nodeLog)
-    try loop.wait(for: "the node of \(name)", upTo: 120, every: 0.2) { (try? ask(.status) as StatusReply) != nil }
+    try loop.wait(for: "the node of \(name)", upTo: 120, every: 0.2) {
+      (try? ask(StatusRequest()) as StatusReply) != nil
+    }
   }
 
   /// The manual's command for a tarball, on all these hosts at once. Returns what it has printed on each.

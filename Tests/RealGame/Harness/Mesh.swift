@@ -209,7 +209,7 @@ final class Mesh {
     return newest
   }
 
-  func shards() throws -> [MapsReply.Shard] { (try home.ask(.shards(.maps)) as MapsReply).shards }
+  func shards() throws -> [MapsReply.Shard] { (try home.ask(MapsRequest()) as MapsReply).shards }
 
   func shard(of map: String) throws -> String {
     guard let shard = try shards().first(where: { $0.maps.contains(map) }) else {
@@ -219,7 +219,7 @@ final class Mesh {
   }
 
   /// Empty while home is away.
-  var servers: [BridgeReply.MapServer] { (try? home.ask(.bridge(.status)) as BridgeReply)?.servers ?? [] }
+  var servers: [BridgeReply.MapServer] { (try? home.ask(BridgeStatusRequest()) as BridgeReply)?.servers ?? [] }
 
   func serving(_ shard: String) -> Host? { host(of: shard, in: .serving) }
   func standby(_ shard: String) -> Host? { host(of: shard, in: .standby) }
@@ -239,7 +239,7 @@ final class Mesh {
   func mapServers(of shard: String) -> [pid_t] { hosts.compactMap { $0.mapServer(of: shard) } }
 
   func players() throws -> [PlayerReport] {
-    (try home.ask(.bridge(.players(on: nil, after: 0))) as PlayersReply).players
+    (try home.ask(PlayersRequest()) as PlayersReply).players
   }
   func door(of player: GameClient) throws -> Host? {
     let name: String? = try players().first { $0.account == player.account }?.door?.name
@@ -256,7 +256,7 @@ final class Mesh {
   func awaitOK(at host: Host) throws {
     var verdict: Verdict?
     try wait(for: "`status` at \(host.name) to say OK instead of \(String(describing: verdict))") {
-      verdict = (try host.ask(.status) as StatusReply).verdict
+      verdict = (try host.ask(StatusRequest()) as StatusReply).verdict
       return verdict?.health == .ok
     }
   }
@@ -297,7 +297,7 @@ final class Mesh {
     guard lines.isEmpty else { return lines }
     // Only an owner knows which replicas are current.
     let complete = running.flatMap { host in
-      ((try? host.ask(.shards(.maps)) as MapsReply)?.shards ?? []).filter {
+      ((try? host.ask(MapsRequest()) as MapsReply)?.shards ?? []).filter {
         $0.owner?.name == host.name && $0.state == .acting && $0.copies.count >= min(running.count, $0.wanted)
       }.map(\.name)
     }

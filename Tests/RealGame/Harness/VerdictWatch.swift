@@ -35,7 +35,8 @@ final class VerdictWatch {
     guard !faults.isEmpty || running.count < mesh.hosts.count else { return }
     for host in running {
       // Without a game, as during `setup`, there is nothing to judge.
-      guard let status: StatusReply = ask(host, .status), status.verdict.health == .ok, status.play != nil else {
+      guard let status: StatusReply = ask(host, StatusRequest()), status.verdict.health == .ok, status.play != nil
+      else {
         continue
       }
       for fault in faults + (status.hosts.alive > running.count ? ["a node has failed"] : []) {
@@ -65,7 +66,7 @@ final class VerdictWatch {
       mapServers = mesh.hosts.flatMap { $0.machine.processes(named: "map-server") }
     }
     guard canAskHome, mapServers.contains(where: { state(of: $0) == "T" }),
-      let bridge: BridgeReply = ask(mesh.home, .bridge(.status))
+      let bridge: BridgeReply = ask(mesh.home, BridgeStatusRequest())
     else { return [] }
     return bridge.servers.filter { server in
       let host = mesh.hosts.first { $0.name == server.host.name }
@@ -85,7 +86,7 @@ final class VerdictWatch {
   }
 
   /// The clients are not served meanwhile, so the wait is short.
-  private func ask<Answer: Reply>(_ host: Host, _ request: ControlRequest) -> Answer? {
+  private func ask<Answer: Reply>(_ host: Host, _ request: any ServiceRequest) -> Answer? {
     try? ControlClient(socket: host.nodeFolder + "/data/control.sock", timeout: .milliseconds(300)).ask(
       request, for: Answer.self)
   }

@@ -284,7 +284,7 @@ final class HomeFaultRun {
     guard backup.hasOperatorKey else { throw LabError("the operator key has not reached \(home.name)") }
     var copies: [String] = []
     try game.loop.wait(for: "two copies of the backup", upTo: 120, every: 0.5) {
-      let status: BackupStatusReply = try home.ask(.service(BackupStatusRequest()))
+      let status: BackupStatusReply = try home.ask(BackupStatusRequest())
       copies = (status.copies ?? []).filter { $0.at == status.lastBackup?.at }.compactMap(\.path)
       return copies.count == 2
     }
@@ -304,7 +304,7 @@ final class HomeFaultRun {
     var said: [[Warning]] = []
     try game.loop.wait(for: "one message instead of \(said)", upTo: 100, every: 0.5) {
       said = try hosts.map {
-        try ($0.ask(.status) as StatusReply).warnings.filter { $0.cause == nil && $0.health > .ok }
+        try ($0.ask(StatusRequest()) as StatusReply).warnings.filter { $0.cause == nil && $0.health > .ok }
       }
       let effect = "\(mesh.home.name) is home now, and the game goes on at the other doors"
       return said.allSatisfy { $0.map(\.effect) == [effect] }

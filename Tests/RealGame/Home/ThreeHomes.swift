@@ -76,7 +76,7 @@ final class ThreeHomes {
 
   private func status(at host: Host) -> HomeReply? {
     try? ControlClient(socket: host.nodeFolder + "/data/control.sock", timeout: .seconds(2)).ask(
-      .service(HomeStatusRequest()), for: HomeReply.self)
+      HomeStatusRequest(), for: HomeReply.self)
   }
 
   func awaitHome(among hosts: [Host]) throws {

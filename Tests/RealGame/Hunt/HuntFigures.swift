@@ -99,7 +99,7 @@ final class HuntFigures {
     let (pings, loads, after, span) = (hunters.takePings(), processes.read(), try counters(), LabClock.now - start)
     try hunters.requireConnected()
     if let home = hunters.stage.mesh?.home {
-      Report.note("status: \((try home.ask(.status) as StatusReply).warnings.map(\.sentence))")
+      Report.note("status: \((try home.ask(StatusRequest()) as StatusReply).warnings.map(\.sentence))")
     }
     return Sample(
       title: title, players: hunters.players.count, loads: loads,

@@ -41,7 +41,7 @@ struct OverloadTests {
       let login = try hunters.grow(to: crowd.count + 1).max() ?? 0
       var warnings: [Warning] = []
       try? game.loop.wait(for: "a warning", upTo: 40, every: 1) {
-        warnings = (try mesh.home.ask(.status) as StatusReply).warnings
+        warnings = (try mesh.home.ask(StatusRequest()) as StatusReply).warnings
         return warnings.contains { $0.code == OverloadTests.code(for: slowdown) }
       }
       Report.note("\(slowdown): the longest login took \(login.shown) s; status: \(warnings.map(\.sentence))")

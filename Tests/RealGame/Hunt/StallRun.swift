@@ -160,8 +160,8 @@ struct StallRun {
 
   /// Everything that only a recovery changes.
   private func stateOfMesh() throws -> [String: String] {
-    let bridge: BridgeReply = try mesh.home.ask(.bridge(.status))
-    let home: HomeReply = try mesh.home.ask(.service(HomeStatusRequest()))
+    let bridge: BridgeReply = try mesh.home.ask(BridgeStatusRequest())
+    let home: HomeReply = try mesh.home.ask(HomeStatusRequest())
     var state: [String: String] = [
       "the term": "\(home.home?.term ?? 0)", "the bridge's start": "\(bridge.activeSince as Any)",
       "the char-link's start": "\(bridge.charServer?.since as Any)",

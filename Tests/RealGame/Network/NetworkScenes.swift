@@ -164,7 +164,7 @@ final class NetworkScenes {
     let seen = try players.watch { [self] in
       try host.machine.powerOff()
       LabClock.pause(seconds)
-      verdict = (try witness.ask(.status) as StatusReply).verdict
+      verdict = (try witness.ask(StatusRequest()) as StatusReply).verdict
       try mesh.boot(host)
       try mesh.wait(for: "all shards") { owners.count == shards.count }
     }
@@ -220,7 +220,7 @@ final class NetworkScenes {
     }
     let moves = try players.watch { [mesh] in for volunteer in volunteers { try mesh.pin("prontera", to: volunteer) } }
     try mesh.settle()
-    let finding = (try volunteers[1].ask(.doctor(checks: ["nat"])) as DoctorReply).checks.first
+    let finding = (try volunteers[1].ask(DoctorRequest(checks: ["nat"])) as DoctorReply).checks.first
     let death = try players.watch(volunteers[1].machine.powerOff)
     try mesh.unpin("prontera")
     note("a volunteer behind NAT loses power: longest wait \(death.longestWait)")
@@ -238,7 +238,7 @@ final class NetworkScenes {
     try mesh.home.machine.site?.changeAddress()
     try game.loop.run(for: 10)
     try mesh.wait(for: "home's new address") {
-      (try mesh.home.ask(.status) as StatusReply).own.address.hasPrefix(mesh.home.machine.address + ":")
+      (try mesh.home.ask(StatusRequest()) as StatusReply).own.address.hasPrefix(mesh.home.machine.address + ":")
         && owners.count == shards
     }
     try players.logIn(on: game.meshed)

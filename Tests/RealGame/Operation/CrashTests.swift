@@ -67,7 +67,7 @@ struct CrashTests {
         $0.text.hasSuffix("<b>complaint</b>") && $0.count == 3 && $0.host.name == host.name
       }
     }
-    let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
+    let reply: EventsReply = try mesh.home.ask(EventsRequest(limit: EventsRequest.limitMaximum))
     guard reply.events.contains(where: { $0.origin?.name == host.name && $0.name.rawValue == "map-server.serving" })
     else { throw LabError("home's events lack those of \(host.name)") }
   }

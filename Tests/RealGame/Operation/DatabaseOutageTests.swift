@@ -173,7 +173,9 @@ struct DatabaseOutageTests {
   }
 
   private func hasWarning() throws -> Bool {
-    (try mesh.home.ask(.status) as StatusReply).warnings.contains { $0.code == ErrorCode.databaseUnwritable.rawValue }
+    (try mesh.home.ask(StatusRequest()) as StatusReply).warnings.contains {
+      $0.code == ErrorCode.databaseUnwritable.rawValue
+    }
   }
 
   private func awaitWarning() throws {

@@ -58,7 +58,7 @@ struct DemoTests {
   }
 
   private static func problems(at socket: String) -> [String] {
-    let reply: StatusReply? = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(.status)
+    let reply: StatusReply? = try? ControlClient(socket: socket, timeout: .seconds(5)).ask(StatusRequest())
     guard let reply, reply.play?.online == 10 else { return ["\(socket) does not report 10 players"] }
     return reply.warnings.filter { !$0.isOne(of: overload) }.map(\.sentence)
   }

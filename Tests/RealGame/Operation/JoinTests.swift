@@ -128,7 +128,7 @@ struct JoinTests {
     }
     try fault()
     try mesh.wait(for: "the end of the shard \(shard)") {
-      let files: GameFilesReply = try mesh.home.ask(.service(GameFilesRequest()))
+      let files: GameFilesReply = try mesh.home.ask(GameFilesRequest())
       let isLive: Bool = files.hosts.allSatisfy { $0.outdatedServers == 0 && $0.world == files.hosts[0].world }
       return try isLive && mesh.shard(of: shard) == "prontera" && mesh.serving("prontera") != nil
         && !mesh.servers.contains { $0.shard.hasPrefix(shard) }

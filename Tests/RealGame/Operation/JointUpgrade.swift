@@ -17,9 +17,9 @@ enum JointUpgrade {
     if withFailover { try homes.awaitWhole() } else { try mesh.settle() }
     var problems: [String] = game.meshed.players.filter { !$0.isConnected }.map { "\($0.name) is disconnected" }
     if outputs.count(where: { $0.contains(" is drain") }) < 2 { problems.append("the hosts took no turns") }
-    let members: [MemberReport] = (try mesh.home.ask(.members) as MembersReply).members
+    let members: [MemberReport] = (try mesh.home.ask(MembersRequest()) as MembersReply).members
     problems += members.filter { $0.version != ProductVersion.text }.map { "\($0.host.shown) has the old release" }
-    problems += (try mesh.home.ask(.shards(.ring)) as RingReply).hosts.filter(\.draining).map {
+    problems += (try mesh.home.ask(RingRequest()) as RingReply).hosts.filter(\.draining).map {
       "\($0.host.shown) is still drained"
     }
     try earners.earn()

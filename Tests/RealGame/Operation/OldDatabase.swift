@@ -72,7 +72,7 @@ struct OldDatabase {
       try check()
       // The standbys have loaded these rows, and must not bring them back.
       try game.loop.wait(for: "the bridge to forget deletions", upTo: 60, every: 1) {
-        (try mesh.home.ask(.service(CallsRequest())) as CallsReply).variables < variables - 4_000
+        (try mesh.home.ask(CallsRequest()) as CallsReply).variables < variables - 4_000
       }
       try noteMemory(of: shard)
       let state = (try mesh.hosts[1].control(json: ["map", "geffen"]) as PlacementReply).mapState
@@ -159,7 +159,7 @@ struct OldDatabase {
     for (count, code) in [(2_400, ErrorCode.nearLimit), (4_000, .beyondLimit)] {
       try player.ask("hoard \(count)")
       try game.loop.wait(for: "\(code.rawValue) in `status`", upTo: 60, every: 1) {
-        (try mesh.home.ask(.status) as StatusReply).warnings.contains {
+        (try mesh.home.ask(StatusRequest()) as StatusReply).warnings.contains {
           $0.code == code.rawValue && $0.sentence.contains("@hoard")
         }
       }
@@ -194,7 +194,7 @@ struct OldDatabase {
   }
 
   private func noteLongestTurn() throws {
-    let own = (try mesh.home.ask(.status) as StatusReply).own
+    let own = (try mesh.home.ask(StatusRequest()) as StatusReply).own
     let turn = "\((1_000 * (own.longestTurnSeconds ?? .nan)).shown) ms (\(own.longestTurnCause ?? "none"))"
     Report.write("figure: \(variables) variables: the bridge's longest turn in the last minute took \(turn)")
   }

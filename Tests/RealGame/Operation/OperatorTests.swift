@@ -16,7 +16,7 @@ struct OperatorTests {
   func playQuickstart() throws {
     game.test("voters") {
       try mesh.wait(for: "three voters") {
-        (try mesh.home.ask(.word(.voters)) as VotersReply).voters.count { $0.state == .voting } == 3
+        (try mesh.home.ask(VotersRequest()) as VotersReply).voters.count { $0.state == .voting } == 3
       }
     }
     game.test("status") {

@@ -68,7 +68,7 @@ final class PaidVolunteer {
 
   private func look() {
     let reply: MapsReply? = try? ControlClient(socket: host.nodeFolder + "/data/control.sock", timeout: .seconds(2))
-      .ask(.shards(.maps), for: MapsReply.self)
+      .ask(MapsRequest(), for: MapsReply.self)
     let maps: [String] = (reply?.shards ?? []).filter { $0.owner?.name == host.name && $0.state == .acting }
       .flatMap(\.maps)
     let players: Int = game.meshed.players.count {

@@ -130,7 +130,7 @@ final class RandomCommands {
     case .backup:
       try runTwice(["backup"], at: host, killingWithin: 3)
       try game.loop.wait(for: "the backup's copies", upTo: 120, every: 1) {
-        let status: BackupStatusReply = try host.ask(.service(BackupStatusRequest()))
+        let status: BackupStatusReply = try host.ask(BackupStatusRequest())
         return status.copies?.count { $0.path != nil && $0.at == status.lastBackup?.at } == 2
       }
     case .restore: try restore()
@@ -203,7 +203,7 @@ final class RandomCommands {
     }
     // The same for a client that is still sent to the lost door.
     try mesh.wait(for: "the loss to be noticed") {
-      (try mesh.home.ask(.status) as StatusReply).hosts.alive <= mesh.hosts.count
+      (try mesh.home.ask(StatusRequest()) as StatusReply).hosts.alive <= mesh.hosts.count
     }
     try earners.earn()
     let successor: Host = try mesh.join(game.network.addMachine("new\(steps)"), trustClass: 0)
@@ -215,7 +215,7 @@ final class RandomCommands {
     }
     pins = pins.mapValues { $0 == lost.name ? successor.name : $0 }
     if hasFailover { try homes.adopt() }
-    let voters: [String?] = (try survivor.ask(.word(.voters)) as VotersReply).voters.map(\.host.name)
+    let voters: [String?] = (try survivor.ask(VotersRequest()) as VotersReply).voters.map(\.host.name)
     guard Set(voters) == Set(mesh.ownHosts.map(\.name)) else { throw LabError("the voters are \(voters)") }
   }
 
@@ -236,7 +236,7 @@ final class RandomCommands {
     var found: [String] = []
     // A host that has just joined gets the book a moment later.
     try? game.loop.wait(for: "the book", upTo: 10, every: 0.5) {
-      let shards: [MapsReply.Shard] = (try host.ask(.shards(.maps)) as MapsReply).shards
+      let shards: [MapsReply.Shard] = (try host.ask(MapsRequest()) as MapsReply).shards
       let pinned: [String: String] = shards.reduce(into: [:]) { $0[$1.name] = $1.pinned?.name }
       let settings: String = try host.control(["config", "show", "--changed", "--plain"])
       let hasValue: Bool = value.map { settings.contains("\(RandomCommands.setting)\t\($0)") } ?? true

@@ -207,7 +207,7 @@ struct RejectedSaveTests {
   private func awaitStatus(_ what: String, upTo seconds: Double, _ holds: (StatusReply) -> Bool) throws {
     var said: [String] = []
     try game.loop.wait(for: "\(what) instead of \(said)", upTo: seconds, every: 0.2) {
-      let status: StatusReply = try mesh.home.ask(.status)
+      let status: StatusReply = try mesh.home.ask(StatusRequest())
       said = status.warnings.map { "\($0.code) \($0.sentence)" }
       return holds(status)
     }

@@ -101,7 +101,7 @@ struct RollbackTests {
   }
 
   private var isHeld: Bool {
-    let warnings = (try? mesh.home.ask(.status) as StatusReply)?.warnings ?? []
+    let warnings = (try? mesh.home.ask(StatusRequest()) as StatusReply)?.warnings ?? []
     return warnings.contains { $0.code == ErrorCode.databaseRolledBack.rawValue }
   }
 

@@ -125,7 +125,7 @@ final class ShopSurvival {
   private func drill() throws {
     defer { stage.dismissAll() }
     _ = try stage.newPlayer(.init(place: ShopSurvival.towns[0]))
-    try mesh.wait(for: "one player") { (try mesh.home.ask(.status) as StatusReply).play?.online == 1 }
+    try mesh.wait(for: "one player") { (try mesh.home.ask(StatusRequest()) as StatusReply).play?.online == 1 }
     // A crash may lose the last fraction of a second.
     try game.loop.run(for: 2)
     let screen = try mesh.home.runAtTerminal(["drill", "run", "--shard", "prontera"])
@@ -147,7 +147,7 @@ final class ShopSurvival {
     try game.loop.run(for: 0.2)
     if let frozen = players.first(where: \.isConnected) { throw LabError("\(frozen.name) is still connected") }
     for host in mesh.hosts.dropFirst() {
-      let owners = (try host.ask(.shards(.maps)) as MapsReply).shards.compactMap(\.owner?.name)
+      let owners = (try host.ask(MapsRequest()) as MapsReply).shards.compactMap(\.owner?.name)
       guard host.machine.processes(named: "map-server").isEmpty, !owners.contains(host.name) else {
         throw LabError("\(host.name) still has a shard or a map-server")
       }

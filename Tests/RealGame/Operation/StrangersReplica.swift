@@ -104,7 +104,7 @@ final class StrangersReplica {
 
   private func awaitReplicas(on hosts: [Host]) throws {
     try mesh.wait(for: "replicas only on \(hosts.map(\.name))") {
-      try (hosts[0].ask(.shards(.maps)) as MapsReply).shards.allSatisfy { shard in
+      try (hosts[0].ask(MapsRequest()) as MapsReply).shards.allSatisfy { shard in
         shard.owner?.name == hosts[0].name && shard.copies.count == hosts.count
       }
     }

@@ -53,7 +53,7 @@ struct VerdictTests {
     defer { if mesh.rathena.process(of: server) == nil { try? mesh.startAtHome([server]) } }
     try awaitWarning(code)
     try awaitHealthz("unhealthy\n503")
-    let cure = (try mesh.home.ask(.status) as StatusReply).warnings.first?.command ?? ""
+    let cure = (try mesh.home.ask(StatusRequest()) as StatusReply).warnings.first?.command ?? ""
     for command in ["status", "doctor"] {
       let result = try mesh.home.run([command, "--json"])
       guard result.status == ExitCode.unhealthy.rawValue, result.output.contains(cure) else {
@@ -83,7 +83,7 @@ struct VerdictTests {
     var replies: [StatusReply] = []
     var said: [String] { replies.map { "\($0.own.name): \($0.verdict.sentence), \($0.play?.online ?? 0) online" } }
     try game.loop.wait(for: "\(what) instead of \(said)", upTo: 120, every: 0.2) {
-      replies = try mesh.hosts.map { try $0.ask(.status) }
+      replies = try mesh.hosts.map { try $0.ask(StatusRequest()) }
       return replies.allSatisfy(holds)
     }
   }

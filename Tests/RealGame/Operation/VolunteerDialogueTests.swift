@@ -70,7 +70,7 @@ struct VolunteerDialogueTests {
 extension Mesh {
   /// According to the firewall.
   func items(createdBy host: Host) throws -> Int64 {
-    let status: FirewallReply = try home.ask(.firewall(.status))
+    let status: FirewallReply = try home.ask(FirewallStatusRequest())
     let line = status.hosts.first { $0.host.name == host.name }?.ledger.first { $0.asset == "items" }
     return line.map { $0.total + $0.pending } ?? 0
   }

@@ -20,7 +20,7 @@ struct MintScene {
     let start = LabClock.now
     try stage.npc(player, "mint \(MintScene.secondGain)")
     try stage.loop.wait(for: "the quarantine of \(culprit.name) alone", every: 0.2) {
-      let status: FirewallReply = try mesh.home.ask(.firewall(.status))
+      let status: FirewallReply = try mesh.home.ask(FirewallStatusRequest())
       return status.hosts.filter(\.quarantined).map(\.host.name) == [culprit.name] && status.held > 0
     }
     let quarantine = LabClock.now - start

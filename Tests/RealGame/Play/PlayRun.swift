@@ -10,10 +10,10 @@ struct PlayRun {
     let checkedSaves: UInt64
 
     init(at home: Host) throws {
-      frames = try home.ask(.bridge(.frames))
-      incidents = try (home.ask(.firewall(.list(host: nil, includesClosed: true, after: 0))) as IncidentsReply)
+      frames = try home.ask(BridgeFramesRequest())
+      incidents = try (home.ask(IncidentsRequest(all: true)) as IncidentsReply)
         .incidents
-      checkedSaves = try (home.ask(.firewall(.status)) as FirewallReply).checked
+      checkedSaves = try (home.ask(FirewallStatusRequest()) as FirewallReply).checked
     }
 
     var refused: UInt64 { frames.refused.reduce(0) { $0 + $1.count } }

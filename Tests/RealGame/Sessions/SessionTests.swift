@@ -180,7 +180,8 @@ struct SessionTests {
         try game.loop.run(for: 10)
       }
       for host in mesh.hosts {
-        let causes: [String] = (try host.ask(.status) as StatusReply).warnings.filter { $0.cause == nil }.map(\.code)
+        let causes: [String] = (try host.ask(StatusRequest()) as StatusReply).warnings.filter { $0.cause == nil }.map(
+          \.code)
         guard causes.first == "M421", host.machine.processes(named: "map-server", with: "/map-servers/geffen/").isEmpty
         else { throw LabError("\(host.name) reports \(causes), or has a map-server") }
       }

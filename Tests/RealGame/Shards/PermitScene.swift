@@ -44,7 +44,7 @@ struct PermitScene {
 
   /// What the bridge has refused because of permits or budgets.
   static func refusals(in game: Game) throws -> [String] {
-    let reply: CallsReply = try game.mesh.home.ask(.service(CallsRequest()))
+    let reply: CallsReply = try game.mesh.home.ask(CallsRequest())
     let refusals = reply.refusals.filter { [.notInScripts, .overBudget, .malformed].contains($0.reason) }
     guard !refusals.isEmpty else { return [] }
     return refusals.map { "\($0.count) times \($0.reason.rawValue)" }
@@ -67,7 +67,7 @@ struct PermitScene {
       for verb in ["load", "run", "spawn"] { try checks.npc(ann, "permit_" + verb) }
       try checks.expect(bob, "permit_state", is: "501 1 1 1")
       guard try !Self.refusals(in: game).isEmpty else { throw LabError("the bridge has counted no refusal") }
-      let reply: CallsReply = try game.mesh.home.ask(.service(CallsRequest()))
+      let reply: CallsReply = try game.mesh.home.ask(CallsRequest())
       for command in ["monster", "set"] {
         let refusal = reply.refusals.first { $0.command == command && $0.npc == "PermitRogue" }
         guard refusal?.place?.hasPrefix("npc/unlisted.txt") == true, refusal?.cure?.contains("Mesh_Class0") == true

@@ -48,7 +48,7 @@ struct Freezer {
 
   /// The number of the event with which home has last reported that the bridge has stopped serving, or 0.
   private func lastStop() throws -> UInt64 {
-    let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
+    let reply: EventsReply = try mesh.home.ask(EventsRequest(limit: EventsRequest.limitMaximum))
     let stop = reply.events.last { $0.origin == nil && $0.name.rawValue == "bridge.standby" }
     return stop?.sequence ?? 0
   }

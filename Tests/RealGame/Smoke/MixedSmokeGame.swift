@@ -86,7 +86,7 @@ struct MixedSmokeGame {
 
   /// A bridge reports the entries of `@bridge` that it cannot read with this event.
   private func unreadableState() throws -> [String] {
-    let reply: EventsReply = try mesh.home.ask(.events(EventsQuery(limit: EventsQuery.limitMaximum)))
+    let reply: EventsReply = try mesh.home.ask(EventsRequest(limit: EventsRequest.limitMaximum))
     return reply.events.filter { $0.origin == nil && $0.name.rawValue == "bridge.limit" }.map {
       "home reports: \($0.text)"
     }

@@ -35,10 +35,13 @@ package enum FuzzSeeds {
       let key = HostKey(exchange: world.other.key.exchange, signing: world.other.key.signing)?.description ?? ""
       return texts(["prt-1 192.0.2.1:7000 \(key)  # home\n\n// more\nprt-2 host.example:7001 \(key)\n"])
     case .control:
-      let requests: [ControlRequest] = [
-        .status, .members, .leave, .events(EventsQuery(follow: true)), .doctor(checks: ["udp-in"]),
-        .revoke(revocation: revocation(), reason: "disk stolen"), .renew(certificates: [world.certificate.bytes]),
-        .certificates(of: ["a"]),
+      let requests: [any ServiceRequest] = [
+        StatusRequest(), MembersRequest(), LeaveRequest(), EventsRequest(follow: true),
+        DoctorRequest(checks: ["udp-in"]),
+        RevokeRequest(revocation: revocation(), reason: "disk stolen"),
+        RenewRequest(certificates: [world.certificate.bytes]),
+        CertificatesRequest(hosts: ["a"]), StatePutRequest(shard: "prt", key: [0x61], value: [0xff]),
+        FirewallReleaseRequest(.host("a"), plan: "ab", reason: "honest"),
       ]
       return requests.map { Array($0.line().dropLast()) }
     case .replies: return replies()

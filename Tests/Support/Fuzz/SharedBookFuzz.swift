@@ -11,7 +11,7 @@ enum SharedBookFuzz {
     ]
     return [
       Book(entries).bytes, BookMessage.changes(entries, revision: 2).bytes, BookMessage.taken(revision: 2).bytes,
-      ForwardedMessage.request(number: 1, user: 0, line: ControlRequest.status.line()).bytes,
+      ForwardedMessage.request(number: 1, user: 0, line: StatusRequest().line()).bytes,
       ForwardedMessage.answer(number: 1, isLast: true, piece: [0x0a]).bytes,
       BackupMessage.want(number: 1, backup: Timestamp(seconds: 1), offset: 0, file: "world").bytes,
     ]

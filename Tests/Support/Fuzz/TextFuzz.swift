@@ -28,9 +28,9 @@ func fuzzBootstrapList(_ bytes: UnsafeRawBufferPointer) {
 }
 
 func fuzzControl(_ bytes: UnsafeRawBufferPointer) {
-  if let request = try? ControlRequest(line: bytes) {
+  if let request = try? ControlRequest.decode(bytes) {
     let line = request.line().dropLast()
-    precondition((try? ControlRequest(line: line)) == request)
+    precondition((try? ControlRequest.decode(line)).map { AnyHashable($0) } == AnyHashable(request))
     keep(request.verb)
   }
 }

@@ -57,33 +57,30 @@ final class BridgeService: Service {
     return [Warning(.bridgeTroubled, ["verdict": bridgeReporter.status.verdict.sentence])]
   }
 
-  func answer(_ request: BridgeRequest, for connection: ControlConnection) -> ControlAnswer {
-    do throws(Fault) {
-      switch request {
-      case .status: return .line(bridgeReporter.status.line())
-      case .frames: return .line(bridgeReporter.frames.line())
-      case .queue: return .line(bridgeReporter.queue.line())
-      case .players(let map, let account):
-        let place = try map.map { map throws(Fault) in try self.place(map) }
-        let guests = shell.isActiveBridge ? [] : shell.roles.guests
-        return .line(
-          bridgeReporter.players(at: place, after: account, limit: BridgeRequest.playersLimit, guests: guests).line())
-      case .player(let name):
-        let reporter = bridgeReporter
-        guard let reply = reporter.player(name, guests: shell.roles.guests) else {
-          let whoKnows = shell.isActiveBridge ? [] : [reporter.view.whoKnows]
-          throw Fault(.playerUnknown, ["name": name.printable(limit: 32)], notes: whoKnows)
-        }
-        return .line(reply.line())
-      case .close:
-        guard shell.rathena?.duties.bridge != nil else {
-          throw Fault(.badRequest, ["reason": "this host is not a bridge"])
-        }
-        shell.handle(.rathena(.closeGame))
-        return .line(bridgeReporter.status.line())
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    switch request {
+    case is BridgeStatusRequest: return .line(bridgeReporter.status.line())
+    case is BridgeFramesRequest: return .line(bridgeReporter.frames.line())
+    case is BridgeQueueRequest: return .line(bridgeReporter.queue.line())
+    case let request as PlayersRequest:
+      let place = try request.map.map { map throws(Fault) in try self.place(map) }
+      let guests = shell.isActiveBridge ? [] : shell.roles.guests
+      return .line(
+        bridgeReporter.players(at: place, after: request.after, limit: PlayersRequest.pageLimit, guests: guests).line())
+    case let request as PlayerRequest:
+      let reporter = bridgeReporter
+      guard let reply = reporter.player(request.name, guests: shell.roles.guests) else {
+        let whoKnows = shell.isActiveBridge ? [] : [reporter.view.whoKnows]
+        throw Fault(.playerUnknown, ["name": request.name.printable(limit: 32)], notes: whoKnows)
       }
-    } catch {
-      return .line(error.line())
+      return .line(reply.line())
+    case is CloseGameRequest:
+      guard shell.rathena?.duties.bridge != nil else {
+        throw Fault(.badRequest, ["reason": "this host is not a bridge"])
+      }
+      shell.handle(.rathena(.closeGame))
+      return .line(bridgeReporter.status.line())
+    default: return nil
     }
   }
 

@@ -31,9 +31,10 @@ final class DoctorService: Service {
 
   func stop() { for doctor in doctors { doctor.cancel() } }
 
-  func startDoctor(_ names: [String], for connection: ControlConnection) -> ControlAnswer {
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? DoctorRequest else { return nil }
     var wanted: [DoctorCheck] = []
-    for name in names {
+    for name in request.checks {
       guard let check = DoctorCheck(rawValue: name) else {
         return .line(Fault(.badRequest, ["reason": "no check is called `\(name.printable(limit: 32))`"]).line())
       }

@@ -11,10 +11,7 @@ final class FirewallChanges {
   typealias Answer = (Result<FirewallChangeReply, Fault>) -> Void
 
   /// An operator's confirmation; without a plan the change is only described.
-  struct Consent {
-    let plan: String?
-    let reason: String?
-  }
+  typealias Consent = any FirewallChangeRequest
 
   /// Gives a command to the bridge's editor.
   var send: (EditCommand) -> Void = { _ in }

@@ -188,22 +188,24 @@ final class FirewallDesk {
   // MARK: - Requests
 
   /// Calls `done` once, now or later.
-  func answer(_ request: FirewallRequest, done: @escaping (Result<any Reply, Fault>) -> Void) {
+  func answer(_ request: any FirewallRequest, done: @escaping (Result<any Reply, Fault>) -> Void) {
     guard let client, let (firewall, isActive) = client.firewallSight else {
       return done(.failure(Fault(.firewallRefused, ["reason": "the bridge has not started yet"])))
     }
     let at = now
+    let changed: FirewallChanges.Answer = { done($0.map { $0 }) }
     do throws(Fault) {
       switch request {
-      case .status: done(.success(status(client, firewall, isActive: isActive)))
-      case .list(let named, let includesClosed, let after):
-        let host = try named.map { name throws(Fault) in try self.host(name, client).description }
+      case is FirewallStatusRequest: done(.success(status(client, firewall, isActive: isActive)))
+      case let request as IncidentsRequest:
+        let host = try request.host.map { name throws(Fault) in try self.host(name, client).description }
         let found = book.incidents.values.filter {
-          $0.id > after && (host == nil || $0.host.id == host) && (includesClosed || $0.closedAt == nil)
+          $0.id > request.after && (host == nil || $0.host.id == host) && (request.all || $0.closedAt == nil)
         }
-        let page = found.sorted { $0.id < $1.id }.prefix(FirewallRequest.pageLimit)
+        let page = found.sorted { $0.id < $1.id }.prefix(IncidentsRequest.pageLimit)
         done(.success(IncidentsReply(at: at, incidents: Array(page), more: found.count > page.count)))
-      case .show(let id):
+      case let request as IncidentRequest:
+        let id: UInt64 = request.id
         guard let incident = book.incidents[id] else { throw book.unknown(id) }
         guard incident.state == .held else {
           return done(.success(IncidentsReply(at: at, incidents: [incident], more: false)))
@@ -214,8 +216,8 @@ final class FirewallDesk {
           incident.evidence = HeldFile.evidence(file.save, layout)
           done(.success(IncidentsReply(at: at, incidents: [incident], more: false)))
         }
-      case .history(let character):
-        history.use({ try HistoryQueries(folder: $0, layout: $1).history(of: character, at: at) }) {
+      case let request as CharacterHistoryRequest:
+        history.use({ try HistoryQueries(folder: $0, layout: $1).history(of: request.character, at: at) }) {
           [weak client] result in
           guard var reply = result.value(orTell: done) else { return }
           for index in reply.versions.indices {
@@ -225,30 +227,31 @@ final class FirewallDesk {
           }
           done(.success(reply))
         }
-      case .diff(let character, let from, let to):
-        history.use({ try HistoryQueries(folder: $0, layout: $1).diff(of: character, from: from, to: to) }) {
-          done($0.map { $0 })
-        }
-      case .touched(let named, let since, let after):
-        let host = try self.host(named, client)
+      case let request as CharacterDiffRequest:
+        history.use({
+          try HistoryQueries(folder: $0, layout: $1).diff(of: request.character, from: request.version, to: request.to)
+        }) { done($0.map { $0 }) }
+      case let request as TouchedRequest:
+        let host = try self.host(request.host, client)
+        let since: Timestamp = request.since
+        let after: UInt64 = request.after
         history.use({ try HistoryQueries(folder: $0, layout: $1).touched(by: host, since: since, after: after) }) {
           [name = client.hostName(host)] result in
           guard let found = result.value(orTell: done) else { return }
-          let page = found.prefix(FirewallRequest.pageLimit)
+          let page = found.prefix(TouchedRequest.pageLimit)
           done(
             .success(
               TouchedReply(at: at, host: name, since: since, characters: Array(page), more: found.count > page.count)))
         }
-      case .change(let change, let plan, let reason):
-        let consent = FirewallChanges.Consent(plan: plan, reason: reason)
-        let answer: FirewallChanges.Answer = { done($0.map { $0 }) }
-        switch change {
-        case .drop(let id): changes.drop(id, consent, answer)
-        case .release(let id, let overwrites, let disconnects):
-          changes.release(id, overwrites: overwrites, disconnects: disconnects, consent, answer)
-        case .restore(let character, let version, let disconnects):
-          changes.restore(character, version: version, disconnects: disconnects, consent, answer)
-        case .releaseHost(let named):
+      case let request as FirewallDropRequest: changes.drop(request.id, request, changed)
+      case let request as CharacterRestoreRequest:
+        changes.restore(
+          request.character, version: request.version, disconnects: request.disconnect, request, changed)
+      case let request as FirewallReleaseRequest:
+        switch request.subject {
+        case .save(let id, let overwrites, let disconnects):
+          changes.release(id, overwrites: overwrites, disconnects: disconnects, request, changed)
+        case .host(let named):
           let host = try self.host(named, client)
           let name = client.hostName(host).shown
           guard let since = firewall.quarantined[host] else {
@@ -258,11 +261,12 @@ final class FirewallDesk {
           }
           let plan = FirewallChanges.plan(
             "end the quarantine of \(name), so that it may own shards again", identity: ["\(since)"])
-          changes.confirm(plan, consent, answer) { answer in
+          changes.confirm(plan, request, changed) { answer in
             client.tellFirewall(.lift(host))
             answer(.success(plan))
           }
         }
+      default: preconditionFailure("the firewall does not answer `\(request.verb)`")
       }
     } catch {
       done(.failure(error))

@@ -45,8 +45,24 @@ final class FirewallService: Service {
   /// Those with a held save that waits for the operator.
   var heldPlayers: [PlayerKey] { desk?.heldPlayers ?? [] }
 
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? any FirewallRequest else { return nil }
+    return ask(request, for: connection) { _ in }
+  }
+
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? any FirewallRequest else { return nil }
+    let target: String? = request.target
+    audit(Change(.begun, target: target))
+    return ask(request, for: connection) { fault in
+      audit(fault.map { Change($0, target: target) } ?? Change(.done, target: target))
+    }
+  }
+
   /// `ended` gets the fault, if any.
-  func answer(_ request: FirewallRequest, for connection: ControlConnection, ended: @escaping (Fault?) -> Void)
+  private func ask(_ request: any FirewallRequest, for connection: ControlConnection, ended: @escaping (Fault?) -> Void)
     -> ControlAnswer
   {
     var (isLate, line): (Bool, [UInt8]?) = (false, nil)

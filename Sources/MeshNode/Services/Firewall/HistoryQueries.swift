@@ -75,7 +75,7 @@ struct HistoryQueries {
   func touched(by host: HostID, since: Timestamp, after: UInt64) throws(UVError) -> [TouchedCharacter] {
     var found: [TouchedCharacter] = []
     for id in try folder.characters(writtenSince: since.nanoseconds)
-    where id > after && found.count <= FirewallRequest.pageLimit {
+    where id > after && found.count <= TouchedRequest.pageLimit {
       guard let file = try folder.read(id) else { continue }
       let entries = file.records.map(\.entry)
       guard let touch = Retention.touch(by: host, since: since.nanoseconds, in: entries),

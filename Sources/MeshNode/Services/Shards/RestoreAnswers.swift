@@ -40,7 +40,7 @@ final class RestoreService: Service {
 
   /// Reads the snapshot, says what going back to it would change and, when that was what was wanted, does it.
   func restore(
-    _ shard: (id: ShardID, name: String), _ request: StateRestore, for connection: ControlConnection
+    _ shard: (id: ShardID, name: String), _ request: StateRestoreRequest, for connection: ControlConnection
   ) throws(Fault) -> ControlAnswer {
     // Refused before the disk has work.
     _ = try present(shard)
@@ -57,7 +57,7 @@ final class RestoreService: Service {
 
   private func goOn(
     with content: Result<ShardContent, SnapshotRefusal>, _ snapshot: Snapshot, _ shard: (id: ShardID, name: String),
-    _ request: StateRestore, for connection: ControlConnection
+    _ request: StateRestoreRequest, for connection: ControlConnection
   ) {
     do throws(Fault) {
       let content = shell.sealed(try read(content, shard.name))

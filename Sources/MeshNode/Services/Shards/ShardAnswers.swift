@@ -35,49 +35,57 @@ final class ShardService: Service {
     restores.fetched(content, for: request)
   }
 
-  func answer(_ request: ShardRequest, for connection: ControlConnection) -> ControlAnswer {
-    guard let (world, names) = activeWorld() else { return .line(Fault(.noWorld).line()) }
-    do throws(Fault) {
-      switch request {
-      case .get(let shard, let key):
-        let (id, name) = try here(shard, names)
-        return ask(.get(key: key), of: (id, name), for: connection) { .read(id, key: key, request: $0) }
-      case .write(let write):
-        let (id, name) = try here(write.shard, names)
-        return ask(.write(key: write.key), of: (id, name), for: connection) {
-          .write(id, WriteRequest(write), request: $0)
-        }
-      case .list(let shard, let prefix, let after, let limit):
-        let (id, name) = try here(shard, names)
-        return list(id, name, prefix, after, limit)
-      case .watch(let shard, let prefix):
-        // Without a copy nothing would ever come.
-        let (id, name) = try here(shard, names)
-        guard shell.keepsCopy(of: id) else { throw elsewhere(id, name) }
-        guard shardWatches.count < ShardWatch.limit else {
-          throw Fault(.shardBusy, ["shard": name, "why": "too many clients watch on this host"])
-        }
-        shardWatches.append(ShardWatch(connection: connection, shard: id, name: name, prefix: prefix))
-        return .later
-      case .history(let shard): return restores.history(try here(shard, names))
-      case .restore(let restore): return try restores.restore(try here(restore.shard, names), restore, for: connection)
-      case .maps: return .line(placement.mapsReply(world, names).line())
-      case .ring: return placement.inSight(connection) { self.placement.ringReply(world, names).line() }
-      case .explain(let map):
-        let (id, _) = try names.find(map)
-        return placement.inSight(connection) { self.placement.placementReply(map, id, names).line() }
-      case .mapState(let map): return try mapStates.mapState(of: names.find(map), for: connection)
-      case .drainPlan(let host):
-        let target = try orders.drainTarget(host)
-        return placement.inSight(connection) { self.orders.drainPlanReply(target, names).line() }
-      case .drain(let host): return try orders.drain(host, true, for: connection)
-      case .undrain(let host): return try orders.drain(host, false, for: connection)
-      case .pin(let map, let host): return try orders.pin(map, host, names)
-      case .unpin(let map): return try orders.pin(map, nil, names)
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard request is any ShardRequest else { return nil }
+    guard let (world, names) = activeWorld() else { throw Fault(.noWorld) }
+    switch request {
+    case let write as any StateWriteRequest:
+      let (id, name) = try here(write.shard, names)
+      return ask(.write(key: write.key), of: (id, name), for: connection) {
+        .write(id, WriteRequest(write), request: $0)
       }
-    } catch {
-      return .line(error.line())
+    case let request as StateGetRequest:
+      let (id, name) = try here(request.shard, names)
+      return ask(.get(key: request.key), of: (id, name), for: connection) { .read(id, key: request.key, request: $0) }
+    case let request as StateListRequest:
+      let (id, name) = try here(request.shard, names)
+      return list(id, name, request.prefix, request.after, request.limit)
+    case let request as StateWatchRequest:
+      // Without a copy nothing would ever come.
+      let (id, name) = try here(request.shard, names)
+      guard shell.keepsCopy(of: id) else { throw elsewhere(id, name) }
+      guard shardWatches.count < ShardWatch.limit else {
+        throw Fault(.shardBusy, ["shard": name, "why": "too many clients watch on this host"])
+      }
+      shardWatches.append(ShardWatch(connection: connection, shard: id, name: name, prefix: request.prefix))
+      return .later
+    case let request as StateHistoryRequest: return restores.history(try here(request.shard, names))
+    case let request as StateRestoreRequest:
+      return try restores.restore(try here(request.shard, names), request, for: connection)
+    case is MapsRequest: return .line(placement.mapsReply(world, names).line())
+    case is RingRequest: return placement.inSight(connection) { self.placement.ringReply(world, names).line() }
+    case let request as PlacementRequest:
+      let (id, _) = try names.find(request.map)
+      return placement.inSight(connection) { self.placement.placementReply(request.map, id, names).line() }
+    case let request as MapStateRequest: return try mapStates.mapState(of: names.find(request.map), for: connection)
+    case let request as DrainPlanRequest:
+      let target = try orders.drainTarget(request.host)
+      return placement.inSight(connection) { self.orders.drainPlanReply(target, names).line() }
+    case let request as DrainRequest: return try orders.drain(request.host, true, for: connection)
+    case let request as UndrainRequest: return try orders.drain(request.host, false, for: connection)
+    case let request as PinRequest: return try orders.pin(request.map, request.host, names)
+    case let request as UnpinRequest: return try orders.pin(request.map, nil, names)
+    default: return nil
     }
+  }
+
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer? {
+    guard request is StateRestoreRequest else { return nil }
+    let begun: ControlAnswer? = try answer(request, for: connection)
+    audit(Change(.begun, target: request.target))
+    return begun
   }
 
   /// A shard that this host has a copy of, or a place for one.
@@ -148,7 +156,8 @@ final class ShardService: Service {
 }
 
 extension WriteRequest {
-  init(_ write: StateWrite) {
+  init(_ write: any StateWriteRequest) {
+    let value: [UInt8]? = (write as? StatePutRequest)?.value
     let entryClass: EntryClass =
       switch write.durability {
       case .critical: .critical
@@ -156,7 +165,7 @@ extension WriteRequest {
       case .volatile: .volatile
       }
     self.init(
-      entryClass: entryClass, change: write.value == nil ? .delete : .put, key: write.key, value: write.value ?? [],
+      entryClass: entryClass, change: value == nil ? .delete : .put, key: write.key, value: value ?? [],
       expected: write.expected, client: write.client, clientSequence: write.clientSequence)
   }
 }

@@ -36,15 +36,12 @@ final class TakeoverService: Service {
     return (id, name, names)
   }
 
-  func inquire(_ map: String, for connection: ControlConnection) -> ControlAnswer {
-    do throws(Fault) {
-      let (id, _, names) = try shardWithPart(map)
-      command(.shards(.inquire(id)))
-      return waits.wait(connection, TakeoverService.inquiryTime) { [weak self] isLast in
-        isLast ? self?.takeoverReply(id, names).line() : nil
-      }
-    } catch {
-      return .line(error.line())
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? TakeoverRequest else { return nil }
+    let (id, _, names) = try shardWithPart(request.map)
+    command(.shards(.inquire(id)))
+    return waits.wait(connection, TakeoverService.inquiryTime) { [weak self] isLast in
+      isLast ? self?.takeoverReply(id, names).line() : nil
     }
   }
 
@@ -78,41 +75,41 @@ final class TakeoverService: Service {
   }
 
   /// Brings the order to its host; answers when the register has it.
-  func takeUncleanly(_ map: String, _ signed: [UInt8], for connection: ControlConnection) -> (ControlAnswer, Change) {
-    do throws(Fault) {
-      let (id, name, names) = try shardWithPart(map)
-      guard let order = UncleanOrder(signed, shell.signer), order.shard == id else {
-        throw Fault(
-          .takeoverRefused, ["shard": name, "reason": "the order is not signed by an operator of this mesh"])
-      }
-      let version = shell.shards.newestRecord(of: id)?.version ?? 0
-      guard order.version == version else {
-        throw Fault(
-          .takeoverRefused,
-          [
-            "shard": name,
-            "reason": "its record has changed meanwhile (\(order.version) is now \(version)); look again",
-          ])
-      }
-      let taker = self.name(of: order.host)
-      tell(
-        Announcement(
-          name: .controlChange, level: .warning, subject: order.host,
-          text: "\(taker) is to take shard \(name) by the operator's word, whatever is lost"))
-      let epoch = shell.shards.newestRecord(of: id)?.epoch ?? .none
-      command(.steward(.carry(signed)))
-      let answer = waits.wait(connection, TakeoverService.takeoverTime) { [weak self] isLast in
-        guard let self else { return nil }
-        // It may have moved on already: who is no bridge gives the bridge's state away at once.
-        if let record = shell.shards.newestRecord(of: id), record.lastLoss > epoch {
-          return takeoverReply(id, names).line()
-        }
-        guard isLast else { return nil }
-        return Fault(.actionGoesOn, ["action": "the failover of \(name) to \(taker)", "time": "15 s"]).line()
-      }
-      return (answer, Change(.begun, target: name, detail: "to \(taker), for version \(version)"))
-    } catch {
-      return (.line(error.line()), Change(error, target: map.printable(limit: 32)))
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? UncleanTakeoverRequest else { return nil }
+    let (id, name, names) = try shardWithPart(request.map)
+    guard let order = UncleanOrder(request.signed, shell.signer), order.shard == id else {
+      throw Fault(
+        .takeoverRefused, ["shard": name, "reason": "the order is not signed by an operator of this mesh"])
     }
+    let version = shell.shards.newestRecord(of: id)?.version ?? 0
+    guard order.version == version else {
+      throw Fault(
+        .takeoverRefused,
+        [
+          "shard": name,
+          "reason": "its record has changed meanwhile (\(order.version) is now \(version)); look again",
+        ])
+    }
+    let taker = self.name(of: order.host)
+    tell(
+      Announcement(
+        name: .controlChange, level: .warning, subject: order.host,
+        text: "\(taker) is to take shard \(name) by the operator's word, whatever is lost"))
+    let epoch = shell.shards.newestRecord(of: id)?.epoch ?? .none
+    command(.steward(.carry(request.signed)))
+    let answer = waits.wait(connection, TakeoverService.takeoverTime) { [weak self] isLast in
+      guard let self else { return nil }
+      // It may have moved on already: who is no bridge gives the bridge's state away at once.
+      if let record = shell.shards.newestRecord(of: id), record.lastLoss > epoch {
+        return takeoverReply(id, names).line()
+      }
+      guard isLast else { return nil }
+      return Fault(.actionGoesOn, ["action": "the failover of \(name) to \(taker)", "time": "15 s"]).line()
+    }
+    audit(Change(.begun, target: name, detail: "to \(taker), for version \(version)"))
+    return answer
   }
 }

@@ -19,6 +19,10 @@ final class VoterService: Service {
 
   private var at: Timestamp { Timestamp(nanoseconds: loop.now.wall) }
 
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    request is VotersRequest ? .line(votersReply().line()) : nil
+  }
+
   func votersReply() -> VotersReply {
     let set = shell.shards.voterSet
     let seats = set?.voters ?? []
@@ -110,21 +114,24 @@ final class VoterService: Service {
   }
 
   /// Takes the next set, when it is that and the operator has signed it; from here every host hears of it.
-  func adoptVoters(_ signed: [UInt8]) -> (ControlAnswer, Change) {
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer? {
+    guard let request = request as? AdoptVotersRequest else { return nil }
     let before = shell.shards.voterSetNumber
-    command(.shards(.changeVoters(signed: signed)))
+    command(.shards(.changeVoters(signed: request.signed)))
     let set = shell.shards.voterSet
     guard let set, set.number > before else {
-      let fault = Fault(
+      throw Fault(
         .votersRefused,
         ["reason": "it is damaged, not signed by an operator of this mesh, or does not follow set \(before)"])
-      return (.line(fault.line()), Change(fault))
     }
     let names = set.voters.map { name(of: $0.host) }.joined(separator: " ")
     tell(
       Announcement(
         name: .controlChange, level: .notice, subject: identity.host,
         text: "set \(set.number) of voters: \(names)" + (set.isRebuild ? "; the register is rebuilt" : "")))
-    return (.line(votersReply().line()), Change(.done, target: "set \(set.number)", detail: names))
+    audit(Change(.done, target: "set \(set.number)", detail: names))
+    return .line(votersReply().line())
   }
 }

@@ -22,7 +22,11 @@ final class MembersService: Service {
     self.rating = rating
   }
 
-  func membersReply() -> MembersReply {
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    request is MembersRequest ? .line(membersReply().line()) : nil
+  }
+
+  private func membersReply() -> MembersReply {
     let now = SystemClock.now
     let owned = placement.mapsOwned()
     let views = memberViews

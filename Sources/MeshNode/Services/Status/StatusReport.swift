@@ -36,6 +36,13 @@ final class StatusService: Service {
     players = PlayStatus(shell, placement: placement, census: census)
   }
 
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
+    guard request is StatusRequest else { return nil }
+    var reply = statusReply()
+    reply.connections = playerConnections()
+    return .line(reply.line())
+  }
+
   func statusReply() -> StatusReply {
     let now = SystemClock.now
     let views = memberViews
@@ -75,7 +82,7 @@ final class StatusService: Service {
   }
 
   /// Of the connections to the map door, which listens on the second port of `network.port_range`.
-  func playerConnections() -> PlayerConnections? {
+  private func playerConnections() -> PlayerConnections? {
     let ports: [UInt16?] = [settings.network.ports.first &+ 1, settings.bridge.mapDoor?.port]
     return PlayerConnections(
       loop.qualityOfStreams(acceptedOn: ports.compactMap(\.self)).map {

@@ -27,28 +27,30 @@ final class WorldService: Service {
   /// Requests that wait; each is one operator's command.
   static let worldRequestLimit = 16
 
-  func answer(_ request: WorldRequest, for connection: ControlConnection) -> ControlAnswer {
+  func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? {
     switch request {
-    case .show:
+    case is WorldRequest:
       let voter = WorldVoter(host: identity.host, store: shell.shards.store)
       var reply = WorldReply(shell.worlds, voter: voter, now: loop.now)
       // `deploy` gives up on a world that waits, but this one's files are on their way.
       if deploy.isCopying, !reply.versions.isEmpty { reply.versions[0].waits = nil }
       if reply.active == nil { reply.suggestedVoters = voters.suggestedVoters }
       return .line(reply.line())
-    case .document(let version):
+    case let request as WorldDocumentRequest:
+      let version: UInt64 = request.version
       guard let document = shell.worlds.store[version: version] else {
-        return .line(Fault(.worldUnknown, ["version": "\(version)"]).line())
+        throw Fault(.worldUnknown, ["version": "\(version)"])
       }
       return .line(WorldDocumentReply(version: version, document: document.bytes).line())
-    case .activate(let version):
-      return askWorlds(.activate(version), version: version, for: connection)
-    case .publish(let file): return publish(file, for: connection)
+    case let request as WorldActivateRequest:
+      return try askWorlds(.activate(request.version), version: request.version, for: connection)
+    case let request as WorldPublishRequest: return try publish(request.file, for: connection)
+    default: return nil
     }
   }
 
   /// Read, examined, its maps written, and then taken: each step only after the one before.
-  private func publish(_ file: String, for connection: ControlConnection) -> ControlAnswer {
+  private func publish(_ file: String, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
     let begun = shell.worldDisk.read(file, askedBy: connection.user) { [weak self] result in
       guard let self else { return }
       switch result {
@@ -57,7 +59,8 @@ final class WorldService: Service {
         self.prepare(bundle, for: connection)
       }
     }
-    return begun ? .later : .line(busy.line())
+    guard begun else { throw busy }
+    return .later
   }
 
   private var busy: Fault { Fault(.badRequest, ["reason": "this node is busy with other worlds; ask again"]) }
@@ -80,9 +83,10 @@ final class WorldService: Service {
 
   private func askWorlds(
     _ command: WorldCommand, version: UInt64, for connection: ControlConnection
-  ) -> ControlAnswer {
+  ) throws(Fault) -> ControlAnswer {
     let asked = askWorlds(command) { [weak self] in self?.send($0, version: version, to: connection) }
-    return asked ? .later : .line(busy.line())
+    guard asked else { throw busy }
+    return .later
   }
 
   private func askWorlds(_ command: WorldCommand, then done: @escaping (WorldOutcome) -> Void) -> Bool {

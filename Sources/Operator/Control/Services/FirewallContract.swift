@@ -1,6 +1,11 @@
 extension ServiceContract {
-  /// The anti-cheat firewall. Its requests are those of `FirewallRequest`.
+  /// The anti-cheat firewall, and the history of characters.
   static let firewall: ServiceContract = ServiceContract(
+    requests: [
+      FirewallStatusRequest.self, IncidentsRequest.self, IncidentRequest.self, FirewallReleaseRequest.self,
+      FirewallDropRequest.self, CharacterHistoryRequest.self, CharacterDiffRequest.self, TouchedRequest.self,
+      CharacterRestoreRequest.self,
+    ],
     replies: [
       ReplySchema(FirewallReply.self, "firewall status"),
       ReplySchema(IncidentsReply.self, "firewall list", "firewall show"),

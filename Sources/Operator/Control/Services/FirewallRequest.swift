@@ -1,118 +1,202 @@
-/// Requests about the firewall and the history of characters. A character is given by name or id, a host by name or id.
-package enum FirewallRequest: Hashable, Sendable {
-  package enum Change: Hashable, Sendable {
-    case release(id: UInt64, overwrites: Bool, disconnects: Bool)
-    case releaseHost(String)
-    case drop(id: UInt64)
-    case restore(character: String, version: UInt32, disconnects: Bool)
-  }
+/// A request about the firewall or the history of characters. Characters and hosts are given by name or id.
+package protocol FirewallRequest: ServiceRequest {}
 
-  /// -> `FirewallReply`
-  case status
-  /// A page of incidents with ids above `after`. -> `IncidentsReply`
-  case list(host: String?, includesClosed: Bool, after: UInt64)
-  /// -> `IncidentsReply` with one incident
-  case show(id: UInt64)
-  /// -> `CharacterHistoryReply`
-  case history(character: String)
-  /// Without `to`, against the newest version. -> `CharacterDiffReply`
-  case diff(character: String, from: UInt32, to: UInt32?)
-  /// A page of characters with ids above `after`. -> `TouchedReply`
-  case touched(host: String, since: Timestamp, after: UInt64)
-  /// Without `plan` it is only described. -> `FirewallChangeReply`
-  case change(Change, plan: String?, reason: String?)
-
+extension FirewallRequest {
+  package static var isForBridge: Bool { true }
   /// Most entries of one answer.
-  package static let pageLimit: Int = 500
+  package static var pageLimit: Int { 500 }
+}
 
-  enum Verb: String {
-    case status = "firewall.status"
-    case list = "firewall.list"
-    case show = "firewall.show"
-    case release = "firewall.release"
-    case drop = "firewall.drop"
-    case history = "char.history"
-    case diff = "char.diff"
-    case touched = "char.touched"
-    case restore = "char.restore"
+/// Answered by `FirewallChangeReply`.
+package protocol FirewallChangeRequest: FirewallRequest {
+  /// The plan to carry out, as the node named it. Without one, the node only describes the change.
+  var plan: String? { get set }
+  var reason: String? { get set }
+}
+
+extension FirewallChangeRequest {
+  package var changesSomething: Bool { plan != nil }
+  package var auditReason: String? { reason }
+}
+
+/// Answered by `FirewallReply`.
+package struct FirewallStatusRequest: FirewallRequest {
+  package static let verb: String = "firewall.status"
+
+  package init() {}
+}
+
+/// A page of incidents with ids above `after`. Answered by `IncidentsReply`.
+package struct IncidentsRequest: FirewallRequest {
+  package static let verb: String = "firewall.list"
+
+  @RequestField<OptionalRule<FirewallNameRule>> package var host: String?
+  /// Includes closed incidents.
+  @RequestField<FlagRule> package var all: Bool
+  @RequestField<ZeroRule<UInt64>> package var after: UInt64
+
+  package init(host: String? = nil, all: Bool = false, after: UInt64 = 0) {
+    self.host = host
+    self.all = all
+    self.after = after
+  }
+}
+
+/// Answered by `IncidentsReply`, with one incident.
+package struct IncidentRequest: FirewallRequest {
+  package static let verb: String = "firewall.show"
+
+  @RequestField<RequiredRule<UInt64>> package var id: UInt64
+
+  package init(id: UInt64) { self.id = id }
+}
+
+/// Answered by `CharacterHistoryReply`.
+package struct CharacterHistoryRequest: FirewallRequest {
+  package static let verb: String = "char.history"
+
+  @RequestField<FirewallNameRule> package var character: String
+
+  package init(character: String) { self.character = character }
+}
+
+/// Answered by `CharacterDiffReply`.
+package struct CharacterDiffRequest: FirewallRequest {
+  package static let verb: String = "char.diff"
+
+  @RequestField<FirewallNameRule> package var character: String
+  @RequestField<RequiredRule<UInt32>> package var version: UInt32
+  /// Nil for the newest version.
+  package var to: UInt32?
+
+  package init(character: String, version: UInt32, to: UInt32?) {
+    self.character = character
+    self.version = version
+    self.to = to
+  }
+}
+
+/// A page of characters with ids above `after`. Answered by `TouchedReply`.
+package struct TouchedRequest: FirewallRequest {
+  package static let verb: String = "char.touched"
+
+  @RequestField<FirewallNameRule> package var host: String
+  @RequestField<RequiredRule<Timestamp>> package var since: Timestamp
+  @RequestField<ZeroRule<UInt64>> package var after: UInt64
+
+  package init(host: String, since: Timestamp, after: UInt64 = 0) {
+    self.host = host
+    self.since = since
+    self.after = after
+  }
+}
+
+/// Returns a character to an earlier version.
+package struct CharacterRestoreRequest: FirewallChangeRequest {
+  package static let verb: String = "char.restore"
+
+  @RequestField<FirewallNameRule> package var character: String
+  @RequestField<RequiredRule<UInt32>> package var version: UInt32
+  @RequestField<FlagRule> package var disconnect: Bool
+  @RequestField<OptionalRule<FirewallNameRule>> package var plan: String?
+  @RequestField<OptionalRule<ReasonRule>> package var reason: String?
+
+  package init(character: String, version: UInt32, disconnect: Bool, plan: String? = nil, reason: String? = nil) {
+    self.character = character
+    self.version = version
+    self.disconnect = disconnect
+    self.plan = plan
+    self.reason = reason
   }
 
-  struct Form: Codable {
+  package var target: String? { "\(character) version \(version)" }
+}
+
+/// Discards the gains in a held save.
+package struct FirewallDropRequest: FirewallChangeRequest {
+  package static let verb: String = "firewall.drop"
+
+  @RequestField<RequiredRule<UInt64>> package var id: UInt64
+  @RequestField<OptionalRule<FirewallNameRule>> package var plan: String?
+  @RequestField<OptionalRule<ReasonRule>> package var reason: String?
+
+  package init(id: UInt64, plan: String? = nil, reason: String? = nil) {
+    self.id = id
+    self.plan = plan
+    self.reason = reason
+  }
+
+  package var target: String? { "incident \(id)" }
+}
+
+/// Delivers a held save, or ends a host's quarantine.
+package struct FirewallReleaseRequest: FirewallChangeRequest {
+  package enum Subject: Hashable, Sendable {
+    case save(id: UInt64, overwrite: Bool, disconnect: Bool)
+    case host(String)
+  }
+
+  /// The fields of both subjects. `id` decides between them.
+  private struct Fields: Codable {
     var id: UInt64?
-    var host: String?
-    var character: String?
-    var version: UInt32?
-    var to: UInt32?
-    var since: Timestamp?
-    var after: UInt64?
-    var all: Bool?
     var overwrite: Bool?
     var disconnect: Bool?
-    var plan: String?
-    var reason: String?
+    @RequestField<OptionalRule<FirewallNameRule>> var host: String? = nil
+    @RequestField<OptionalRule<FirewallNameRule>> var plan: String? = nil
+    @RequestField<OptionalRule<ReasonRule>> var reason: String? = nil
   }
 
-  package var changesSomething: Bool { if case .change(_, .some, _) = self { true } else { false } }
-  package var verb: String { parts.verb.rawValue }
-  package var reason: String? { form.reason }
-  var form: Form { parts.form }
+  package static let verb: String = "firewall.release"
 
-  /// For the audit log.
-  package var target: String {
-    let form = form
-    return [form.id.map { "incident \($0)" }, form.host, form.character, form.version.map { "version \($0)" }]
-      .compactMap { $0 }.joined(separator: " ")
+  package let subject: Subject
+  package var plan: String?
+  package var reason: String?
+
+  package init(_ subject: Subject, plan: String? = nil, reason: String? = nil) {
+    self.subject = subject
+    self.plan = plan
+    self.reason = reason
   }
 
-  private var parts: (verb: Verb, form: Form) {
-    switch self {
-    case .status: (.status, Form())
-    case .list(let host, let all, let after): (.list, Form(host: host, after: after, all: all))
-    case .show(let id): (.show, Form(id: id))
-    case .history(let character): (.history, Form(character: character))
-    case .diff(let character, let from, let to): (.diff, Form(character: character, version: from, to: to))
-    case .touched(let host, let since, let after): (.touched, Form(host: host, since: since, after: after))
-    case .change(.release(let id, let overwrites, let disconnects), let plan, let reason):
-      (.release, Form(id: id, overwrite: overwrites, disconnect: disconnects, plan: plan, reason: reason))
-    case .change(.releaseHost(let host), let plan, let reason): (.release, Form(host: host, plan: plan, reason: reason))
-    case .change(.drop(let id), let plan, let reason): (.drop, Form(id: id, plan: plan, reason: reason))
-    case .change(.restore(let character, let version, let disconnects), let plan, let reason):
-      (.restore, Form(character: character, version: version, disconnect: disconnects, plan: plan, reason: reason))
+  package init(from decoder: any Decoder) throws {
+    let fields = try Fields(from: decoder)
+    if let id = fields.id {
+      subject = .save(id: id, overwrite: fields.overwrite ?? false, disconnect: fields.disconnect ?? false)
+    } else if let host = fields.host {
+      subject = .host(host)
+    } else {
+      throw Fault(.badRequest, ["reason": "`id` or `host` is missing"])
+    }
+    plan = fields.plan
+    reason = fields.reason
+  }
+
+  package func encode(to encoder: any Encoder) throws {
+    var fields: Fields =
+      switch subject {
+      case .save(let id, let overwrite, let disconnect): Fields(id: id, overwrite: overwrite, disconnect: disconnect)
+      case .host(let host): Fields(host: host)
+      }
+    fields.plan = plan
+    fields.reason = reason
+    try fields.encode(to: encoder)
+  }
+
+  package var target: String? {
+    switch subject {
+    case .save(let id, _, _): "incident \(id)"
+    case .host(let host): host
     }
   }
+}
 
-  init(_ verb: Verb, _ form: Form) throws(Fault) {
-    func need<Value>(_ value: Value?, _ name: String) throws(Fault) -> Value {
-      guard let value else { throw Fault(.badRequest, ["reason": "`\(name)` is missing"]) }
-      return value
-    }
-    guard [form.host, form.character, form.plan].allSatisfy({ (1...256).contains($0?.utf8.count ?? 1) }) else {
+/// `NameRule` in the words of the firewall's requests.
+package enum FirewallNameRule: FieldRule {
+  package static func value(of json: String?, named name: String) throws(Fault) -> String {
+    let text: String = try RequiredRule<String>.value(of: json, named: name)
+    guard NameRule.lengths.contains(text.utf8.count) else {
       throw Fault(.badRequest, ["reason": "`host`, `character` and `plan` have 1 to 256 bytes"])
     }
-    let (after, disconnects) = (form.after ?? 0, form.disconnect ?? false)
-    func change(_ change: Change) -> FirewallRequest {
-      .change(change, plan: form.plan, reason: form.reason?.printable(limit: ControlRequest.reasonLimit))
-    }
-    switch verb {
-    case .status: self = .status
-    case .list: self = .list(host: form.host, includesClosed: form.all ?? false, after: after)
-    case .show: self = .show(id: try need(form.id, "id"))
-    case .history: self = .history(character: try need(form.character, "character"))
-    case .diff:
-      self = .diff(
-        character: try need(form.character, "character"), from: try need(form.version, "version"), to: form.to)
-    case .touched:
-      self = .touched(host: try need(form.host, "host"), since: try need(form.since, "since"), after: after)
-    case .release where form.id == nil: self = change(.releaseHost(try need(form.host, "id` or `host")))
-    case .release:
-      self = change(
-        .release(id: try need(form.id, "id"), overwrites: form.overwrite ?? false, disconnects: disconnects))
-    case .drop: self = change(.drop(id: try need(form.id, "id")))
-    case .restore:
-      self = change(
-        .restore(
-          character: try need(form.character, "character"), version: try need(form.version, "version"),
-          disconnects: disconnects))
-    }
+    return text
   }
 }

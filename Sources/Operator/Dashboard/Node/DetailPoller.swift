@@ -19,14 +19,14 @@ enum DetailPoller {
   private static func fetch(from socket: String, known: [Incident]) throws(Fault) -> Details {
     let client = try ControlClient(socket: socket, timeout: .seconds(10))
     var details = Details()
-    details.ring = try client.askIfAvailable(.shards(.ring))
-    details.clients = try client.askIfAvailable(.service(ClientsRequest(name: nil)))
-    details.firewall = try client.askIfAvailable(.firewall(.status))
+    details.ring = try client.askIfAvailable(RingRequest())
+    details.clients = try client.askIfAvailable(ClientsRequest(name: nil))
+    details.firewall = try client.askIfAvailable(FirewallStatusRequest())
     guard details.firewall != nil else { return details }
     // Incidents on display are fetched again, because their state changes.
     var after = known.last.map { $0.id - min($0.id, 1) } ?? 0
     while let page: IncidentsReply = try client.askIfAvailable(
-      .firewall(.list(host: nil, includesClosed: true, after: after)))
+      IncidentsRequest(all: true, after: after))
     {
       details.incidents = Array((page.incidents.reversed() + details.incidents).prefix(incidentLimit))
       guard page.more, let newest = page.incidents.last?.id, newest > after else { break }

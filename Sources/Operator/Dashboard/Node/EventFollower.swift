@@ -14,7 +14,7 @@ enum EventFollower {
 
   private static func follow(_ socket: String, _ board: Board) throws(Fault) {
     let client = try ControlClient(socket: socket, timeout: NodePoller.timeout)
-    try client.send(.events(EventsQuery(limit: 1, follow: true)))
+    try client.send(EventsRequest(limit: 1, follow: true))
     while try client.next(EventsReply.self, within: nil) != nil { board.noteActivity() }
   }
 }

@@ -58,10 +58,10 @@ struct NodePoller {
   private mutating func poll() throws(Fault) -> (Observation, [EventReport]) {
     let client = if let client { client } else { try ControlClient(socket: socket, timeout: Self.timeout) }
     self.client = client
-    let status: StatusReply = try client.ask(.status)
+    let status: StatusReply = try client.ask(StatusRequest())
     // The node encodes replies on its event loop, so large ones are fetched less often.
     let reusesBridge = !reusedBridge && bridge?.servers.count ?? 0 > 200
-    if !reusesBridge { bridge = try client.askIfAvailable(.bridge(.status)) }
+    if !reusesBridge { bridge = try client.askIfAvailable(BridgeStatusRequest()) }
     reusedBridge = reusesBridge
     let signs = Signs(status, bridge)
     let maximumAge: Duration = .seconds(status.hosts.expected > 100 ? 4.6 : 1.5)
@@ -71,7 +71,8 @@ struct NodePoller {
       (observation.status, observation.bridge) = (status, bridge)
     } else {
       observation = try Observation(
-        status: status, members: client.ask(.members), bridge: bridge, maps: client.askIfAvailable(.shards(.maps)))
+        status: status, members: client.ask(MembersRequest()), bridge: bridge,
+        maps: client.askIfAvailable(MapsRequest()))
       last = (observation, signs, .now)
     }
     return (observation, try newEvents(from: client, generation: status.own.generation))
@@ -80,7 +81,7 @@ struct NodePoller {
   private mutating func newEvents(from client: ControlClient, generation: UInt64) throws(Fault) -> [EventReport] {
     // A restarted node numbers its events from 1 again.
     let known = lastEvent?.generation == generation ? lastEvent?.event : nil
-    let reply: EventsReply = try client.ask(.events(EventsQuery(since: known?.at, limit: EventsQuery.limitMaximum)))
+    let reply: EventsReply = try client.ask(EventsRequest(since: known?.at, limit: EventsRequest.limitMaximum))
     let events = reply.events.filter { $0.sequence > known?.sequence ?? 0 }
     if let newest = events.last { lastEvent = (generation, newest) }
     return events
@@ -89,7 +90,7 @@ struct NodePoller {
 
 extension ControlClient {
   /// Nil if the node answers that it has no such thing, for example no world.
-  func askIfAvailable<Answer: Reply>(_ request: ControlRequest) throws(Fault) -> Answer? {
+  func askIfAvailable<Answer: Reply>(_ request: any ServiceRequest) throws(Fault) -> Answer? {
     do {
       return try ask(request, for: Answer.self)
     } catch {

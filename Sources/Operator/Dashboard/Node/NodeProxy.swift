@@ -6,33 +6,33 @@ import Synchronization
 /// at most 20 a second.
 final class NodeProxy: Sendable {
   struct Query: Sendable {
-    let request: ControlRequest
+    let request: any ServiceRequest
     let reply: any Reply.Type
 
     /// The path follows the words of the `mesh-ctl` command. `after` selects a page of players, incidents or lines.
     init?(path: Substring, after: UInt64) {
       switch path {
-      case "status": (request, reply) = (.status, StatusReply.self)
-      case "members": (request, reply) = (.members, MembersReply.self)
-      case "events": (request, reply) = (.events(EventsQuery()), EventsReply.self)
-      case "ring": (request, reply) = (.shards(.ring), RingReply.self)
-      case "maps": (request, reply) = (.shards(.maps), MapsReply.self)
-      case "voters": (request, reply) = (.word(.voters), VotersReply.self)
-      case "players": (request, reply) = (.bridge(.players(on: nil, after: UInt32(clamping: after))), PlayersReply.self)
-      case "bridge/status": (request, reply) = (.bridge(.status), BridgeReply.self)
-      case "bridge/frames": (request, reply) = (.bridge(.frames), BridgeFramesReply.self)
-      case "bridge/queue": (request, reply) = (.bridge(.queue), BridgeQueueReply.self)
-      case "bridge/logs": (request, reply) = (.service(GameLogsRequest()), GameLogsReply.self)
-      case "bridge/calls": (request, reply) = (.service(CallsRequest()), CallsReply.self)
-      case "clients": (request, reply) = (.service(ClientsRequest(name: nil)), ClientsReply.self)
-      case "crashes": (request, reply) = (.service(CrashesRequest()), CrashesReply.self)
+      case "status": (request, reply) = (StatusRequest(), StatusReply.self)
+      case "members": (request, reply) = (MembersRequest(), MembersReply.self)
+      case "events": (request, reply) = (EventsRequest(), EventsReply.self)
+      case "ring": (request, reply) = (RingRequest(), RingReply.self)
+      case "maps": (request, reply) = (MapsRequest(), MapsReply.self)
+      case "voters": (request, reply) = (VotersRequest(), VotersReply.self)
+      case "players": (request, reply) = (PlayersRequest(after: UInt32(clamping: after)), PlayersReply.self)
+      case "bridge/status": (request, reply) = (BridgeStatusRequest(), BridgeReply.self)
+      case "bridge/frames": (request, reply) = (BridgeFramesRequest(), BridgeFramesReply.self)
+      case "bridge/queue": (request, reply) = (BridgeQueueRequest(), BridgeQueueReply.self)
+      case "bridge/logs": (request, reply) = (GameLogsRequest(), GameLogsReply.self)
+      case "bridge/calls": (request, reply) = (CallsRequest(), CallsReply.self)
+      case "clients": (request, reply) = (ClientsRequest(name: nil), ClientsReply.self)
+      case "crashes": (request, reply) = (CrashesRequest(), CrashesReply.self)
       case "console", "console/errors":
         let console = ConsoleRequest(errors: path != "console", after: after == 0 ? nil : after)
-        (request, reply) = (.service(console), ConsoleReply.self)
-      case "drill/history": (request, reply) = (.service(DrillHistoryRequest()), DrillsReply.self)
-      case "firewall/status": (request, reply) = (.firewall(.status), FirewallReply.self)
+        (request, reply) = (console, ConsoleReply.self)
+      case "drill/history": (request, reply) = (DrillHistoryRequest(), DrillsReply.self)
+      case "firewall/status": (request, reply) = (FirewallStatusRequest(), FirewallReply.self)
       case "firewall/list":
-        (request, reply) = (.firewall(.list(host: nil, includesClosed: false, after: after)), IncidentsReply.self)
+        (request, reply) = (IncidentsRequest(after: after), IncidentsReply.self)
       default: return nil
       }
       precondition(!request.changesSomething)
@@ -40,7 +40,7 @@ final class NodeProxy: Sendable {
   }
 
   private struct Cached {
-    let request: ControlRequest
+    let line: [UInt8]
     let result: Result<[UInt8], Fault>
     let at: ContinuousClock.Instant
   }
@@ -56,18 +56,19 @@ final class NodeProxy: Sendable {
     await withCheckedContinuation { continuation in
       queue.async { [self] in
         let verb = query.request.verb
-        if let cached = cache.withLock({ $0[verb] }), cached.request == query.request, .now - cached.at < .seconds(1) {
+        let line: [UInt8] = query.request.line()
+        if let cached = cache.withLock({ $0[verb] }), cached.line == line, .now - cached.at < .seconds(1) {
           return continuation.resume(returning: cached.result)
         }
         let result = Result { () throws(Fault) in try ask(query.request, for: query.reply) }
-        cache.withLock { $0[verb] = Cached(request: query.request, result: result, at: .now) }
+        cache.withLock { $0[verb] = Cached(line: line, result: result, at: .now) }
         continuation.resume(returning: result)
         pause(seconds: 0.05)
       }
     }
   }
 
-  private func ask<Answer: Reply>(_ request: ControlRequest, for type: Answer.Type) throws(Fault) -> [UInt8] {
+  private func ask<Answer: Reply>(_ request: any ServiceRequest, for type: Answer.Type) throws(Fault) -> [UInt8] {
     try ControlClient(socket: socket, timeout: NodePoller.timeout).ask(request, for: type).line()
   }
 }

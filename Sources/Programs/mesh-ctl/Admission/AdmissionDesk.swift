@@ -31,12 +31,12 @@ struct AdmissionDesk {
       guard error.code == ErrorCode.noNode.rawValue else { throw error }
       return admitted
     }
-    let reply: CertificatesReply = try client.ask(.certificates(of: []))
+    let reply: CertificatesReply = try client.ask(CertificatesRequest(hosts: []))
     return admitted + reply.certificates.compactMap(\.parsed)
   }
 
   /// None while no node runs.
-  var members: [MemberReport] { (try? console.connect().ask(.members) as MembersReply)?.members ?? [] }
+  var members: [MemberReport] { (try? console.connect().ask(MembersRequest()) as MembersReply)?.members ?? [] }
 
   /// A pasted line does not tell from which machine it comes, but a clone asks for a name of its own.
   func refuseClone(_ request: AdmissionRequest) throws(Fault) {

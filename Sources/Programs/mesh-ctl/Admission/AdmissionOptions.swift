@@ -69,7 +69,7 @@ struct AdmissionOptions: ParsableArguments {
   private func refuseSecondBridge(among hosts: [HostID], _ console: Console) throws(Fault) {
     guard let roles = roles?.roles, roles.contains(.bridge), !roles.contains(.home), let client = try? console.connect()
     else { return }
-    let reply: MembersReply = try client.ask(.members)
+    let reply: MembersReply = try client.ask(MembersRequest())
     let ids: [String] = hosts.map(\.description)
     guard
       let bridge = reply.members.first(where: {

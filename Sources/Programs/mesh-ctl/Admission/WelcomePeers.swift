@@ -23,7 +23,7 @@ struct WelcomePeers {
     let identity = try keyring.files.identity()
     let name = try keyring.files.certificate().name
     let client = try? console.connect()
-    let status: StatusReply? = client.flatMap { try? $0.ask(.status) }
+    let status: StatusReply? = client.flatMap { try? $0.ask(StatusRequest()) }
     var peers: [WelcomePeer] = []
     if let own = given ?? status.flatMap(usable) {
       peers.append(WelcomePeer(key: identity.key, endpoint: own, name: name))
@@ -46,11 +46,12 @@ struct WelcomePeers {
 
   /// Bridges first, then by host id, so that the same mesh gives the same line.
   private func others(_ client: ControlClient, than own: HostID) -> [WelcomePeer] {
-    guard let members: MembersReply = try? client.ask(.members) else { return [] }
+    guard let members: MembersReply = try? client.ask(MembersRequest()) else { return [] }
     let alive = members.members.filter { $0.state == .alive && !$0.isSelf && !$0.impaired }
       .sorted { ($0.roles.contains("bridge") ? 0 : 1, $0.id) < ($1.roles.contains("bridge") ? 0 : 1, $1.id) }
       .prefix(2 * Welcome.peerLimit)
-    guard !alive.isEmpty, let papers: CertificatesReply = try? client.ask(.certificates(of: alive.map(\.id))) else {
+    guard !alive.isEmpty, let papers: CertificatesReply = try? client.ask(CertificatesRequest(hosts: alive.map(\.id)))
+    else {
       return []
     }
     return alive.compactMap { member in

@@ -101,7 +101,7 @@ struct BackupRunCommand: ParsableCommand {
       func tellNode(path: String?, problem: String?) throws(Fault) {
         let result = BackupResult(at: console.now, path: path, problem: problem)
         let _: BackupStatusReply = try console.connect().ask(
-          .service(BackupResultRequest(result, daily: folder == nil)))
+          BackupResultRequest(result, daily: folder == nil))
       }
       guard try BackupRun.isHome(console) else { return try askHome(console) }
       var reply: BackupReply
@@ -136,7 +136,7 @@ struct BackupRunCommand: ParsableCommand {
     let client: ControlClient = try console.connect(timeout: .seconds(12 * 3_600))
     client.onSlow = nil
     console.showIfSlow("home is making the backup")
-    let reply: BackupStatusReply = try client.ask(.service(BackupNowRequest()))
+    let reply: BackupStatusReply = try client.ask(BackupNowRequest())
     guard reply.lastAttempt?.path != nil else {
       throw Fault(.backupFailed, ["reason": reply.lastAttempt?.problem ?? "home has given no reason"])
     }
@@ -184,7 +184,7 @@ struct BackupScheduleCommand: ParsableCommand {
         schedule?.isKeepChosen = options.keep.map { _ in true }
         if let path { schedule?.mounted = try BackupTarget.isMounted(path, console) }
       }
-      return console.show(try client.ask(.service(BackupScheduleRequest(schedule)), for: BackupStatusReply.self))
+      return console.show(try client.ask(BackupScheduleRequest(schedule), for: BackupStatusReply.self))
     }
   }
 }
@@ -198,7 +198,7 @@ struct BackupStatusCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      console.show(try console.connect().ask(.service(BackupStatusRequest()), for: BackupStatusReply.self))
+      console.show(try console.connect().ask(BackupStatusRequest(), for: BackupStatusReply.self))
     }
   }
 }

@@ -28,7 +28,7 @@ struct BackupRun {
   private let root: String
 
   static func isHome(_ console: Console) throws(Fault) -> Bool {
-    let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+    let files: GameFilesReply = try console.connect().ask(GameFilesRequest())
     return try console.setup().settings.hasOperatorTree && files.isSource
   }
 
@@ -123,9 +123,9 @@ struct BackupRun {
   /// What only a deploy or the operator changes.
   private func addFiles(to draft: BackupDraft, in parent: String) throws(Fault) {
     console.say("copying \(root) ...")
-    let worlds: WorldReply = try console.connect().ask(.world(.show))
+    let worlds: WorldReply = try console.connect().ask(WorldRequest())
     guard let version = worlds.versions.first?.version,
-      let document = (try console.connect().ask(.world(.document(version: version))) as WorldDocumentReply).bytes
+      let document = (try console.connect().ask(WorldDocumentRequest(version: version)) as WorldDocumentReply).bytes
     else { throw Fault(.backupFailed, ["reason": "there is no world"]) }
     try draft.add(document, as: .world)
     let others = [parent, console.nodeDirectory, setup.folder.data, setup.folder.keys]

@@ -24,7 +24,7 @@ struct BackupTarget {
       (clientOptions, detour) = (options.clientOptions, nil)
       return
     }
-    let status: BackupStatusReply = try console.connect().ask(.service(BackupStatusRequest()))
+    let status: BackupStatusReply = try console.connect().ask(BackupStatusRequest())
     let schedule: BackupSchedule = status.schedule ?? .standard
     retention = options.keep.map(BackupRetention.days) ?? BackupRetention(schedule)
     logs = schedule.logs && !options.noLogs

@@ -10,15 +10,15 @@ struct OpenCut {
 
   init(on client: ControlClient) throws(Fault) {
     self.client = client
-    reply = try client.ask(.service(BeginCutRequest()), for: CutReply.self)
+    reply = try client.ask(BeginCutRequest(), for: CutReply.self)
   }
 
   var isComplete: Bool { reply.isComplete }
 
   func end() throws(Fault) {
-    _ = try client.ask(.service(EndCutRequest(cut: reply.cut, collects: false)), for: CutStateReply.self)
+    _ = try client.ask(EndCutRequest(cut: reply.cut, collects: false), for: CutStateReply.self)
   }
 
   /// The client's next reply has the map state.
-  func endAndCollect() throws(Fault) { try client.send(.service(EndCutRequest(cut: reply.cut, collects: true))) }
+  func endAndCollect() throws(Fault) { try client.send(EndCutRequest(cut: reply.cut, collects: true)) }
 }

@@ -37,12 +37,12 @@ struct WithdrawKeyCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       // Without a node, nobody is asked for a passphrase.
-      let _: BackupStatusReply = try console.connect().ask(.service(BackupStatusRequest()))
+      let _: BackupStatusReply = try console.connect().ask(BackupStatusRequest())
       try secureCopy(Keyring(console), console)
-      var reply: BackupStatusReply = try console.connect().ask(.service(WithdrawKeyRequest()))
+      var reply: BackupStatusReply = try console.connect().ask(WithdrawKeyRequest())
       console.say("removing the key from the backups ...")
       _ = Polling.wait(upTo: WithdrawKeyCommand.patience, every: .milliseconds(500)) {
-        reply = (try? console.connect().ask(.service(BackupStatusRequest()))) ?? reply
+        reply = (try? console.connect().ask(BackupStatusRequest())) ?? reply
         return reply.isWithdrawing != true
       }
       let isComplete: Bool = reply.keyCopies == []

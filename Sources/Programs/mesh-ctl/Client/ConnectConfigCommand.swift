@@ -64,7 +64,7 @@ struct ConnectConfigCommand: ParsableCommand {
   /// The addresses of the other two login doors.
   private func otherHomes(_ console: Console) throws(Fault) -> [String] {
     let (ids, reply): ([String], MembersReply) = try (
-      console.homeStatus().home?.hosts.map(\.host.id) ?? [], console.connect().ask(.members)
+      console.homeStatus().home?.hosts.map(\.host.id) ?? [], console.connect().ask(MembersRequest())
     )
     return reply.members.filter { !$0.isSelf && ids.contains($0.id) }.compactMap { $0.address.flatMap { Endpoint($0) } }
       .filter(\.isIPv4)
@@ -77,7 +77,7 @@ struct ConnectConfigCommand: ParsableCommand {
     var name = settings.network.advertised?.host
     // A copied tree has the first home's char_ip.
     if name == nil, settings.home.isEnabled {
-      name = Endpoint((try console.connect().ask(.status) as StatusReply).own.address)?.addressText
+      name = Endpoint((try console.connect().ask(StatusRequest()) as StatusReply).own.address)?.addressText
     }
     if name == nil, !settings.operatorTree.isEmpty {
       name = try CharServerSettings(of: settings.servedTree).publicAddress

@@ -17,7 +17,7 @@ struct BridgeCallsCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: CallsReply = try console.connect().ask(.service(CallsRequest()))
+        let reply: CallsReply = try console.connect().ask(CallsRequest())
         let screen = CallsScreen(reply, for: console.terminal)
         console.show(
           reply, text: screen.text, plain: screen.plain(header: console.wantsHeader), verdict: screen.verdict)

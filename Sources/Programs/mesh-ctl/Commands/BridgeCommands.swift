@@ -29,7 +29,7 @@ struct BridgeStatusCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: BridgeReply = try console.connect().ask(.bridge(.status))
+        let reply: BridgeReply = try console.connect().ask(BridgeStatusRequest())
         let screen = BridgeScreen(for: console.terminal)
         console.show(reply, text: screen.text(reply), plain: BridgeScreen.plain(reply), verdict: screen.verdict(reply))
         return reply.verdict.health.exitCode
@@ -53,7 +53,7 @@ struct BridgeFramesCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: BridgeFramesReply = try console.connect().ask(.bridge(.frames))
+        let reply: BridgeFramesReply = try console.connect().ask(BridgeFramesRequest())
         let screen = BridgeScreen(for: console.terminal)
         console.show(reply, text: screen.text(reply), plain: BridgeScreen.plain(reply), verdict: screen.verdict(reply))
         return .ok
@@ -78,7 +78,7 @@ struct BridgeQueueCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: BridgeQueueReply = try console.connect().ask(.bridge(.queue))
+        let reply: BridgeQueueReply = try console.connect().ask(BridgeQueueRequest())
         let screen = BridgeScreen(for: console.terminal)
         console.show(reply, text: screen.text(reply), plain: BridgeScreen.plain(reply), verdict: screen.verdict(reply))
         return .ok

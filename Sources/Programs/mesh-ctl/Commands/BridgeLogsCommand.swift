@@ -16,7 +16,7 @@ struct BridgeLogsCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: GameLogsReply = try console.connect().ask(.service(GameLogsRequest()))
+        let reply: GameLogsReply = try console.connect().ask(GameLogsRequest())
         let screen = GameLogsScreen(reply, for: console.terminal)
         console.show(
           reply, text: screen.text, plain: screen.plain(header: console.wantsHeader), verdict: screen.verdict)

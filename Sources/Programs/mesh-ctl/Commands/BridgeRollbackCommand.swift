@@ -27,7 +27,7 @@ struct BridgeRollbackCommand: ParsableCommand {
         ? "Plan: write the mesh's variables, shops and saves to the database. If it is older, items can exist twice.\n"
         : "Plan: disconnect all players, and discard the mesh's variables, shops, map state and unwritten saves.\n"
       guard try order.confirm(plan, command: "bridge rollback", console) else { return .ok }
-      let reply: BridgeReply = try console.connect().ask(.service(RollbackRequest(ignore ? .ignore : .accept)))
+      let reply: BridgeReply = try console.connect().ask(RollbackRequest(ignore ? .ignore : .accept))
       let text = "The game is starting. To follow it:  mesh-ctl status --watch\n"
       console.show(reply, text: text, plain: "", verdict: text)
       return .ok

@@ -41,7 +41,7 @@ struct BridgeSavesCommand: ParsableCommand {
         guard try order.confirm(plan, command: "bridge saves", console) else { return .ok }
         request = SettleSavesRequest(write != nil ? .write : .discard, owner: UInt32(owner))
       }
-      let reply: KeptSavesReply = try console.connect().ask(.service(request))
+      let reply: KeptSavesReply = try console.connect().ask(request)
       let screen = KeptSavesScreen(reply, for: console.terminal)
       console.show(reply, text: screen.text, plain: screen.plain(header: console.wantsHeader), verdict: screen.verdict)
       return reply.health.exitCode

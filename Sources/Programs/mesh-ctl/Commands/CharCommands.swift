@@ -31,7 +31,7 @@ struct CharHistoryCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: CharacterHistoryReply = try console.connect().ask(.firewall(.history(character: character)))
+      let reply: CharacterHistoryReply = try console.connect().ask(CharacterHistoryRequest(character: character))
       console.show(reply, console.firewallScreen.page(reply))
       return .ok
     }
@@ -57,7 +57,7 @@ struct CharDiffCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let reply: CharacterDiffReply = try console.connect().ask(
-        .firewall(.diff(character: character, from: from, to: to)))
+        CharacterDiffRequest(character: character, version: from, to: to))
       console.show(reply, console.firewallScreen.page(reply))
       return .ok
     }
@@ -88,9 +88,8 @@ struct CharRestoreCommand: ParsableCommand {
   var disconnect: Bool = false
 
   func run() throws {
-    try danger.run(
-      .restore(character: character, version: version, disconnects: disconnect), "restore \(version)", "char restore",
-      global)
+    let request = CharacterRestoreRequest(character: character, version: version, disconnect: disconnect)
+    try danger.run(request, "restore \(version)", "char restore", global)
   }
 }
 
@@ -117,10 +116,10 @@ struct CharTouchedCommand: ParsableCommand {
       // The node reads the history of every character that has played since.
       let client = try console.connect(timeout: max(.seconds(30), global.timeout.duration))
       let start = since.timestamp(now: console.now)
-      var reply: TouchedReply = try client.ask(.firewall(.touched(host: host, since: start, after: 0)))
+      var reply: TouchedReply = try client.ask(TouchedRequest(host: host, since: start, after: 0))
       while reply.more, let last = reply.characters.last {
         let page: TouchedReply = try client.ask(
-          .firewall(.touched(host: host, since: start, after: UInt64(last.character))))
+          TouchedRequest(host: host, since: start, after: UInt64(last.character)))
         reply.characters += page.characters
         reply.more = page.more
       }

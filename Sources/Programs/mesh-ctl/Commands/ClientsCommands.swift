@@ -14,7 +14,7 @@ struct ClientsCommand: ParsableCommand {
     defaultSubcommand: ClientsShowCommand.self)
 
   fileprivate static func show(_ request: some ServiceRequest, _ console: Console) throws(Fault) -> Control.ExitCode {
-    let reply: ClientsReply = try console.connect().ask(.service(request))
+    let reply: ClientsReply = try console.connect().ask(request)
     let screen = ClientsScreen(reply, for: console.terminal)
     console.show(reply, text: screen.text, plain: screen.plain(header: console.wantsHeader), verdict: screen.verdict)
     return .ok

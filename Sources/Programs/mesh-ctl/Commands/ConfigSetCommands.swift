@@ -64,7 +64,7 @@ extension Console {
   }
 
   fileprivate func change(_ setting: Setting, to value: String?) throws(Fault) -> Control.ExitCode {
-    let reply: ReloadReply = try connect().ask(.service(SetSettingRequest(name: setting.path, value: value)))
+    let reply: ReloadReply = try connect().ask(SetSettingRequest(name: setting.path, value: value))
     for warning in reply.warnings { say("warning: \(warning.printable())") }
     let moment: String =
       switch setting.change {

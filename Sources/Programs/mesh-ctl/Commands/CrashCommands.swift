@@ -33,7 +33,7 @@ struct CrashesShowCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: CrashesReply = try console.connect().ask(.service(CrashesRequest(id: id, limit: limit)))
+      let reply: CrashesReply = try console.connect().ask(CrashesRequest(id: id, limit: limit))
       let screen = CrashesScreen(reply, for: console.terminal)
       console.show(reply, text: screen.text, plain: screen.plain(header: console.wantsHeader), verdict: screen.verdict)
       return .ok
@@ -51,7 +51,7 @@ struct CrashesLiftCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: CrashesReply = try console.connect().ask(.service(LiftRequest(id: id)))
+      let reply: CrashesReply = try console.connect().ask(LiftRequest(id: id))
       let text = "measure \(id) is lifted; \(reply.measures.count) still in force\n"
       console.show(reply, text: text, plain: "\(id)\tlifted\n", verdict: text)
       return .ok
@@ -83,7 +83,7 @@ struct ConsoleCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       var request = ConsoleRequest(shard: shard, errors: errors, limit: limit)
       while true {
-        let reply: ConsoleReply = try console.connect().ask(.service(request))
+        let reply: ConsoleReply = try console.connect().ask(request)
         let (screen, isFirst) = (ConsoleScreen(reply, for: console.terminal), request.after == nil)
         if isFirst, !reply.coversAllHosts { console.say("only this host's map-servers; the bridge has all") }
         if isFirst || !reply.lines.isEmpty {

@@ -53,7 +53,7 @@ struct DoctorCommand: ParsableCommand {
     guard !wanted.isEmpty else { return [] }
     do throws(Fault) {
       let client = try console.connect(timeout: max(global.timeout.duration, DoctorCommand.patience))
-      let reply: DoctorReply = try client.ask(.doctor(checks: check == nil ? [] : wanted.map(\.rawValue)))
+      let reply: DoctorReply = try client.ask(DoctorRequest(checks: check == nil ? [] : wanted.map(\.rawValue)))
       // All that the node tells, also checks that this program does not know yet; but what is ours is made here.
       return reply.checks.filter { finding in
         DoctorCheck(rawValue: finding.name).map { wanted.contains($0) } ?? (check == nil)

@@ -39,7 +39,7 @@ struct DrillRunCommand: ParsableCommand {
       let client = try console.connect()
       console.showIfSlow("waiting for the failover")
       // The node answers when everybody plays, or after a minute.
-      try client.send(.service(DrillRequest(name: shard)))
+      try client.send(DrillRequest(name: shard))
       guard let reply = try client.next(DrillReply.self, within: .seconds(70)) else {
         throw Fault(.noNode, ["socket": try console.socketPath()], evidence: ["the node closed the connection"])
       }
@@ -64,7 +64,7 @@ struct DrillHistoryCommand: ParsableCommand {
 
   static func show(_ request: some ServiceRequest, _ options: GlobalOptions) throws {
     try Console.run(options) { console throws(Fault) in
-      let reply: DrillsReply = try console.connect().ask(.service(request))
+      let reply: DrillsReply = try console.connect().ask(request)
       let screen = DrillScreen(for: console.terminal)
       console.show(
         reply, text: screen.text(reply), plain: DrillScreen.plain(reply, header: console.wantsHeader),

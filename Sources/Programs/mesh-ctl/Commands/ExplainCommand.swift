@@ -53,8 +53,8 @@ struct ExplainCommand: ParsableCommand {
         verdict: screen.verdict(placed))
       return .ok
     }
-    let members: MembersReply = try client.ask(.members)
-    let ring: RingReply? = try unless([.noWorld]) { () throws(Fault) in try client.ask(.shards(.ring)) }
+    let members: MembersReply = try client.ask(MembersRequest())
+    let ring: RingReply? = try unless([.noWorld]) { () throws(Fault) in try client.ask(RingRequest()) }
     guard let member = members.members.called(topic).first else {
       unknown.notes.append(
         ring == nil
@@ -69,7 +69,7 @@ struct ExplainCommand: ParsableCommand {
   }
 
   private func ask(_ client: ControlClient) throws(Fault) -> PlacementReply? {
-    try unless([.noWorld, .mapUnknown]) { () throws(Fault) in try client.ask(.shards(.explain(map: topic))) }
+    try unless([.noWorld, .mapUnknown]) { () throws(Fault) in try client.ask(PlacementRequest(map: topic)) }
   }
 
   /// `nil` for the faults that only mean that there is no such thing here.
@@ -91,7 +91,7 @@ struct VersionCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let status: StatusReply? = try? console.connect(timeout: .seconds(1)).ask(.status)
+      let status: StatusReply? = try? console.connect(timeout: .seconds(1)).ask(StatusRequest())
       var reply = VersionReply(
         program: ProductVersion.text, control: ControlRequest.version, node: status?.own.version)
       (reply.commit, reply.nodeCommit) = (ProductVersion.commit, status?.own.commit)

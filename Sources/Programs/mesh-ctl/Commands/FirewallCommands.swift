@@ -32,7 +32,7 @@ struct FirewallStatusCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: FirewallReply = try console.connect().ask(.firewall(.status))
+        let reply: FirewallReply = try console.connect().ask(FirewallStatusRequest())
         console.show(reply, console.firewallScreen.page(reply))
         return reply.health.exitCode
       }
@@ -59,7 +59,7 @@ struct FirewallListCommand: ParsableCommand {
       var reply = IncidentsReply(at: console.now, incidents: [], more: true)
       while reply.more {
         let page: IncidentsReply = try client.ask(
-          .firewall(.list(host: host, includesClosed: all, after: reply.incidents.last?.id ?? 0)))
+          IncidentsRequest(host: host, all: all, after: reply.incidents.last?.id ?? 0))
         reply = IncidentsReply(at: page.at, incidents: reply.incidents + page.incidents, more: page.more)
       }
       console.show(reply, console.firewallScreen.page(reply))
@@ -80,7 +80,7 @@ struct FirewallShowCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: IncidentsReply = try console.connect().ask(.firewall(.show(id: id)))
+      let reply: IncidentsReply = try console.connect().ask(IncidentRequest(id: id))
       for incident in reply.incidents { console.show(reply, console.firewallScreen.page(incident)) }
       return .ok
     }
@@ -122,10 +122,10 @@ struct FirewallReleaseCommand: ParsableCommand {
 
   func run() throws {
     if let id {
-      try danger.run(
-        .release(id: id, overwrites: overwrite, disconnects: disconnect), "release \(id)", "firewall release", global)
+      let request = FirewallReleaseRequest(.save(id: id, overwrite: overwrite, disconnect: disconnect))
+      try danger.run(request, "release \(id)", "firewall release", global)
     } else if let host {
-      try danger.run(.releaseHost(host), "release \(host)", "firewall release", global)
+      try danger.run(FirewallReleaseRequest(.host(host)), "release \(host)", "firewall release", global)
     }
   }
 }
@@ -145,7 +145,7 @@ struct FirewallDropCommand: ParsableCommand {
   @Argument(help: "A held save from `mesh-ctl firewall list`.")
   var id: UInt64
 
-  func run() throws { try danger.run(.drop(id: id), "drop \(id)", "firewall drop", global) }
+  func run() throws { try danger.run(FirewallDropRequest(id: id), "drop \(id)", "firewall drop", global) }
 }
 
 extension Console {
@@ -158,9 +158,10 @@ extension Console {
 
 extension DangerOptions {
   /// Asks the node for the plan, has it confirmed and applies it.
-  func run(_ change: FirewallRequest.Change, _ sentence: String, _ command: String, _ global: GlobalOptions) throws {
+  func run(_ change: some FirewallChangeRequest, _ sentence: String, _ command: String, _ global: GlobalOptions) throws
+  {
     try Console.run(global) { console throws(Fault) in
-      let plan: FirewallChangeReply = try console.connect().ask(.firewall(.change(change, plan: nil, reason: nil)))
+      let plan: FirewallChangeReply = try console.connect().ask(change)
       guard !dryRun else {
         console.show(plan, console.firewallScreen.page(plan))
         return .ok
@@ -171,7 +172,10 @@ extension DangerOptions {
       console.showIfSlow("applying the change")
       // A new connection, because the prompt may outlast an idle one. A player gets 20 s to leave.
       let client = try console.connect(timeout: max(.seconds(30), global.timeout.duration))
-      let done: FirewallChangeReply = try client.ask(.firewall(.change(change, plan: plan.plan, reason: reason)))
+      var request = change
+      request.plan = plan.plan
+      request.reason = reason
+      let done: FirewallChangeReply = try client.ask(request)
       console.show(done, console.firewallScreen.page(done))
       return .ok
     }

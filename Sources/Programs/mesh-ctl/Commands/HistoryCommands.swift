@@ -20,7 +20,7 @@ struct StateHistoryCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: StateHistoryReply = try console.connect().ask(.shards(.history(shard: shard)))
+      let reply: StateHistoryReply = try console.connect().ask(StateHistoryRequest(shard: shard))
       console.show(
         reply, text: reply.text(for: console.terminal), plain: reply.plain(header: console.wantsHeader),
         verdict: Plural.of(reply.snapshots.count, "snapshot") + "\n")
@@ -70,7 +70,7 @@ struct StateRestoreCommand: ParsableCommand {
       let client = try console.connect()
       let number = try number(client, console)
       let plan: StateRestoreReply = try client.ask(
-        .shards(.restore(StateRestore(shard: shard, snapshot: number))))
+        StateRestoreRequest(shard: shard, snapshot: number))
       let name = plan.shard.printable(limit: 31)
       let text =
         "restore shard \(name) to snapshot \(plan.snapshot) of \(plan.takenAt)\n"
@@ -93,7 +93,7 @@ struct StateRestoreCommand: ParsableCommand {
 
   private func number(_ client: ControlClient, _ console: Console) throws(Fault) -> UInt64 {
     if let snapshot { return snapshot }
-    let history: StateHistoryReply = try client.ask(.shards(.history(shard: shard)))
+    let history: StateHistoryReply = try client.ask(StateHistoryRequest(shard: shard))
     let moment = at?.timestamp(now: console.now) ?? console.now
     guard let found = history.last(before: moment) else {
       throw Fault(
@@ -111,7 +111,7 @@ struct StateRestoreCommand: ParsableCommand {
     // The connection may have been closed while the question was read.
     let client = try console.connect()
     try client.send(
-      .shards(.restore(StateRestore(shard: shard, snapshot: plan.snapshot, plan: plan.plan, reason: reason))))
+      StateRestoreRequest(shard: shard, snapshot: plan.snapshot, plan: plan.plan, reason: reason))
     console.showIfSlow("restoring the state")
     let limit = patience?.duration ?? StateRestoreCommand.standardPatience
     do throws(Fault) {

@@ -33,10 +33,10 @@ struct StopCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let request = StopGameRequest(seconds: UInt64(delay.seconds), message: message)
       try request.validate()
-      var reply: MaintenanceReply = try console.connect().ask(.service(MaintenanceRequest()))
+      var reply: MaintenanceReply = try console.connect().ask(MaintenanceRequest())
       let plan: String = "Plan: warn the players for \(delay.duration.shown), log them out, and end all map-servers."
       if try order.confirm(plan, command: "stop", console) {
-        reply = try awaitEnd(of: console.connect().ask(.service(request)), console)
+        reply = try awaitEnd(of: console.connect().ask(request), console)
         for doubt in console.warnings(among: [.sqlErrorsUnseen]) ?? [] { console.say("warning: " + doubt.sentence) }
       }
       console.show(reply)
@@ -51,7 +51,7 @@ struct StopCommand: ParsableCommand {
     var (reply, lastHope): (MaintenanceReply, ContinuousClock.Instant) = (first, began)
     func hasEnded() -> Bool { reply.state == .stopped || reply.state == .running }
     _ = Polling.wait(upTo: delay.duration + StopCommand.patience, every: .milliseconds(200)) {
-      reply = (try? console.connect().ask(.service(MaintenanceRequest()))) ?? reply
+      reply = (try? console.connect().ask(MaintenanceRequest())) ?? reply
       if reply.missing?.allSatisfy({ $0.command != nil }) != true { lastHope = .now }
       return hasEnded() || .now > lastHope + StopCommand.retryTime
     }
@@ -81,7 +81,7 @@ struct StartCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: MaintenanceReply = try console.connect().ask(.service(StartGameRequest()))
+      let reply: MaintenanceReply = try console.connect().ask(StartGameRequest())
       console.showIfSlow("waiting for the map-servers")
       let isOpen: Bool = Polling.wait(upTo: StartCommand.loadingTime, every: .milliseconds(200)) {
         console.warnings(among: [.gameStopped, .nothingServed, .shardDown, .bridgeSilent])?.isEmpty == true
@@ -107,7 +107,7 @@ extension Console {
 
   /// Nil if the node does not answer.
   fileprivate func warnings(among codes: [ErrorCode]) -> [Warning]? {
-    (try? connect().ask(.status, for: StatusReply.self))?.warnings.filter { $0.isOne(of: codes) }
+    (try? connect().ask(StatusRequest(), for: StatusReply.self))?.warnings.filter { $0.isOne(of: codes) }
   }
 
   fileprivate func stillWaiting(for action: String, after time: Duration, causes: [ErrorCode]) -> Fault {

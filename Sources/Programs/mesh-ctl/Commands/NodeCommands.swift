@@ -38,7 +38,7 @@ struct StatusCommand: ParsableCommand {
   }
 
   static func show(_ console: Console) throws(Fault) -> ExitCode {
-    let reply: StatusReply = try console.connect().ask(.status)
+    let reply: StatusReply = try console.connect().ask(StatusRequest())
     console.show(
       reply, text: StatusScreen.text(reply, for: console.terminal), plain: StatusScreen.plain(reply),
       verdict: StatusScreen.verdict(reply, for: console.terminal))
@@ -50,7 +50,7 @@ struct StatusCommand: ParsableCommand {
     console.showIfSlow("waiting for the state `\(wanted.rawValue)`")
     let limit = ContinuousClock.now + patience.duration
     while true {
-      if let reply: StatusReply = try? console.connect().ask(.status), wanted.holds(reply) { return }
+      if let reply: StatusReply = try? console.connect().ask(StatusRequest()), wanted.holds(reply) { return }
       guard ContinuousClock.now < limit else {
         throw Fault(.timeOut, ["what": wanted.rawValue, "time": patience.duration.shown])
       }
@@ -98,7 +98,7 @@ struct MembersCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        var reply: MembersReply = try console.connect().ask(.members)
+        var reply: MembersReply = try console.connect().ask(MembersRequest())
         let filter = MemberFilter(states: state, roles: role, names: name)
         // The verdict is about the mesh, not about the filter.
         let verdict = MembersScreen.verdict(reply, for: console.terminal)
@@ -130,19 +130,19 @@ struct EventsCommand: ParsableCommand {
   var since: Moment?
 
   @Option(name: .long, help: "Maximum number of entries.")
-  var limit: Int = EventsQuery.limitDefault
+  var limit: Int = EventsRequest.limitDefault
 
   func validate() throws {
-    guard (1...EventsQuery.limitMaximum).contains(limit) else {
-      throw ValidationError("--limit is 1 to \(EventsQuery.limitMaximum), as many as a node keeps.")
+    guard (1...EventsRequest.limitMaximum).contains(limit) else {
+      throw ValidationError("--limit is 1 to \(EventsRequest.limitMaximum), as many as a node keeps.")
     }
   }
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let query = EventsQuery(since: since?.timestamp(now: console.now), limit: limit, follow: follow)
+      let query = EventsRequest(since: since?.timestamp(now: console.now), limit: limit, follow: follow)
       let client = try console.connect()
-      try client.send(.events(query))
+      try client.send(query)
       var screen = EventsScreen(for: console.terminal)
       var patience: Duration? = global.timeout.duration
       var header = console.wantsHeader
@@ -179,7 +179,7 @@ struct LeaveCommand: ParsableCommand {
       // A node that cannot make the forecast must still stop.
       for note in (try? LeaveForecast(console.connect()))?.notes ?? [] { console.say("note: \(note)") }
       let client = try console.connect()
-      try client.send(.leave)
+      try client.send(LeaveRequest())
       guard var reply = try client.next(LeaveReply.self, within: global.timeout.duration) else {
         throw Fault(.noNode, ["socket": try console.socketPath()], evidence: ["the node closed the connection"])
       }

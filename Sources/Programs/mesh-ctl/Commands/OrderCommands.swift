@@ -34,8 +34,8 @@ private struct OrderScene {
   let own: MemberReport
 
   init(_ client: ControlClient) throws(Fault) {
-    ring = try client.ask(.shards(.ring))
-    members = (try client.ask(.members) as MembersReply).members
+    ring = try client.ask(RingRequest())
+    members = (try client.ask(MembersRequest()) as MembersReply).members
     guard let own = members.first(where: \.isSelf) else {
       throw Fault(.badReply, ["socket": "the node", "reason": "it is not among its own members"])
     }
@@ -89,7 +89,7 @@ struct DrainCommand: ParsableCommand {
       let scene = try OrderScene(client)
       let target = try host.map { name throws(Fault) in try scene.member(name) } ?? scene.own
       if !target.isSelf, !order.dryRun { try scene.requireSteward() }
-      let plan: DrainPlanReply = try client.ask(.shards(.drainPlan(host: target.id)))
+      let plan: DrainPlanReply = try client.ask(DrainPlanRequest(host: target.id))
       if order.dryRun {
         console.show(
           plan, text: DrainScreen.plan(plan, for: console.terminal),
@@ -106,7 +106,7 @@ struct DrainCommand: ParsableCommand {
   private func carryOut(
     _ target: MemberReport, plan: DrainPlanReply, _ client: ControlClient, _ console: Console
   ) throws(Fault) -> ExitCode {
-    try client.send(.shards(.drain(host: target.isSelf ? nil : target.id)))
+    try client.send(DrainRequest(host: target.isSelf ? nil : target.id))
     let watch = DrainWatch(console, patience: detach ? .zero : patience?.duration, plan: plan)
     guard let reply = try watch.follow(client, until: global.timeout.duration) else {
       throw Fault(
@@ -133,7 +133,7 @@ struct UndrainCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: DrainReply = try console.connect().ask(.shards(.undrain(host: host)))
+      let reply: DrainReply = try console.connect().ask(UndrainRequest(host: host))
       let sentence = "\(reply.host.shown) gets shards again\n"
       console.show(reply, text: sentence, plain: reply.plain, verdict: sentence)
       return .ok
@@ -164,7 +164,7 @@ struct PinCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let client = try console.connect()
-      let placed: PlacementReply = try client.ask(.shards(.explain(map: map)))
+      let placed: PlacementReply = try client.ask(PlacementRequest(map: map))
       let scene = try OrderScene(client)
       let target = try scene.member(host)
       try scene.requireSteward()
@@ -179,7 +179,7 @@ struct PinCommand: ParsableCommand {
           console)
         return .ok
       }
-      let reply: PinReply = try console.connect().ask(.shards(.pin(map: map, host: target.id)))
+      let reply: PinReply = try console.connect().ask(PinRequest(map: map, host: target.id))
       show(
         reply, "shard \(reply.shard.printable(limit: 31)) is pinned to \(target.host.shown)\n", console)
       return .ok
@@ -222,7 +222,7 @@ struct UnpinCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: PinReply = try console.connect().ask(.shards(.unpin(map: map)))
+      let reply: PinReply = try console.connect().ask(UnpinRequest(map: map))
       let sentence = "shard \(reply.shard.printable(limit: 31)) is not pinned\n"
       console.show(reply, text: sentence, plain: reply.plain, verdict: sentence)
       return .ok

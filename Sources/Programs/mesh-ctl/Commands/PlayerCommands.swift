@@ -30,9 +30,9 @@ struct PlayersCommand: ParsableCommand {
 
   /// A node tells them in slices.
   private static func all(on map: String?, of client: ControlClient) throws(Fault) -> PlayersReply {
-    var reply: PlayersReply = try client.ask(.bridge(.players(on: map, after: 0)))
+    var reply: PlayersReply = try client.ask(PlayersRequest(map: map))
     while reply.more, let last = reply.players.last?.account {
-      var next: PlayersReply = try client.ask(.bridge(.players(on: map, after: last)))
+      var next: PlayersReply = try client.ask(PlayersRequest(map: map, after: last))
       next.players = reply.players + next.players
       guard next.players.count > reply.players.count else { break }
       reply = next
@@ -75,7 +75,7 @@ struct PlayerCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: PlayerReply = try console.connect().ask(.bridge(.player(name)))
+        let reply: PlayerReply = try console.connect().ask(PlayerRequest(name: name))
         let screen = PlayersScreen(for: console.terminal)
         console.show(
           reply, text: screen.text(reply), plain: PlayersScreen.plain(reply), verdict: screen.verdict(reply))

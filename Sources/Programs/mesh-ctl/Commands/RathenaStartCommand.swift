@@ -57,7 +57,7 @@ struct RathenaStartCommand: ParsableCommand {
   private func askNode(_ console: Console) throws(Fault) -> Control.ExitCode {
     if restart {
       if try console.ownCandidate()?.role == .primary { try console.shareTree() }
-      let _: HomeReply = try console.connect().ask(.service(HomeRestartRequest()))
+      let _: HomeReply = try console.connect().ask(HomeRestartRequest())
     }
     let reply = SetupReply(
       applied: restart, plan: restart ? ["restart rAthena's servers"] : [],

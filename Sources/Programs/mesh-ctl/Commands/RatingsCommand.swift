@@ -17,7 +17,7 @@ struct RatingsCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: MembersReply = try console.connect().ask(.members)
+        let reply: MembersReply = try console.connect().ask(MembersRequest())
         let screen = RatingsScreen(reply, for: console.terminal)
         console.show(
           reply, text: screen.text, plain: screen.plain(header: console.wantsHeader), verdict: screen.verdict)

@@ -16,7 +16,7 @@ struct ReloadCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: ReloadReply = try console.connect().ask(.reload)
+      let reply: ReloadReply = try console.connect().ask(ReloadSettingsRequest())
       for warning in reply.warnings { console.say("warning: \(warning.printable())") }
       let text = "reloaded \(reply.origin.printable()); \(reply.summary.printable())\n"
       console.show(reply, text: text, plain: reply.plain, verdict: "reloaded\n")

@@ -51,7 +51,7 @@ struct RenewCommand: ParsableCommand {
       var results: [RenewReply.Result] = []
       for start in stride(from: 0, to: renewed.count, by: ControlRequest.listLimit) {
         let part = Array(renewed[start..<min(start + ControlRequest.listLimit, renewed.count)])
-        let reply: RenewReply = try console.connect().ask(.renew(certificates: part))
+        let reply: RenewReply = try console.connect().ask(RenewRequest(certificates: part))
         results += reply.results
       }
       let reply = RenewReply(at: console.now, results: results)
@@ -69,7 +69,7 @@ struct RenewCommand: ParsableCommand {
     // Some bounded requests instead of one that the node would refuse.
     for start in stride(from: 0, to: hosts.count, by: ControlRequest.listLimit) {
       let names = isAll ? [] : Array(hosts[start..<min(start + ControlRequest.listLimit, hosts.count)])
-      let reply: CertificatesReply = try console.connect().ask(.certificates(of: names))
+      let reply: CertificatesReply = try console.connect().ask(CertificatesRequest(hosts: names))
       for name in names {
         guard reply.certificates.contains(where: { $0.host.name == name || $0.host.id == name }) else {
           throw Fault(.hostUnknown, ["name": name.printable(limit: 40)])

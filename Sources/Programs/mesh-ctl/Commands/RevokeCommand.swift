@@ -48,7 +48,7 @@ struct RevokeCommand: ParsableCommand {
       let revocation = try keyring.withOperator(operatorOptions, of: network, command: "revoke", console) { signer in
         Revocation(of: key, in: network.id, reason: reasonCode, issued: console.now.seconds, by: signer)
       }
-      let request = ControlRequest.revoke(revocation: revocation.bytes, reason: reason)
+      let request = RevokeRequest(revocation: revocation.bytes, reason: reason)
       // The connection may have been closed while the passphrase was typed.
       let reply: RevokeReply = try console.connect().ask(request)
       let sentence =
@@ -69,7 +69,7 @@ struct RevokeCommand: ParsableCommand {
   /// The node knows the certificates; a host that it has never met can be named by its key.
   private func resolve(_ client: ControlClient) throws(Fault) -> (HostKey, name: String, mayHaveBackups: Bool) {
     if let key = HostKey(host) { return (key, key.hostID.description, true) }
-    let reply: CertificatesReply = try client.ask(.certificates(of: [host]))
+    let reply: CertificatesReply = try client.ask(CertificatesRequest(hosts: [host]))
     let current = reply.certificates.filter { $0.state != .revoked }
     let found = (current.isEmpty ? reply.certificates : current).compactMap { $0.parsed }
     guard let certificate = found.first else { throw Fault(.hostUnknown, ["name": host.printable(limit: 40)]) }

@@ -16,7 +16,7 @@ struct RingCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        let reply: RingReply = try console.connect().ask(.shards(.ring))
+        let reply: RingReply = try console.connect().ask(RingRequest())
         let screen = RingScreen(for: console.terminal)
         console.show(
           reply, text: screen.text(reply), plain: RingScreen.plain(reply, header: console.wantsHeader),
@@ -59,7 +59,7 @@ struct MapsCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        var reply: MapsReply = try console.connect().ask(.shards(.maps))
+        var reply: MapsReply = try console.connect().ask(MapsRequest())
         let filter = ShardFilter(kinds: state, hosts: hosts, names: name)
         let screen = MapsScreen(for: console.terminal)
         // The verdict is about the mesh, not about the filter.
@@ -93,8 +93,8 @@ struct MapCommand: ParsableCommand {
   func run() throws {
     try Console.run(global, canWatch: true) { console throws(Fault) in
       try console.repeating { () throws(Fault) in
-        var reply: PlacementReply = try console.connect().ask(.shards(.explain(map: map)))
-        reply.mapState = try console.connect().ask(.shards(.mapState(map: map))) as MapStateReply
+        var reply: PlacementReply = try console.connect().ask(PlacementRequest(map: map))
+        reply.mapState = try console.connect().ask(MapStateRequest(map: map)) as MapStateReply
         let screen = PlacementScreen(for: console.terminal)
         console.show(
           reply, text: screen.facts(reply), plain: PlacementScreen.plainFacts(reply), verdict: screen.verdict(reply))

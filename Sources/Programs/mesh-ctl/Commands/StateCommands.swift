@@ -74,8 +74,8 @@ struct StateGetCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let request = ShardRequest.get(shard: shard, key: try form.bytes(key, "the key"))
-      let reply: StateReply = try console.connect().ask(.shards(request))
+      let request = StateGetRequest(shard: shard, key: try form.bytes(key, "the key"))
+      let reply: StateReply = try console.connect().ask(request)
       let value = reply.value.map { form.shown($0) + "\n" } ?? ""
       if raw, !console.options.json {
         try console.printBytes(reply.value?.bytes ?? [])
@@ -101,7 +101,7 @@ struct StateWriteOptions: ParsableArguments {
     help: ArgumentHelp(
       "When to acknowledge: critical, once on disk at every in-sync replica; normal, once all have received it; volatile, immediately and without logging.",
       valueName: "critical|normal|volatile"))
-  var durability: StateWrite.Durability = .critical
+  var durability: StateDurability = .critical
 
   @Option(
     name: .long,
@@ -125,7 +125,7 @@ struct StateWriteOptions: ParsableArguments {
   }
 }
 
-extension StateWrite.Durability: ExpressibleByArgument {}
+extension StateDurability: ExpressibleByArgument {}
 
 struct StatePutCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -153,7 +153,7 @@ struct StatePutCommand: ParsableCommand {
     try Console.run(global) { console throws(Fault) in
       let key = try form.bytes(key, "the key")
       let bytes = if let value { try form.bytes(value, "the value") } else { try standardInput(console) }
-      try console.write(StateWrite(shard: shard, key: key, value: bytes, write), "written")
+      try console.write(StatePutRequest(shard: shard, key: key, value: bytes), write, "written")
       return .ok
     }
   }
@@ -196,23 +196,21 @@ struct StateDeleteCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let key = try form.bytes(key, "the key")
-      try console.write(StateWrite(shard: shard, key: key, value: nil, write), "deleted")
+      try console.write(StateDeleteRequest(shard: shard, key: key), write, "deleted")
       return .ok
     }
   }
 }
 
-extension StateWrite {
-  fileprivate init(shard: String, key: [UInt8], value: [UInt8]?, _ options: StateWriteOptions) {
-    self.init(
-      shard: shard, key: key, value: value, durability: options.durability, expected: options.expect,
-      client: options.client, clientSequence: options.clientSequence)
-  }
-}
-
 extension Console {
-  fileprivate func write(_ write: StateWrite, _ word: String) throws(Fault) {
-    let reply: StateWriteReply = try connect().ask(.shards(.write(write)))
+  fileprivate func write(_ request: some StateWriteRequest, _ options: StateWriteOptions, _ word: String) throws(Fault)
+  {
+    var write = request
+    write.durability = options.durability
+    write.expected = options.expect
+    write.client = options.client
+    write.clientSequence = options.clientSequence
+    let reply: StateWriteReply = try connect().ask(write)
     // What is volatile stands in no log.
     let place =
       reply.sequence == 0
@@ -251,21 +249,20 @@ struct StateListCommand: ParsableCommand {
   var after: String?
 
   @Option(name: .long, help: "Maximum number of entries.")
-  var limit: Int = ShardRequest.listLimit
+  var limit: Int = StateListRequest.limitMaximum
 
   func validate() throws {
-    guard (1...ShardRequest.listLimit).contains(limit) else {
-      throw ValidationError("--limit is 1 to \(ShardRequest.listLimit); go on with --after.")
+    guard (1...StateListRequest.limitMaximum).contains(limit) else {
+      throw ValidationError("--limit is 1 to \(StateListRequest.limitMaximum); go on with --after.")
     }
   }
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let reply: StateListReply = try console.connect().ask(
-        .shards(
-          .list(
+        StateListRequest(
             shard: shard, prefix: try form.bytes(prefix, "the prefix"),
-            after: try after.map { key throws(Fault) in try form.bytes(key, "--after") }, limit: limit)))
+            after: try after.map { key throws(Fault) in try form.bytes(key, "--after") }, limit: limit))
       console.show(
         reply, text: StateScreen.text(reply, shown: form.shown, for: console.terminal),
         plain: StateScreen.plain(reply, shown: form.shown, header: console.wantsHeader),
@@ -300,7 +297,7 @@ struct StateWatchCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       let client = try console.connect()
-      try client.send(.shards(.watch(shard: shard, prefix: try form.bytes(prefix, "the prefix"))))
+      try client.send(StateWatchRequest(shard: shard, prefix: try form.bytes(prefix, "the prefix")))
       while let reply = try client.next(StateChangeReply.self, within: nil) {
         console.show(
           reply, text: StateScreen.text(reply, shown: form.shown),

@@ -46,7 +46,7 @@ struct TakeoverCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       console.showIfSlow("asking the replicas")
-      let left: TakeoverReply = try console.connect(timeout: TakeoverCommand.patience).ask(.word(.takeover(map: map)))
+      let left: TakeoverReply = try console.connect(timeout: TakeoverCommand.patience).ask(TakeoverRequest(map: map))
       guard unclean else {
         console.show(
           left, text: left.text(for: console.terminal), plain: left.plain, verdict: left.verdict + "\n")
@@ -71,7 +71,7 @@ struct TakeoverCommand: ParsableCommand {
       console.showIfSlow("waiting for the failover")
       // The connection may have been closed while the passphrase was typed.
       let reply: TakeoverReply = try console.connect(timeout: TakeoverCommand.patience).ask(
-        .word(.takeUncleanly(map: map, signed: signed, reason: reason)))
+        UncleanTakeoverRequest(map: map, signed: signed, reason: reason))
       let text = "\(reply.shard.printable(limit: 31)) is owned by \(taker.host.shown) (epoch \(reply.epoch))\n"
       console.show(reply, text: text, plain: reply.plain, verdict: text)
       return .ok

@@ -32,7 +32,7 @@ struct VotersShowCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: VotersReply = try console.connect().ask(.word(.voters))
+      let reply: VotersReply = try console.connect().ask(VotersRequest())
       console.show(
         reply, text: reply.text(for: console.terminal), plain: reply.plain, verdict: reply.verdict + "\n")
       return reply.health.exitCode
@@ -87,8 +87,8 @@ struct VotersSetCommand: ParsableCommand {
       let keyring = try Keyring(console)
       let network = try keyring.files.network()
       let client = try console.connect()
-      let before: VotersReply = try client.ask(.word(.voters))
-      let members = (try client.ask(.members) as MembersReply).members
+      let before: VotersReply = try client.ask(VotersRequest())
+      let members = (try client.ask(MembersRequest()) as MembersReply).members
       let set = try VoterChoice(hosts: hosts, rebuild: rebuild, gone: gone).next(before, members)
       let plan = plan(set, before, members)
       guard let reason = try confirmed(plan, console) else {
@@ -111,7 +111,7 @@ struct VotersSetCommand: ParsableCommand {
   {
     let signed = set.signed(set.signedBytes().withUnsafeBytes { signer.sign(domain: OperatorSigner.orderDomain, $0) })
     // An earlier connection may have been closed while the passphrase was typed.
-    return try console.connect().ask(.word(.adoptVoters(signed: signed, reason: reason)))
+    return try console.connect().ask(AdoptVotersRequest(signed: signed, reason: reason))
   }
 
   private func plan(_ set: VoterSetDescription, _ before: VotersReply, _ members: [MemberReport]) -> String {

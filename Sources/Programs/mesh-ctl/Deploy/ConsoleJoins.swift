@@ -15,7 +15,7 @@ extension Console {
   /// The bridge lists a shard until its heir serves its maps.
   private func unfinished(_ joins: [WorldJoin]) throws(Fault) -> [WorldJoin] {
     guard !joins.isEmpty else { return [] }
-    let bridge: BridgeReply = try connect().ask(.bridge(.status))
+    let bridge: BridgeReply = try connect().ask(BridgeStatusRequest())
     return joins.filter { join in
       bridge.servers.contains { $0.shard == join.name } || !bridge.servers.contains { $0.shard == join.heir.text }
     }

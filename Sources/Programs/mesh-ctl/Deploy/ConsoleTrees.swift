@@ -63,7 +63,7 @@ extension Console {
 
   /// Nil unless this host is a home candidate.
   func ownCandidate() throws(Fault) -> HomeStatus.Host? {
-    let status: StatusReply = try connect().ask(.status)
+    let status: StatusReply = try connect().ask(StatusRequest())
     return status.home?.hosts.first { $0.host.id == status.own.id }
   }
 

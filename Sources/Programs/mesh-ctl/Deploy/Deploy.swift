@@ -33,7 +33,7 @@ struct Deploy {
     Interruption.report("nothing was deployed, and the game is unchanged", console)
     guard try console.repairServers(command.order, command: "deploy") else { return nil }
     try console.bringHome(command.order, command: "deploy")
-    let files: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+    let files: GameFilesReply = try console.connect().ask(GameFilesRequest())
     guard files.isSource, settings.hasOperatorTree else {
       throw Fault(.deployBlocked, ["reason": "this host is not home"], notes: console.homeAdvice)
     }
@@ -295,7 +295,7 @@ struct Deploy {
     let document = try publication.sign(
       built.world, objects: built.objects, with: signer, previous: previous, mayReload: mayReload, to: path
     )
-    let _: GameFilesReply = try console.connect().ask(.service(LoadFilesRequest(version: version)))
+    let _: GameFilesReply = try console.connect().ask(LoadFilesRequest(version: version))
     _ = try WorldPublishCommand.publish(path, with: document, console)
     Interruption.report("version \(version) is published, and the hosts continue by themselves", console)
     for old in store.versions().dropFirst(ReleaseStore.releasesKept) { unlink(try worldPath(old)) }

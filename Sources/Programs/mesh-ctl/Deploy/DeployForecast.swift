@@ -15,9 +15,9 @@ struct DeployForecast {
 
   /// `mayReload`: templates follow by a reload, and so do map-servers if that is the method.
   func cost(forcesReplacement: Bool, _ console: Console) throws(Fault) -> (cost: DeployCost, mayReload: Bool) {
-    let bridge: BridgeReply = try console.connect().ask(.bridge(.status))
-    let members: MembersReply = try console.connect().ask(.members)
-    let game: DeployCostReply = try console.connect().ask(.service(DeployCostRequest()))
+    let bridge: BridgeReply = try console.connect().ask(BridgeStatusRequest())
+    let members: MembersReply = try console.connect().ask(MembersRequest())
+    let game: DeployCostReply = try console.connect().ask(DeployCostRequest())
     let serving = bridge.servers.filter { $0.state == .serving }
     let hosts = Set(bridge.servers.map(\.host.id))
     let isMixed = members.members.contains { hosts.contains($0.id) && $0.version != ProductVersion.text }

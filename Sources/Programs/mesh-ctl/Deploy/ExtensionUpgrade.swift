@@ -8,7 +8,7 @@ extension Console {
   /// The earlier extension still works, so a build that is declined or cannot succeed does not hold up the deploy.
   func upgradeExtension(in root: String, _ order: OrderOptions) throws(Fault) {
     guard try ExtensionCheck.awaitsUpgrade(in: root, extensionFolder: ExtensionSources.shippedFolder) else { return }
-    let behind: [MemberReport] = (try connect().ask(.members) as MembersReply).members.filter {
+    let behind: [MemberReport] = (try connect().ask(MembersRequest()) as MembersReply).members.filter {
       $0.state == .alive && $0.version != ProductVersion.text
     }
     guard behind.isEmpty else {

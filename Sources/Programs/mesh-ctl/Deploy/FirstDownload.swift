@@ -18,7 +18,7 @@ struct FirstDownload {
     var hasCompared = false
     defer { progress?.end() }
     while true {
-      let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+      let reply: GameFilesReply = try console.connect().ask(GameFilesRequest())
       guard let own = reply.hosts.first, own.receives, own.exclusion == nil else { return }
       if own.release > 0, own.problem == nil { return }
       if own.world > 0, !hasCompared {

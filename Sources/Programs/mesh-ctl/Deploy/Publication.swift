@@ -102,7 +102,7 @@ struct Publication {
 
 extension Console {
   func newestWorld() throws(Fault) -> World {
-    let worlds: WorldReply = try connect().ask(.world(.show))
+    let worlds: WorldReply = try connect().ask(WorldRequest())
     guard let newest = worlds.versions.first else { throw Fault(.deployBlocked, ["reason": "there is no world"]) }
     return try storedWorld(newest.version)
   }

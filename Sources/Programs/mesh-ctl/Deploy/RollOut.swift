@@ -57,7 +57,7 @@ struct RollOut {
   private func askServingBridge() throws(Fault) -> GameFilesReply {
     let deadline: ContinuousClock.Instant = .now + RollOut.pausePatience
     while true {
-      let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+      let reply: GameFilesReply = try console.connect().ask(GameFilesRequest())
       if reply.isSource { return reply }
       guard ContinuousClock.now < deadline else { throw failure("home is no longer the serving bridge") }
       usleep(50_000)
@@ -65,7 +65,7 @@ struct RollOut {
   }
 
   private func ownObstacle() throws(Fault) -> String? {
-    let worlds: WorldReply = try console.connect().ask(.world(.show))
+    let worlds: WorldReply = try console.connect().ask(WorldRequest())
     return worlds.versions.first?.waits
   }
 
@@ -84,7 +84,7 @@ struct RollOut {
   }
 
   static func showStatus(_ console: Console) throws(Fault) -> ExitCode {
-    let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+    let reply: GameFilesReply = try console.connect().ask(GameFilesRequest())
     let newest = reply.hosts.map(\.world).max() ?? 0
     let rows = reply.hosts.map { [$0.host.shown, "version \($0.world)", state(of: $0, world: newest)] }
     let width = rows.map { $0[0].count }.max() ?? 0

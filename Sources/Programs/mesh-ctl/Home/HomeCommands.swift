@@ -190,13 +190,13 @@ struct HomeRecoverCommand: ParsableCommand {
 extension Console {
   /// For a command that needs home, on a host that is not home.
   var homeAdvice: [String] {
-    guard let client = try? connect(), let status: StatusReply = try? client.ask(.status),
-      let bridge: BridgeReply = try? client.ask(.bridge(.status))
+    guard let client = try? connect(), let status: StatusReply = try? client.ask(StatusRequest()),
+      let bridge: BridgeReply = try? client.ask(BridgeStatusRequest())
     else { return ["This host's node does not answer. `mesh-ctl status` on another host names home."] }
     return bridge.view.homeAdvice(status.home)
   }
 
-  func homeStatus() throws(Fault) -> HomeReply { try connect().ask(.service(HomeStatusRequest())) }
+  func homeStatus() throws(Fault) -> HomeReply { try connect().ask(HomeStatusRequest()) }
 
   fileprivate func show(home reply: HomeReply) {
     let screen = HomeScreen(reply, for: terminal)

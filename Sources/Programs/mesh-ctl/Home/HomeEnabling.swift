@@ -35,7 +35,7 @@ struct HomeEnabling: SetupPlan {
     (self.options, self.node, self.console, self.peers, self.home) = (options, node, console, peers, home)
     backupFolder = backup
     let (own, isFirst) = (try node.keyring.files.certificate(), !node.settings.home.isEnabled)
-    let isSource = (try console.connect().ask(.service(GameFilesRequest())) as GameFilesReply).isSource
+    let isSource = (try console.connect().ask(GameFilesRequest()) as GameFilesReply).isSource
     guard isSource || isFirst && node.settings.bridge.isEnabled else {
       throw HomePeers.blocked("this host is not home", notes: console.homeAdvice)
     }

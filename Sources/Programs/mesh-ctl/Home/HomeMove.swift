@@ -13,7 +13,7 @@ extension HomeReply {
 extension Console {
   /// For a command that needs home: on another home candidate, it first moves home here. Elsewhere it does nothing.
   func bringHome(_ order: OrderOptions, command: String) throws(Fault) {
-    let status: StatusReply = try connect().ask(.status)
+    let status: StatusReply = try connect().ask(StatusRequest())
     guard let home = status.home, let primary = home.primary, primary.id != status.own.id,
       home.hosts.contains(where: { $0.host.id == status.own.id })
     else { return }
@@ -43,7 +43,7 @@ extension Console {
     let end: ContinuousClock.Instant = .now + .seconds(90)
     while true {
       do throws(Fault) {
-        return try connect().ask(.service(HomeMoveRequest(to: host)))
+        return try connect().ask(HomeMoveRequest(to: host))
       } catch {
         let status: HomeReply = try homeStatus()
         let target: HomeStatus.Host? = status.home?.hosts.first { $0.host.name == host || $0.host.id == host }

@@ -29,7 +29,7 @@ struct HomePeers {
 
   /// Of all hosts that are neither revoked nor unknown.
   func certificates() throws(Fault) -> [(certificate: Certificate, isAlive: Bool)] {
-    let reply: CertificatesReply = try console.connect().ask(.certificates(of: []))
+    let reply: CertificatesReply = try console.connect().ask(CertificatesRequest(hosts: []))
     return reply.certificates.filter { $0.state != .revoked }.compactMap { entry in
       entry.parsed.map { ($0, entry.state == .alive) }
     }
@@ -45,7 +45,7 @@ struct HomePeers {
 
   func survey(_ host: HostName, offers: Bool = false) throws(Fault) -> HomeSurveyReply {
     try console.connect(timeout: .seconds(30)).ask(
-      .service(HomeSurveyRequest(of: host.id, offers: offers)))
+      HomeSurveyRequest(of: host.id, offers: offers))
   }
 
   /// Gives or takes the roles of a home host. A host that is away gets its certificate when it returns.
@@ -73,7 +73,7 @@ struct HomePeers {
 
   func send(_ certificate: Certificate) throws(Fault) {
     _ = Polling.wait(upTo: .seconds(3)) { console.now.seconds >= certificate.notBefore }
-    let _: RenewReply = try console.connect().ask(.renew(certificates: [certificate.bytes]))
+    let _: RenewReply = try console.connect().ask(RenewRequest(certificates: [certificate.bytes]))
   }
 
   /// Makes home hosts of those that only replicate. Their nodes restart one at a time, so that home keeps a replica.
@@ -114,7 +114,7 @@ struct HomePeers {
     guard node.settings.supervisor.warmStandbys > 0 else { return }
     let (id, goal): (String, String) = (host.hostID.description, "standbys for the shards of \(host.name)")
     do throws(Fault) {
-      try node.wait(for: goal, upTo: HomePeers.standbyTime, .bridge(.status)) { (reply: BridgeReply) in
+      try node.wait(for: goal, upTo: HomePeers.standbyTime, BridgeStatusRequest()) { (reply: BridgeReply) in
         // Otherwise nothing is known, and the game may need this restart.
         guard reply.view.role == .active, reply.charServer?.linked == true else { return nil }
         let covered = Set(reply.servers.filter { $0.state == .standby && $0.host.id != id }.map(\.shard))
@@ -185,17 +185,17 @@ struct HomePeers {
 
   /// Nil if these are the voters already.
   func voterChange(to ids: [String]) throws(Fault) -> VoterSetDescription? {
-    let before: VotersReply = try console.connect().ask(.word(.voters))
+    let before: VotersReply = try console.connect().ask(VotersRequest())
     guard Set(before.voters.map(\.host.id)) != Set(ids) || before.voters.contains(where: { $0.state == .lost }) else {
       return nil
     }
-    return try VoterChoice(hosts: ids).next(before, (console.connect().ask(.members) as MembersReply).members)
+    return try VoterChoice(hosts: ids).next(before, (console.connect().ask(MembersRequest()) as MembersReply).members)
   }
 
   func changeVoters(to set: VoterSetDescription, for command: String, by signer: OperatorSigner) throws(Fault) {
     console.say("changing the voters ...")
     _ = try VotersSetCommand.publish(set, reason: command, signer: signer, console)
-    try node.wait(for: "the new voters", upTo: .seconds(120), .word(.voters)) { (reply: VotersReply) in
+    try node.wait(for: "the new voters", upTo: .seconds(120), VotersRequest()) { (reply: VotersReply) in
       reply.number >= set.number && reply.voters.allSatisfy { $0.state == .voting } ? nil : reply.verdict
     }
   }

@@ -173,7 +173,7 @@ struct HomeRecovery {
   }
 
   private func awaitCharServer(at node: LocalNode, unless isFutile: () -> Bool = { false }) throws(Fault) {
-    try node.wait(for: "the char-server", upTo: .seconds(600), .bridge(.status)) { (reply: BridgeReply) in
+    try node.wait(for: "the char-server", upTo: .seconds(600), BridgeStatusRequest()) { (reply: BridgeReply) in
       reply.charServer?.linked == true || isHomeElsewhere(node) || isFutile() ? nil : reply.verdict.sentence
     }
   }

@@ -100,10 +100,10 @@ struct HomeUndoing: SetupPlan {
   /// Shops stay in the list of players, so this waits until the list is steady.
   private func closeGame() throws(Fault) {
     console.say("saving all players ...")
-    let _: BridgeReply = try console.connect().ask(.bridge(.close))
+    let _: BridgeReply = try console.connect().ask(CloseGameRequest())
     var counts: [Int?] = []
     _ = Polling.wait(upTo: .seconds(30), every: .milliseconds(300)) {
-      counts.append((try? console.connect().ask(.bridge(.players(on: nil, after: 0)), for: PlayersReply.self))?.total)
+      counts.append((try? console.connect().ask(PlayersRequest(), for: PlayersReply.self))?.total)
       return counts.count >= 8 && Set(counts.suffix(8)).count == 1
     }
   }

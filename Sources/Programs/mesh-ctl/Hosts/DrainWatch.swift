@@ -60,7 +60,7 @@ struct DrainWatch {
   private func requireWorkLeft() throws(Fault) {
     guard patience == nil, !plan.limits.isEmpty, let client = try? console.connect() else { return }
     client.onSlow = nil
-    guard let rest: DrainPlanReply = try? client.ask(.shards(.drainPlan(host: plan.host.id))), rest.hasReachedLimits
+    guard let rest: DrainPlanReply = try? client.ask(DrainPlanRequest(host: plan.host.id)), rest.hasReachedLimits
     else { return }
     throw Fault(.drainIncomplete, ["host": rest.host.shown], evidence: rest.limits)
   }

@@ -59,9 +59,10 @@ private struct HostReplacement: SetupPlan {
     }
     (lost, successor) = (found[0].certificate, try HomeEnabling.find(command.successor, peers))
     let (old, new): (String, String) = (lost.hostID.description, successor.hostID.description)
-    pinned = (try console.connect().ask(.shards(.maps)) as MapsReply).shards.filter { $0.pinned?.id == old }.map(\.name)
-    let candidates: [String] = (try console.connect().ask(.status) as StatusReply).home?.hosts.map(\.host.id) ?? []
-    let voting: [String] = (try console.connect().ask(.word(.voters)) as VotersReply).voters.map(\.host.id)
+    pinned = (try console.connect().ask(MapsRequest()) as MapsReply).shards.filter { $0.pinned?.id == old }.map(\.name)
+    let candidates: [String] =
+      (try console.connect().ask(StatusRequest()) as StatusReply).home?.hosts.map(\.host.id) ?? []
+    let voting: [String] = (try console.connect().ask(VotersRequest()) as VotersReply).voters.map(\.host.id)
     if candidates.contains(old) {
       try console.requireRunningGame(command: "replace")
       let home = try HomeRecovery(command: "replace", clientOptions: nil, console)
@@ -97,10 +98,10 @@ private struct HostReplacement: SetupPlan {
     if let voters, let signer { try peers.changeVoters(to: voters, for: "replace", by: signer) }
     _ = try homes?.apply(by: &signer)
     for shard in pinned {
-      let _: PinReply = try console.connect().ask(.shards(.pin(map: shard, host: successor.hostID.description)))
+      let _: PinReply = try console.connect().ask(PinRequest(map: shard, host: successor.hostID.description))
     }
     let reason: String = "replaced by \(successor.name)"
-    let _: RevokeReply = try console.connect().ask(.revoke(revocation: revocation ?? [], reason: reason))
+    let _: RevokeReply = try console.connect().ask(RevokeRequest(revocation: revocation ?? [], reason: reason))
     let notes: [String] = [
       "Open rAthena's ports on \(successor.name), and give players its address: in clientinfo.xml, and with a new "
         + "`mesh-ctl connect-config`."

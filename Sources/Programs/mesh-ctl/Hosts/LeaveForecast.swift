@@ -6,8 +6,8 @@ struct LeaveForecast {
   private let members: MembersReply
 
   init(_ client: ControlClient) throws(Fault) {
-    bridge = try client.ask(.bridge(.status))
-    members = try client.ask(.members)
+    bridge = try client.ask(BridgeStatusRequest())
+    members = try client.ask(MembersRequest())
   }
 
   /// Empty unless this host is the serving bridge, which alone knows all map-servers.

@@ -18,7 +18,7 @@ extension Keyring {
   }
 
   /// Nil while no node runs.
-  private var members: CertificatesReply? { try? console.connect().ask(.certificates(of: [])) }
+  private var members: CertificatesReply? { try? console.connect().ask(CertificatesRequest(hosts: [])) }
 
   private func replace(_ held: Certificate, of network: Network, by signer: OperatorSigner) throws(Fault) {
     let now: Timestamp = console.now
@@ -32,6 +32,6 @@ extension Keyring {
     // The earliest start that wins, so that whatever the command signs now wins over it.
     let (draft, start) = (CertificateDraft(renewing: latest, lifetime: nil), Timestamp(seconds: latest.notBefore + 1))
     let endless: Certificate = try sign(draft, of: network, by: signer, limited: false, now: start)
-    let _: RenewReply = try console.connect().ask(.renew(certificates: [endless.bytes]))
+    let _: RenewReply = try console.connect().ask(RenewRequest(certificates: [endless.bytes]))
   }
 }

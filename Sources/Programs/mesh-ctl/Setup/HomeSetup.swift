@@ -171,7 +171,7 @@ struct HomeSetup: SetupPlan {
     ProcessHeap.release()
     let own = node.service.status?.own.id
     // Without them no map would be served. This happens after `--undo` on all hosts.
-    try node.wait(for: "a majority of the voters", upTo: .seconds(30), .word(.voters)) { (reply: VotersReply) in
+    try node.wait(for: "a majority of the voters", upTo: .seconds(30), VotersRequest()) { (reply: VotersReply) in
       // Only a voter hears from the others, so elsewhere `unknown` means alive.
       let isVoter = reply.voters.contains { $0.host.id == own }
       let away = isVoter ? reply.voters.filter { $0.state != .voting } : reply.missing
@@ -274,7 +274,7 @@ struct HomeSetup: SetupPlan {
 
   private func waitForMaps() throws(Fault) {
     console.say("waiting for the map-servers to load ...")
-    try node.wait(for: "the map-servers", upTo: HomeSetup.loadingTime, .bridge(.status)) { (reply: BridgeReply) in
+    try node.wait(for: "the map-servers", upTo: HomeSetup.loadingTime, BridgeStatusRequest()) { (reply: BridgeReply) in
       let served = reply.servers.filter { $0.state == .serving }.map(\.maps).reduce(0, +)
       if let maps = reply.maps, served >= max(1, maps.world - maps.leftOut), reply.charServer?.linked == true {
         return nil
@@ -288,7 +288,7 @@ struct HomeSetup: SetupPlan {
   private func waitForLogins() {
     let codes = [ErrorCode.charServerDown, .loginServerDown, .shardDown].map(\.rawValue)
     do throws(Fault) {
-      try node.wait(for: "the login-server", upTo: .seconds(15), .status) { (reply: StatusReply) in
+      try node.wait(for: "the login-server", upTo: .seconds(15), StatusRequest()) { (reply: StatusReply) in
         reply.warnings.first { codes.contains($0.code) }?.sentence
       }
     } catch {

@@ -22,7 +22,7 @@ struct HomeShards {
     (self.node, self.console, transfer) = (node, console, try ShopTransfer(of: root))
     let status = node.service.status
     own = status?.own.id ?? ""
-    guard status != nil, let newest = (try console.connect().ask(.world(.show)) as WorldReply).versions.first else {
+    guard status != nil, let newest = (try console.connect().ask(WorldRequest()) as WorldReply).versions.first else {
       shards = []
       return
     }
@@ -34,22 +34,25 @@ struct HomeShards {
 
   // MARK: Owners
 
-  private func ask<Answer: Reply>(_ request: ControlRequest) -> Answer? { try? console.connect().ask(request) }
+  private func ask<Answer: Reply>(_ request: any ServiceRequest) -> Answer? { try? console.connect().ask(request) }
 
-  private var otherHosts: [MemberReport] { (ask(.members) as MembersReply?)?.members.filter { !$0.isSelf } ?? [] }
+  private var otherHosts: [MemberReport] {
+    (ask(MembersRequest()) as MembersReply?)?.members.filter { !$0.isSelf } ?? []
+  }
 
   /// Pins all shards to this machine, if it is the steward and not alone. Returns them as they were, for `restorePins`.
   func pin() -> [MapsReply.Shard] {
-    guard otherHosts.contains(where: { $0.state == .alive }), let before: MapsReply = ask(.shards(.maps)) else {
+    guard otherHosts.contains(where: { $0.state == .alive }), let before: MapsReply = ask(MapsRequest()) else {
       return []
     }
-    return before.shards.filter { (ask(.shards(.pin(map: $0.name, host: own))) as PinReply?) != nil }
+    return before.shards.filter { (ask(PinRequest(map: $0.name, host: own)) as PinReply?) != nil }
   }
 
   func restorePins(_ pinned: [MapsReply.Shard]) {
     for shard in pinned {
-      let request: ShardRequest = shard.pinned.map { .pin(map: shard.name, host: $0.id) } ?? .unpin(map: shard.name)
-      if (ask(.shards(request)) as PinReply?) == nil {
+      let request: any ServiceRequest =
+        if let host = shard.pinned { PinRequest(map: shard.name, host: host.id) } else { UnpinRequest(map: shard.name) }
+      if (ask(request) as PinReply?) == nil {
         console.say("note: the shard \(shard.name.printable()) may still be pinned to this machine")
       }
     }
@@ -59,12 +62,12 @@ struct HomeShards {
   func waitUntilOwned() throws(Fault) {
     let others = Set(otherHosts.filter { $0.state == .alive }.map(\.id))
     func isAway(_ shard: MapsReply.Shard) -> Bool { shard.owner.map { others.contains($0.id) } ?? false }
-    let away = (try console.connect().ask(.shards(.maps)) as MapsReply).shards.filter(isAway)
+    let away = (try console.connect().ask(MapsRequest()) as MapsReply).shards.filter(isAway)
     guard !away.isEmpty else { return }
     // Where `pin` has failed, this fails with the node's own words.
-    _ = try console.connect().ask(.shards(.pin(map: away[0].name, host: own)), for: PinReply.self)
+    _ = try console.connect().ask(PinRequest(map: away[0].name, host: own), for: PinReply.self)
     console.say("moving \(Plural.of(away.count, "shard")) to this machine ...")
-    try node.wait(for: "the shards to move", upTo: .seconds(300), .shards(.maps)) { (reply: MapsReply) in
+    try node.wait(for: "the shards to move", upTo: .seconds(300), MapsRequest()) { (reply: MapsReply) in
       reply.shards.first(where: isAway).map {
         "\($0.name) is on \($0.owner?.shown ?? ""); stop that host's node instead"
       }
@@ -75,7 +78,7 @@ struct HomeShards {
   func current() -> [String] {
     var served: [String] = []
     _ = Polling.wait(upTo: .seconds(120), every: .milliseconds(200)) {
-      guard let reply: BridgeReply = ask(.bridge(.status)) else { return true }
+      guard let reply: BridgeReply = ask(BridgeStatusRequest()) else { return true }
       let names = Set(reply.servers.filter { $0.state == .serving && $0.host.id == own }.map(\.shard))
       served = shards.filter { names.contains($0.name) }.map(\.id)
       return served.count == shards.count || reply.charServer?.linked != true
@@ -106,7 +109,7 @@ struct HomeShards {
   }
 
   /// The characters in the game, with or without a client.
-  private var characters: Int { (ask(.bridge(.players(on: nil, after: 0))) as PlayersReply?)?.total ?? 0 }
+  private var characters: Int { (ask(PlayersRequest()) as PlayersReply?)?.total ?? 0 }
 
   private var openShops: Int { (try? transfer.count(in: ids)) ?? 0 }
 
@@ -123,7 +126,7 @@ struct HomeShards {
 
   /// Saves and disconnects all players, and waits until only shops are left and each is in its table.
   func closeGame() {
-    guard (ask(.bridge(.close)) as BridgeReply?) != nil else {
+    guard (ask(CloseGameRequest()) as BridgeReply?) != nil else {
       return console.say(
         "warning: the node could not close the game; stop the other hosts' nodes to free their players")
     }
@@ -136,7 +139,7 @@ struct HomeShards {
   }
 
   private var recordedShops: Int {
-    shards.compactMap { ask(.shards(.mapState(map: $0.name))) as MapStateReply? }.flatMap(\.counts)
+    shards.compactMap { ask(MapStateRequest(map: $0.name)) as MapStateReply? }.flatMap(\.counts)
       .filter { $0.type == "shop" }.map(\.records).reduce(0, +)
   }
 }

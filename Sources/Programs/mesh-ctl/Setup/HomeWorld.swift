@@ -25,7 +25,7 @@ struct HomeWorld {
 
   /// Does nothing if the active world still fits.
   func publish(of network: Network, signer: () throws(Fault) -> OperatorSigner) throws(Fault) {
-    let stored: WorldReply = try console.connect().ask(.world(.show))
+    let stored: WorldReply = try console.connect().ask(WorldRequest())
     let newest = try stored.versions.first.map { newest throws(Fault) in try console.storedWorld(newest.version) }
     var before = newest ?? predecessor
     if newest == nil { before?.voters = WorldVoter(stored.voter).map { [$0] } ?? [] }
@@ -140,7 +140,7 @@ struct HomeWorld {
     recipe.analysisFolder = try console.releaseStore(of: network).folder
     if before == nil {
       // Home alone; `invite` adds voters when their hosts are there.
-      let own: WorldReply = try console.connect().ask(.world(.show))
+      let own: WorldReply = try console.connect().ask(WorldRequest())
       recipe.voters = WorldVoter(own.voter).map { [$0] } ?? []
     }
     return try recipe.build(after: before, network, node.keyring, console)

@@ -83,7 +83,7 @@ struct HostJoin: SetupPlan {
     console.say("starting the node ...")
     let changing = [HostJoin.receipt(node)] + (game?.startupFiles ?? [])
     let settings = try node.start(with: configuration, alsoAfterChangesTo: changing)
-    try node.wait(for: "the other hosts", upTo: .seconds(60), .status) { (reply: StatusReply) in
+    try node.wait(for: "the other hosts", upTo: .seconds(60), StatusRequest()) { (reply: StatusReply) in
       reply.own.state == .member ? nil : "\(reply.verdict.sentence); `mesh-ctl doctor` finds blocked ports"
     }
     let version = try waitForWorld()
@@ -114,7 +114,7 @@ struct HostJoin: SetupPlan {
 
   /// Why the node fetches none of the game's files.
   private func exclusion() throws(Fault) -> String? {
-    let reply: GameFilesReply = try console.connect().ask(.service(GameFilesRequest()))
+    let reply: GameFilesReply = try console.connect().ask(GameFilesRequest())
     return reply.hosts.first?.exclusion
   }
 
@@ -122,7 +122,7 @@ struct HostJoin: SetupPlan {
   private func waitForWorld() throws(Fault) -> UInt64 {
     console.say("fetching the world ...")
     var version: UInt64 = 0
-    try node.wait(for: "the world", upTo: .seconds(90), .world(.show)) { (reply: WorldReply) in
+    try node.wait(for: "the world", upTo: .seconds(90), WorldRequest()) { (reply: WorldReply) in
       version = reply.versions.first?.version ?? 0
       return version == 0
         ? "this host has joined, but no world has arrived; `mesh-ctl doctor` finds blocked ports" : nil
@@ -138,7 +138,7 @@ struct HostJoin: SetupPlan {
         .setupFailed, ["reason": "this host has joined, but serves no maps until its tree matches home's"],
         at: game.root, evidence: [difference], notes: [HostJoin.treeAdvice])
     }
-    try node.wait(for: "the world's maps", upTo: .seconds(600), .world(.show)) { (reply: WorldReply) in
+    try node.wait(for: "the world's maps", upTo: .seconds(600), WorldRequest()) { (reply: WorldReply) in
       guard let newest = reply.versions.first, reply.active ?? 0 < version else { return nil }
       return newest.waits ?? "\(newest.mapsHere) of \(newest.maps) maps have arrived"
     }
@@ -162,7 +162,7 @@ struct HostJoin: SetupPlan {
       notes.append("warning: the tree contains home's passwords; other people's hosts get `rathena copy-rules` instead")
     }
     if game != nil,
-      let reply: DoctorReply = try? console.connect().ask(.doctor(checks: [DoctorCheck.hardware.rawValue]))
+      let reply: DoctorReply = try? console.connect().ask(DoctorRequest(checks: [DoctorCheck.hardware.rawValue]))
     {
       notes += reply.checks.filter { $0.status != .ok }.map {
         "warning \($0.code): \($0.sentence.printable(limit: 200))"

@@ -127,12 +127,12 @@ final class Inviter: EnrolmentAuthority {
 
   /// Replaces a single voter with three, once three class 0 hosts run. Returns whether it is still waiting for one.
   private func addVoters(_ signer: OperatorSigner) throws(Fault) -> Bool {
-    let before: VotersReply = try console.connect().ask(.word(.voters))
+    let before: VotersReply = try console.connect().ask(VotersRequest())
     guard before.voters.count == 1, let first = before.voters.first?.host.id else { return false }
-    let members = (try console.connect().ask(.members) as MembersReply).members
+    let members = (try console.connect().ask(MembersRequest()) as MembersReply).members
     let running = Set(members.filter { $0.trustClass == 0 && $0.state == .alive }.map(\.id))
     // Only a host that has the world can vote. Such a host may own shards or holds copies.
-    let ready = (try console.connect().ask(.shards(.ring)) as RingReply).hosts.filter {
+    let ready = (try console.connect().ask(RingRequest()) as RingReply).hosts.filter {
       $0.weight ?? 0 > 0 || $0.copies > 0
     }.map(
       \.host.id)

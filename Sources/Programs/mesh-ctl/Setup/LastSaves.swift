@@ -7,7 +7,7 @@ extension Console {
     showIfSlow("waiting until the database has the last saves")
     var (fewest, since): (Int, ContinuousClock.Instant) = (.max, .now)
     while .now - since < patience {
-      if let reply: BridgeReply = try? connect().ask(.bridge(.status)) {
+      if let reply: BridgeReply = try? connect().ask(BridgeStatusRequest()) {
         // Without a link, the bridge's own requests wait too.
         let count: Int = reply.outbox.saves + (reply.charServer?.linked == true ? reply.waiting?.frames ?? 0 : 0)
         if count == 0 { return true }

@@ -102,7 +102,7 @@ struct LocalNode {
 
   /// Asks the node until `obstacle` finds none.
   func wait<Answer: Reply>(
-    for goal: String, upTo limit: Duration, _ request: ControlRequest, obstacle: (Answer) -> String?
+    for goal: String, upTo limit: Duration, _ request: any ServiceRequest, obstacle: (Answer) -> String?
   ) throws(Fault) {
     console.showIfSlow("waiting for \(goal)")
     var last: String? = "the node does not answer"

@@ -10,7 +10,7 @@ struct WaitingValue {
   static func ask(_ console: Console) throws(Fault) -> WaitingValue? {
     var waiting = WaitingValue()
     do throws(Fault) {
-      let reply = try console.connect().ask(.service(KeptSavesRequest()), for: KeptSavesReply.self)
+      let reply = try console.connect().ask(KeptSavesRequest(), for: KeptSavesReply.self)
       guard reply.view.role == .active else { return nil }
       waiting.add(
         "saves are not in the database", "accounts or guilds", reply.entries.map(\.owner),

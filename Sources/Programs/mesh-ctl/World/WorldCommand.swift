@@ -64,7 +64,7 @@ struct WorldPublishCommand: ParsableCommand {
     }
     let path = try PrivateFile.whole(file)
     let client = try console.connect(timeout: max(WorldPublishCommand.shortestWait, console.options.timeout.duration))
-    return try client.ask(.world(.publish(file: path)))
+    return try client.ask(WorldPublishRequest(file: path))
   }
 }
 
@@ -84,7 +84,7 @@ struct WorldActivateCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: WorldChangeReply = try console.connect().ask(.world(.activate(version: version)))
+      let reply: WorldChangeReply = try console.connect().ask(WorldActivateRequest(version: version))
       let sentence = "version \(reply.version) is active\n"
       console.show(reply, text: sentence, plain: "\(reply.version)\t\(reply.state.rawValue)\n", verdict: sentence)
       return .ok
@@ -118,7 +118,7 @@ struct WorldShowCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       guard let file else {
-        var reply: WorldReply = try console.connect().ask(.world(.show))
+        var reply: WorldReply = try console.connect().ask(WorldRequest())
         if let active = reply.active {
           reply.catalogue = try console.storedWorld(active).catalogue?.summary(listsFiles: clientFiles)
         }
@@ -161,7 +161,7 @@ struct WorldHistoryCommand: ParsableCommand {
 
   func run() throws {
     try Console.run(global) { console throws(Fault) in
-      let reply: WorldReply = try console.connect().ask(.world(.show))
+      let reply: WorldReply = try console.connect().ask(WorldRequest())
       let text = WorldScreen(for: console.terminal).history(reply)
       console.show(reply, text: text, plain: WorldScreen.plain(reply), verdict: text)
       return .ok
@@ -209,7 +209,7 @@ struct WorldDiffCommand: ParsableCommand {
 extension Console {
   /// A version that the node keeps.
   func storedWorld(_ version: UInt64) throws(Fault) -> World {
-    let reply: WorldDocumentReply = try connect().ask(.world(.document(version: version)))
+    let reply: WorldDocumentReply = try connect().ask(WorldDocumentRequest(version: version))
     guard let bytes = reply.bytes, let document = try? SignedWorld(bytes) else {
       throw Fault(.badReply, ["socket": try socketPath(), "reason": "`document` is not a world"])
     }

@@ -121,7 +121,7 @@ struct WorldRecipe {
   /// The running game knows best. A stopped one goes on with the shard that it had.
   private func timerMap(after before: World?, _ console: Console) -> MapName? {
     guard let before else { return nil }
-    let calls: CallsReply? = try? console.connect().ask(.service(CallsRequest()))
+    let calls: CallsReply? = try? console.connect().ask(CallsRequest())
     return calls?.timerMap.flatMap { MapName($0) } ?? ScriptTrust.timerMap(of: before)
   }
 
@@ -177,7 +177,7 @@ struct WorldRecipe {
     if !voters.isEmpty { return voters }
     let reply: WorldReply
     do throws(Fault) {
-      reply = try console.connect().ask(.world(.show))
+      reply = try console.connect().ask(WorldRequest())
     } catch {
       var told = error
       told.notes.append("The first world names its voters: this machine's node is asked, or give --voter HOST:STORE.")

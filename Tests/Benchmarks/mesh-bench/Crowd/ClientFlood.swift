@@ -67,7 +67,7 @@ struct ClientFlood {
 
   /// A flood that never arrived would flatter the figure.
   private func check(blocked: Int, from account: UInt32, _ lab: Lab) throws {
-    guard let reply: ClientsReply = lab.ask(lab.members[0], .service(ClientsRequest(name: nil)), within: 5) else {
+    guard let reply: ClientsReply = lab.ask(lab.members[0], ClientsRequest(name: nil), within: 5) else {
       throw LabError("the bridge does not answer")
     }
     let packets = Int(reply.kinds.reduce(0) { $0 + $1.packetsPerSecond })

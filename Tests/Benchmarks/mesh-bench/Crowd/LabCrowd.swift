@@ -8,7 +8,7 @@ extension LabPlay {
     try LabFiles.write(lines, to: lab.folder + "/characters")
     try startCharServer()
     let isReady = LabClock.wait(upTo: loadingLimit, every: 0.2) {
-      let status: BridgeReply? = bridge.flatMap { lab.ask($0, .bridge(.status), within: 5) }
+      let status: BridgeReply? = bridge.flatMap { lab.ask($0, BridgeStatusRequest(), within: 5) }
       return status?.charServer?.linked == true && hasAllServers
     }
     guard isReady else { throw LabError("the game is not ready: \(unready)") }

@@ -78,7 +78,7 @@ struct RathenaStage {
 
   /// Some map-server runs that the bridge does not know yet.
   private var isLoading: Bool {
-    let status: BridgeReply? = play.bridge.flatMap { lab.ask($0, .bridge(.status), within: 5) }
+    let status: BridgeReply? = play.bridge.flatMap { lab.ask($0, BridgeStatusRequest(), within: 5) }
     let running = lab.members.flatMap { LabProcess.running(with: $0.folder + "/data/map-servers/") }
     return running.count > status?.servers.count ?? 0
   }

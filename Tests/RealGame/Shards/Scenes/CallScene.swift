@@ -268,7 +268,7 @@ final class CallScene: ShardScene {
     let (ann, bob) = (try cast.player("Ann", at: .payon), try cast.player("Bob", at: .geffen))
     try cast.ask(ann, "steal")
     try cast.pause(1)
-    let misses = try (mesh.home.ask(.service(CallsRequest())) as CallsReply).misses.filter { $0.npc == "ParityThief" }
+    let misses = try (mesh.home.ask(CallsRequest()) as CallsReply).misses.filter { $0.npc == "ParityThief" }
     return "\(bob.map); " + misses.map { "\($0.command) of ParityThief: \($0.shardLine ?? "no line")" }.joined()
   }
 
