@@ -271,7 +271,7 @@ extension ShellTests {
         // The third start is being prepared when the change is asked for.
         bench.supervisor.wish([Bench.wish(1), Bench.wish(2), Bench.wish(3)], of: nil)
         var startsBeforeChange: Int?
-        let hasBegun = bench.supervisor.replaceFiles(with: Digest(ofFile: [1])) {
+        let hasBegun = bench.supervisor.files.replaceFiles(with: Digest(ofFile: [1])) {
           true
         } then: { _ in
           startsBeforeChange = bench.started.count
@@ -292,7 +292,7 @@ extension ShellTests {
         bench.run { bench.started.count == 1 && !bench.trees.isEmpty }
         let rules = try #require(bench.trees[0].rules)
         var isDone = false
-        let hasBegun = bench.supervisor.replaceFiles(with: rules.digest) {
+        let hasBegun = bench.supervisor.files.replaceFiles(with: rules.digest) {
           true
         } then: { _ in
           isDone = true
@@ -311,7 +311,7 @@ extension ShellTests {
         bench.run { bench.started.count == 1 }
         bench.folder.write("ra/conf/battle_athena.conf", "import: conf/import/battle_conf.txt\n")
         bench.folder.write("ra/conf/import/battle_conf.txt", "base_exp_rate: 200\n")
-        bench.supervisor.lookAtOwnFiles()
+        bench.supervisor.files.lookAtOwnFiles()
         bench.run { bench.events.contains { $0.sentence.contains("not reloaded: conf/battle_athena.conf") } }
         #expect(!bench.events.contains { if case .otherFiles = $0 { true } else { false } })
       }
@@ -324,9 +324,9 @@ extension ShellTests {
         bench.supervisor.wish([Bench.wish()], of: nil)
         bench.run { bench.started.count == 1 }
         bench.folder.write("ra/conf/import/battle_conf.txt", "base_exp_rate: 200\n")
-        bench.supervisor.lookAtOwnFiles()
+        bench.supervisor.files.lookAtOwnFiles()
         bench.run { changes() == 1 }
-        bench.supervisor.lookAtOwnFiles()
+        bench.supervisor.files.lookAtOwnFiles()
         bench.supervisor.wish([Bench.wish()], of: nil)
         bench.run { bench.started.count == 2 && bench.exited.count == 1 }
         #expect(changes() == 1)
@@ -342,7 +342,7 @@ extension ShellTests {
         bench.run { bench.started.count == 1 }
         bench.folder.write("ra/conf/import/battle_conf.txt", "base_exp_rate: 200\n")
         world.charStatusSize += 1
-        bench.supervisor.lookAtOwnFiles()
+        bench.supervisor.files.lookAtOwnFiles()
         bench.supervisor.wish([Bench.wish()], of: world)
         bench.run { bench.started.count == 2 }
         bench.supervisor.wish([Bench.wish()], of: world)

@@ -146,7 +146,7 @@ import WorldData
     bench.run { loading() != nil }
     let first = try #require(loading())
     let obstacle = folder.path + "/ra/conf/template-waits"
-    let hasBegun = bench.supervisor.replaceFiles(with: Digest(ofFile: [1])) {
+    let hasBegun = bench.supervisor.files.replaceFiles(with: Digest(ofFile: [1])) {
       unlink(obstacle)
     } then: { _ in
     }

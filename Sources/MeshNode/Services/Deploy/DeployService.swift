@@ -44,7 +44,7 @@ final class DeployService: Service {
       let tree = DeployedTree(store, workspace: own.rathenaDirectory, interConfiguration: own.interConfiguration)
       copy = DeployedTreeKeeper(tree, supervisor: supervisor)
       copy?.finished = { [unowned self] world in
-        if supervisor.usesDeployedTree { handle(.installed(release: world, onlyScripts: world == scriptRelease)) }
+        if supervisor.files.usesDeployedTree { handle(.installed(release: world, onlyScripts: world == scriptRelease)) }
         advance()
       }
       return
@@ -128,9 +128,9 @@ final class DeployService: Service {
     guard !wasExcluded else { return handle(.excluded) }
     prepareTree(rereadsSettings: false)
     if let world = shell.worlds.store.newestWhole?.world, world.tree?.rules != nil, !isCopying {
-      let mismatch = supervisor.mismatch(with: world)
+      let mismatch = supervisor.files.mismatch(with: world)
       let difference: DeployMachine.Tree? = mismatch.map { $0.isOfBuild ? .otherBuild : .otherFiles }
-      let tree = supervisor.toldTree == nil ? .unread : difference ?? .matching
+      let tree = supervisor.files.toldTree == nil ? .unread : difference ?? .matching
       handle(.compared(world: world.version, tree, hasAllFiles: machine.isTreeReady || hasAllFiles))
     }
     handle(.active(world: shell.worlds.store.state.active?.version ?? 0))
@@ -144,8 +144,8 @@ final class DeployService: Service {
         guard let world = shell.worlds.store.newestWhole?.world, let rules = world.tree?.rules else { continue }
         receiver?.follow(world: world.version, rules: rules, treeDiffers: treeDiffers)
       case .announceReady: readinessChanged()
-      case .readTree: supervisor?.readTree()
-      case .checkProgram: supervisor?.lookAtOwnFiles()
+      case .readTree: supervisor?.files.readTree()
+      case .checkProgram: supervisor?.files.lookAtOwnFiles()
       }
     }
   }
@@ -184,7 +184,7 @@ final class DeployService: Service {
     progress.release = receiver.installed
     progress.fetchedBytes = UInt64(receiver.progress.fetched)
     progress.wantedBytes = UInt64(receiver.progress.wanted)
-    let mismatch = receiver.isSettled ? worlds.newestWhole.flatMap { supervisor?.mismatch(with: $0.world) } : nil
+    let mismatch = receiver.isSettled ? worlds.newestWhole.flatMap { supervisor?.files.mismatch(with: $0.world) } : nil
     progress.problem = receiver.problem?.sentence ?? mismatch?.sentence ?? ""
     return progress
   }
@@ -213,7 +213,8 @@ extension DeployService: TreeKeeper {
   var awaitsFiles: Bool {
     let worlds = shell.worlds
     let newest = max(worlds.newestOffered ?? 0, worlds.store.newestWhole?.mark.version ?? 0)
-    return newest > worlds.store.state.active?.version ?? 0 || isInstalling || supervisor?.isCheckingProgram == true
+    return newest > worlds.store.state.active?.version ?? 0 || isInstalling
+      || supervisor?.files.isCheckingProgram == true
   }
 
   var isInstalling: Bool { isCopying || receiver.map { !$0.isSettled && $0.problem == nil } == true }
@@ -227,7 +228,7 @@ extension DeployService: TreeKeeper {
   /// So does every world on a host that gets no files.
   func treeWasRead() {
     guard exclusion == nil else { return gather(.world(.tree(nil))) }
-    guard let tree = supervisor?.toldTree, receiver == nil || shell.worlds.store.active != nil else { return }
+    guard let tree = supervisor?.files.toldTree, receiver == nil || shell.worlds.store.active != nil else { return }
     gather(.world(.tree(tree)))
   }
 
@@ -253,7 +254,7 @@ extension DeployService: ReleaseReceiverNode {
         name: EventName(rawValue: "game-files.installed"), level: .notice, subject: identity.host,
         text: "the game's files of version \(release.version) are installed"))
     handle(.installed(release: release.version, onlyScripts: !release.reloads.isEmpty))
-    supervisor?.readTree { [weak self] in
+    supervisor?.files.readTree { [weak self] in
       done()
       self?.advance()
     }

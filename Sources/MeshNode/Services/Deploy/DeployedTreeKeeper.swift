@@ -27,7 +27,7 @@ final class DeployedTreeKeeper {
     let (version, rules, build) = (world.version, world.tree?.rules?.digest, world.tree?.profile?.summary ?? "")
     let rereads = rereadsSettings || last == nil || problem != nil
     (last, changes) = ((version, now), changes + 1)
-    supervisor.changeTree(to: rules) { [tree] in
+    supervisor.files.changeTree(to: rules) { [tree] in
       tree.follow(
         world: version, rules: rules, build: build, rereadsSettings: rereads, obstacle: ForeignProgram.obstacle)
     } then: { [weak self] fault in

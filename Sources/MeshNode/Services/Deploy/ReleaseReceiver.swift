@@ -133,7 +133,7 @@ final class ReleaseReceiver {
       try installer.store.prune()
     }
     state = .working
-    let hasBegun: Bool = supervisor.replaceFiles(with: release.rules) {
+    let hasBegun: Bool = supervisor.files.replaceFiles(with: release.rules) {
       Result(catching: work)
     } then: { [weak self] result in
       guard let self, value(of: result) != nil else { return }

@@ -67,11 +67,11 @@ final class MapServerService: Service {
   func tick(_ count: UInt64) {
     if count % StewardReporter.period == 0 {
       if runsAny { lookForStandbys() }
-      if shell.worlds.waitsForTree || treeDrift != nil { supervisor?.checkTreeAndBuild() }
-      if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.readBuiltExtension() }
+      if shell.worlds.waitsForTree || treeDrift != nil { supervisor?.files.checkTreeAndBuild() }
+      if activeWorld() != nil, !shell.ending.hasBegun { supervisor?.files.readBuiltExtension() }
     }
     if count % MapServerService.treePeriod == 0, shell.worlds.store.active?.world.tree != nil {
-      supervisor?.checkTreeAndBuild()
+      supervisor?.files.checkTreeAndBuild()
     }
     if count % MapServerService.treePeriod == 0, lacksSandbox { supervisor?.probeSandbox() }
     supervisor?.watchLoading()
@@ -168,7 +168,7 @@ final class MapServerService: Service {
 
   func reloaded() {
     treeKeeper?.prepareTree(rereadsSettings: true)
-    supervisor?.lookAtOwnFiles()
+    supervisor?.files.lookAtOwnFiles()
   }
 
   func use(_ home: HomeSettings) {
@@ -187,7 +187,7 @@ final class MapServerService: Service {
     let standbys = StandbyRoom.allowed(
       wanted: shell.settings.supervisor.warmStandbys, standing: supervisor.standbyCount,
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit,
-      template: supervisor.templates.state, isHome: supervisor.usesDeployedTree)
+      template: supervisor.templates.state, isHome: supervisor.files.usesDeployedTree)
     supervisor.templates.hasRoom = StandbyRoom.allowsTemplate(
       loading: supervisor.loadingCount, memoryRatio: shell.host.memoryRatio, limit: shell.host.memoryLimit)
     let hasRoomForSuccessor: Bool = StandbyRoom.allowsSuccessor(
@@ -266,10 +266,10 @@ final class MapServerService: Service {
   var canStart: Bool { ability.canStart }
   var reports: [MapServerReport] { supervisor?.reports ?? [] }
   var loadingSeconds: Double { supervisor?.loadingSeconds ?? 0 }
-  var treeDrift: TreeMismatch? { canServe ? supervisor?.treeDrift : nil }
+  var treeDrift: TreeMismatch? { canServe ? supervisor?.files.treeDrift : nil }
   /// Of a host that could otherwise own shards.
   var lacksSandbox: Bool { supervisor?.missingSandbox != nil && mayOwnShards(identity.host) }
-  var builtExtension: ExtensionState? { supervisor?.builtExtension }
+  var builtExtension: ExtensionState? { supervisor?.files.builtExtension }
   var sandboxFinding: Finding {
     let finding: Finding? = activeWorld() == nil || mayOwnShards(identity.host) ? supervisor?.sandboxFinding : nil
     return database?.profileFinding ?? finding ?? Finding(.sandbox, .skip, "this host runs no map-servers")

@@ -3,7 +3,7 @@ package import Control
 package import EventLoop
 import GameFiles
 import Glibc
-package import Hashing
+import Hashing
 import NodeRuntime
 package import RathenaMapHost
 package import RathenaProtocol
@@ -57,9 +57,9 @@ package final class Supervisor {
   weak var sql: SQLService? { didSet { template?.sql = sql } }
   weak var witness: MapServerWitness? { didSet { template?.witness = witness } }
   let templates: TemplateScheduler
+  package let files: TreeTracker
   private let loop: Loop
   private let place: MapServerPlace
-  private let tree: MapServerTree
   private let sandbox: MapServerSandbox
   private var sandboxStatus: SandboxStatus?
   private let isOperators: Bool
@@ -67,32 +67,16 @@ package final class Supervisor {
   /// One start is prepared after the other: they share the disk.
   private let preparing: Lane
   private let writing: Lane
-  /// Separate from `preparing`, so that no start waits for the compiler.
-  private let measuring: Lane
-  private let inspecting: Lane
   private let watching: Lane
   /// `nil` if the settings want none.
   private let template: MapServerTemplate?
   private var keeper: MapServerKeeper
   private var effects = MapServerKeeperEffects()
-  private var wantedTree: WorldTree? { didSet { if wantedTree != oldValue { findDrift() } } }
   private var worldMaps: [WorldMap] = []
-  private var nextTree: WorldTree? { didSet { if nextTree != oldValue { findDrift() } } }
-  /// Of what map-servers read at their start.
-  private var edition: UInt32 = 0
-  /// Of this host's own files (`TreeFiles.ownCheck`).
-  private var ownFiles: UInt64?
   /// Nil until home's is known: map-servers then have this node's.
   private var timeZone: GameTimeZone?
   /// Home's `console_msg_log`, for the map-servers that start from now on.
   package var consoleLog: UInt8 = 0
-  private var looks: Int = 0
-  /// Replacements of the game's files that `preparing` runs or has yet to run.
-  private var fileChanges: Int = 0
-  private(set) var toldTree: WorldTree? { didSet { findDrift() } }
-  /// Why no map-server could be started from the tree as it was read last.
-  private(set) var treeDrift: TreeMismatch?
-  private var comparison: (world: UInt64, mismatch: TreeMismatch?)?
   /// Of the next change of the world's tree.
   var reloadPlan: ReloadPlan?
   private var reloads: ScriptReloads = ScriptReloads()
@@ -123,23 +107,23 @@ package final class Supervisor {
     self.entropy = entropy
     self.sandbox = sandbox
     self.isOperators = isOperators
-    tree = MapServerTree(
+    let tree = MapServerTree(
       root: settings.supervisor.rathenaDirectory, interConfiguration: settings.supervisor.interConfiguration,
       dataFolder: dataFolder, hasOwnBuild: settings.supervisor.receives != .everything)
-    measuring = loop.lane(atOnce: 1, waiting: 1)
-    inspecting = loop.lane(atOnce: 1, waiting: 0)
     watching = loop.lane(atOnce: 1, waiting: 0)
     preparing = loop.lane(atOnce: 1, waiting: 2 * MapServerKeeper.limit + 2)
     writing = loop.lane(atOnce: 1, waiting: MapServerKeeper.limit)
     template = settings.supervisor.usesTemplate ? MapServerTemplate(loop, place: place.template, writing: writing) : nil
     templates = TemplateScheduler(template, preparing: preparing)
+    files = TreeTracker(tree, on: loop, preparing: preparing)
+    files.client = self
     template?.tell = { [weak self] in self?.client?.supervisorDid($0) }
     template?.printed = { [weak self] in self?.templatePrinted() }
     // They would each load the game, on a host that may have just run out of memory.
     template?.wasKilled = { [weak self] in for server in self?.awaitingForks ?? [] { self?.kill(server) } }
     probeSandbox()
-    checkTreeAndBuild()
-    lookAtOwnFiles()
+    files.checkTreeAndBuild()
+    files.lookAtOwnFiles()
   }
 
   func probeSandbox() {
@@ -168,18 +152,18 @@ package final class Supervisor {
   package func wish(_ wishes: [MapServerWish], of tree: WorldTree?, next: WorldTree? = nil, maps: [WorldMap] = []) {
     worldMaps = maps
     sql?.own(Set(wishes.filter(\.isOwner).map(\.shard)))
-    if tree != wantedTree {
+    if tree != files.wantedTree {
       // The operator may have put a reloaded text into `conf/import`.
-      if !reloadFiles(for: tree) || reloadPlan?.databases.isEmpty == false { adoptOwnFiles() }
-      edition &+= 1
+      if !reloadFiles(for: tree) || reloadPlan?.databases.isEmpty == false { files.adoptOwnFiles() }
+      files.beginEdition()
     }
     if let late = reloads.expire(now: loop.now) { client?.supervisorDid(.reloaded(shard: name(late), isDone: false)) }
     askForNextReload()
-    wantedTree = tree
-    nextTree = next
+    files.wantedTree = tree
+    files.nextTree = next
     for wish in wishes { names[wish.shard] = wish.name }
     var current = wishes
-    for index in current.indices { current[index].edition = reloads.edition(edition, of: current[index].shard) }
+    for index in current.indices { current[index].edition = reloads.edition(files.edition, of: current[index].shard) }
     handle(.wishes(current))
     templates.keepCurrent(with: templateSource, hasMapServers: !keeper.reports(now: loop.now).isEmpty)
     adjustPriorities()
@@ -191,7 +175,7 @@ package final class Supervisor {
 
   /// Map-servers whose clocks would differ are replaced with the next `wish`.
   package func use(_ zone: GameTimeZone) {
-    if !zone.agrees(with: timeZone ?? TimeZoneLookup.inherited, from: loop.now.wallSeconds) { edition &+= 1 }
+    if !zone.agrees(with: timeZone ?? TimeZoneLookup.inherited, from: loop.now.wallSeconds) { files.beginEdition() }
     timeZone = zone
   }
 
@@ -199,7 +183,8 @@ package final class Supervisor {
   /// Returns false if a reload cannot bring map-servers to the new tree.
   private func reloadFiles(for new: WorldTree?) -> Bool {
     guard let plan = reloadPlan, plan.isQuick, let new,
-      let old = wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to, old.profile == new.profile
+      let old = files.wantedTree, old.rules?.digest == plan.from, new.rules?.digest == plan.to,
+      old.profile == new.profile
     else { return false }
     for server in running.values where keeper.hasServed(server.server) && isCurrent(server) {
       reloads.begin(plan, of: server.server.shard, now: loop.now)
@@ -212,16 +197,8 @@ package final class Supervisor {
   }
 
   private func isCurrent(_ running: Running) -> Bool {
-    !reloads.isPending(running.server.shard) && running.edition == reloads.edition(edition, of: running.server.shard)
-  }
-
-  /// Call this when all map-servers are about to be replaced. Their successors start with the current program and
-  /// `conf/import`, so `lookAtOwnFiles` must not replace the successors for the same change.
-  private func adoptOwnFiles() {
-    ownFiles = nil
-    preparing.run({ [tree] in try? TreeFiles.ownCheck(of: tree.root) }) { [weak self] check in
-      self?.ownFiles = check ?? nil
-    }
+    !reloads.isPending(running.server.shard)
+      && running.edition == reloads.edition(files.edition, of: running.server.shard)
   }
 
   func note(_ answer: ReloadAnswer, of shard: ShardID) {
@@ -287,10 +264,11 @@ package final class Supervisor {
   /// The tree was the world's when these map-servers started. After an edit, they may have loaded what is not deployed.
   private func endIfTreeDiffers(_ servers: [MapServer], on lane: Lane) {
     let loadingTemplate: MapServer? = template?.loading
-    guard !servers.isEmpty || loadingTemplate != nil, wantedTree != nil else { return }
-    lane.run({ [tree] in try? tree.read().files }) { [weak self] files in
-      guard let self, let difference = (files ?? nil)?.mismatch(withActive: wantedTree, next: nextTree) else { return }
-      let fault = Fault(.worldTree, ["reason": difference.sentence], at: "\(tree.root)/\(difference.path)")
+    guard !servers.isEmpty || loadingTemplate != nil, files.wantedTree != nil else { return }
+    lane.run({ [tree = files.tree] in try? tree.read().files }) { [weak self] read in
+      guard let self, let difference = (read ?? nil)?.mismatch(withActive: files.wantedTree, next: files.nextTree)
+      else { return }
+      let fault = Fault(.worldTree, ["reason": difference.sentence], at: "\(files.tree.root)/\(difference.path)")
       for server in servers where running[server]?.isInterrupted == false { end(server, because: fault) }
       if loadingTemplate != nil { template?.discard() }
     }
@@ -324,7 +302,7 @@ package final class Supervisor {
   /// `done`.
   package func stopAll(whenDone done: @escaping () -> Void) {
     whenStopped = done
-    tree.build.cancel()
+    files.tree.build.cancel()
     templates.stop()
     handle(.stopAll)
   }
@@ -397,9 +375,9 @@ package final class Supervisor {
 
   private func makeStart(_ server: MapServer, _ wish: MapServerWish) -> MapServerStart {
     MapServerStart(
-      server: server, wish: wish, login: MapServerLogin(entropy), place: place, tree: tree, sandbox: sandbox,
-      wantedTree: wantedTree, nextTree: nextTree, worldMaps: worldMaps, isOperators: isOperators, timeZone: timeZone,
-      consoleLog: consoleLog, proxy: sql?.ports)
+      server: server, wish: wish, login: MapServerLogin(entropy), place: place, tree: files.tree, sandbox: sandbox,
+      wantedTree: files.wantedTree, nextTree: files.nextTree, worldMaps: worldMaps, isOperators: isOperators,
+      timeZone: timeZone, consoleLog: consoleLog, proxy: sql?.ports)
   }
 
   private func prepare(_ server: MapServer, _ wish: MapServerWish) {
@@ -416,11 +394,11 @@ package final class Supervisor {
   private func prepared(
     _ server: MapServer, _ login: MapServerLogin, _ outcome: MapServerStart.Outcome?, edition: UInt32
   ) {
-    tellTree()
-    measureBuild()
+    files.tellTree()
+    files.measureBuild()
     switch outcome {
     // It was prepared for the files that are about to go.
-    case .some where fileChanges > 0: handle(.notStarted(server, .filesChange))
+    case .some where files.isChanging: handle(.notStarted(server, .filesChange))
     case .ready(let plan, let status, let folder, let report):
       note(status)
       do throws(UVError) {
@@ -483,7 +461,7 @@ package final class Supervisor {
   /// Ends a loading map-server that cannot open one of the game's files, because it would serve without those NPCs.
   private func tolerates(missing path: String, in server: MapServer) -> Bool {
     guard !keeper.hasServed(server), running[server] != nil else { return false }
-    guard tree.latest?.compared.files.contains(where: { $0.path == path }) == true else { return true }
+    guard files.tree.latest?.compared.files.contains(where: { $0.path == path }) == true else { return true }
     let fault = Fault(
       .mapServerRefused, ["reason": "it cannot open \(path.printable(limit: 255)), which is one of the game's files"],
       notes: ["If the sandbox hides the file, add it to supervisor.sandbox_read."])
@@ -536,7 +514,7 @@ package final class Supervisor {
   // MARK: Forks
 
   private var templateSource: TemplateScheduler.Source {
-    TemplateScheduler.Source(edition: edition, maps: worldMaps, plan: reloadPlan, makeStart: makeStart)
+    TemplateScheduler.Source(edition: files.edition, maps: worldMaps, plan: reloadPlan, makeStart: makeStart)
   }
 
   private var awaitingForks: [MapServer] { running.values.filter { $0.isLoading && $0.process.awaitsFork }.map(\.server) }
@@ -555,156 +533,12 @@ package final class Supervisor {
     adjustPriorities()
   }
 
-  // MARK: The tree
-
-  func checkTreeAndBuild() {
-    readTree()
-    measureBuild()
-  }
-
-  /// Tells the client if the tree has changed.
-  func readTree(then done: @escaping () -> Void = {}) {
-    let hasBegun = preparing.run({ [tree] in _ = try? tree.read() }) { [weak self] _ in
-      self?.tellTree()
-      done()
-    }
-    if !hasBegun { done() }
-  }
-
-  /// Runs `change` on the pool, while no process reads the tree. Returns false, and calls nothing, if the lane is full.
-  ///
-  /// Map-servers and a template that still load are killed first, because the new files would replace them anyway.
-  /// Starts share the lane, so they follow the change.
-  ///
-  /// - Parameter rules: what the tree will have. Nothing is killed if it has them already, or for `nil`.
-  package func replaceFiles<Value: Sendable>(
-    with rules: Digest?, by change: @escaping @Sendable () -> Value, then done: @escaping (Value?) -> Void
-  ) -> Bool {
-    // Behind another change, the last reading does not say what this one finds.
-    guard fileChanges > 0 || rules != nil && rules != tree.latest?.rules?.digest else {
-      return preparing.run(change, then: done)
-    }
-    fileChanges += 1
-    for server in running.values.filter(\.isLoading).map(\.server) {
-      running[server]?.isInterrupted = true
-      handle(.news(.filesChange, of: server))
-    }
-    // After its waiting forks, which would otherwise load by themselves.
-    templates.interrupt(isForking: !awaitingForks.isEmpty)
-    let hasBegun: Bool = preparing.run(change) { [weak self] value in
-      self?.endFileChange()
-      done(value)
-    }
-    if !hasBegun { endFileChange() }
-    return hasBegun
-  }
-
-  private func endFileChange() {
-    fileChanges -= 1
-    if fileChanges == 0 { templates.resume() }
-  }
-
-  /// Changes home's deployed tree.
-  func changeTree(
-    to rules: Digest?, _ change: @escaping @Sendable () -> DeployedTree.Outcome, then done: @escaping (Fault?) -> Void
-  ) {
-    let work: @Sendable () -> (problem: Fault?, movedFiles: UInt64?) = { [tree] in
-      let (before, outcome) = (tree.deployedRoot, change())
-      tree.deployedRoot = outcome.root
-      if before != nil || outcome.root != nil { _ = try? tree.read() }
-      return (outcome.problem, before == outcome.root ? nil : try? TreeFiles.ownCheck(of: tree.root))
-    }
-    let hasBegun = replaceFiles(with: rules, by: work) { [weak self] result in
-      guard let self, let result else { return }
-      if let files = result.movedFiles {
-        ownFiles = files
-        if !running.isEmpty { edition &+= 1 }
-      }
-      tellTree()
-      done(result.problem)
-    }
-    if !hasBegun { done(Fault(.releaseRefused, ["reason": "the node is busy"])) }
-  }
-
-  var usesDeployedTree: Bool { tree.deployedRoot != nil }
-  var isCheckingProgram: Bool { looks > 0 }
-
-  /// The first difference between the tree, as it was read last, and a world.
-  func mismatch(with world: World) -> TreeMismatch? {
-    if comparison?.world != world.version {
-      comparison = (world.version, world.tree.flatMap { toldTree?.mismatches(with: $0).first })
-    }
-    return comparison?.mismatch
-  }
+  // MARK: Reports
 
   /// Map-servers that serve players with older files, or may do so.
   var outdatedCount: Int {
-    running.values.count { keeper.hasServed($0.server) && (looks > 0 || !isCurrent($0)) }
+    running.values.count { keeper.hasServed($0.server) && (files.isCheckingProgram || !isCurrent($0)) }
   }
-
-  private func findDrift() { treeDrift = toldTree?.mismatch(withActive: wantedTree, next: nextTree) }
-
-  /// Of the program, which running map-servers may be older than. `nil` if unknown.
-  var builtExtension: ExtensionState? { tree.builtExtension.latest }
-
-  /// An unreadable program is reported when a map-server is started.
-  func readBuiltExtension() {
-    inspecting.run({ [tree] in _ = try? tree.builtExtension.read(in: tree.root) }) { _ in }
-  }
-
-  private func measureBuild() {
-    let isSuspect = (nextTree ?? wantedTree).flatMap { toldTree?.mismatches(with: $0).first }?.isOfBuild ?? false
-    measuring.run({ [tree] in tree.build.measure(isSuspect: isSuspect) }) { [weak self] event in
-      guard let self else { return }
-      if let event = event ?? nil { client?.supervisorDid(event) }
-      tellTree()
-    }
-  }
-
-  /// With others than before map-servers are replaced.
-  package func lookAtOwnFiles() {
-    let hasRules = wantedTree?.rules != nil
-    let look: @Sendable () -> (check: UInt64?, files: WorldTree?, problem: String?) = { [tree] in
-      let check = try? TreeFiles.ownCheck(of: tree.root)
-      guard hasRules else { return (check, nil, nil) }
-      do throws(Fault) {
-        let reading = try tree.read()
-        return (check, reading.files, nil)
-      } catch {
-        return (check, nil, error.sentence)
-      }
-    }
-    looks += 1
-    preparing.run(look) { [weak self] result in
-      self?.looks -= 1
-      guard let self, let found = result?.check else { return }
-      // A replacement could not start, so stopping the running map-servers would take their maps down.
-      let difference = result?.files?.mismatch(withActive: wantedTree, next: nextTree)
-      if let obstacle = result?.problem ?? difference?.sentence {
-        client?.supervisorDid(.rulesDiffer(obstacle))
-        return
-      }
-      if let ownFiles, ownFiles != found {
-        edition &+= 1
-        client?.supervisorDid(.otherFiles)
-      }
-      ownFiles = found
-    }
-  }
-
-  private func tellTree() {
-    guard let latest = tree.latest, latest != toldTree else { return }
-    // Map-servers may have been started from a build that was not measured yet.
-    if latest.profile != toldTree?.profile, latest.mismatch(withActive: wantedTree, next: nextTree)?.isOfBuild == true,
-      tree.build.wasStartedUnchecked
-    {
-      edition &+= 1
-    }
-    (toldTree, comparison) = (latest, nil)
-    client?.rathenaTreeRead(latest)
-  }
-
-  // MARK: Reports
 
   /// A map-server that still runs unconfined outweighs a later, better start.
   package var sandboxFinding: Finding {
@@ -735,6 +569,23 @@ package final class Supervisor {
         state: report.state, failures: report.failures, lastEnd: ends[shard], refusal: refusals[shard])
     }.sorted { $0.name < $1.name }
   }
+}
+
+extension Supervisor: TreeTrackerClient {
+  var runsMapServers: Bool { !running.isEmpty }
+
+  func filesWillChange() {
+    for server in running.values.filter(\.isLoading).map(\.server) {
+      running[server]?.isInterrupted = true
+      handle(.news(.filesChange, of: server))
+    }
+    // After its waiting forks, which would otherwise load by themselves.
+    templates.interrupt(isForking: !awaitingForks.isEmpty)
+  }
+
+  func filesHaveChanged() { templates.resume() }
+  func treeWasRead(_ tree: WorldTree) { client?.rathenaTreeRead(tree) }
+  func trackerDid(_ event: SupervisorEvent) { client?.supervisorDid(event) }
 }
 
 extension MapServerExit {
