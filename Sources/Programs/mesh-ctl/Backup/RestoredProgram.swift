@@ -35,8 +35,9 @@ struct RestoredProgram {
       }
       guard try isCurrent() else { return notes + [RestoredProgram.note] }
       let settled: [String] = [ErrorCode.checkTreeExtension, .checkTreeVersion].map { "warning \($0.rawValue):" }
+      let deploy: Deploy? = try DeploySession(command, signer: signer, console).map(Deploy.init(session:))
       return try notes.filter { !settled.contains(where: $0.hasPrefix) }
-        + (Deploy(command, signer: signer, console)?.run().notes ?? [RestoredProgram.note])
+        + (deploy?.run().notes ?? [RestoredProgram.note])
     } catch {
       return [
         "warning: " + ([error.sentence] + error.evidence.suffix(1)).joined(separator: ": "), RestoredProgram.note,

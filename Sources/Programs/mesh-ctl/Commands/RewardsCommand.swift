@@ -49,18 +49,18 @@ struct RewardChange: ParsableArguments {
     var command: DeployCommand = DeployCommand.parseOrExit([])
     (command.global, command.order, command.operatorOptions) = (global, order, operatorOptions)
     command.approvals.approveSql = isWanted ? RewardScript.callSites : []
-    guard let deploy = try Deploy(command, console) else { return try Deploy.showUnchanged(console) }
-    let script = try RewardScript(in: deploy.root)
+    guard let session = try DeploySession(command, console) else { return try DeploySession.showUnchanged(console) }
+    let script = try RewardScript(in: session.root)
     if isWanted { try script.writeScript() }
-    guard !isWanted || !script.isNew || MapName(RewardScript.map).flatMap(deploy.world.index(of:)) != nil else {
+    guard !isWanted || !script.isNew || MapName(RewardScript.map).flatMap(session.world.index(of:)) != nil else {
       throw Fault(
         .deployBlocked, ["reason": "the NPC stands on \(RewardScript.map), which your game does not have"],
         notes: ["Change its place in \(script.scriptFile), and repeat the command."])
     }
-    defer { if (try? console.newestWorld().version) == deploy.world.version { try? script.restore() } }
+    defer { if (try? console.newestWorld().version) == session.world.version { try? script.restore() } }
     try script.load(isWanted)
     do throws(Fault) {
-      let reply: DeployReply = try deploy.run()
+      let reply: DeployReply = try Deploy(session: session).run()
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
       return .ok
     } catch {

@@ -63,8 +63,9 @@ struct DeployCommand: ParsableCommand {
   func run() throws {
     try Console.run(global) { console throws(Fault) in
       if status { return try console.repeating { () throws(Fault) in try RollOut.showStatus(console) } }
-      guard let deploy = try Deploy(self, console) else { return try Deploy.showUnchanged(console) }
-      let reply = rollback ? try deploy.rollBack() : discard ? try deploy.discard() : try deploy.run()
+      guard let session = try DeploySession(self, console) else { return try DeploySession.showUnchanged(console) }
+      let undo = DeployRollback(session: session)
+      let reply = rollback ? try undo.rollBack() : discard ? try undo.discard() : try Deploy(session: session).run()
       console.show(reply, text: reply.text, plain: reply.text, verdict: reply.result + "\n")
       return .ok
     }
