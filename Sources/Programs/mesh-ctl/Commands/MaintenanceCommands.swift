@@ -51,7 +51,7 @@ struct StopCommand: ParsableCommand {
     var (reply, lastHope): (MaintenanceReply, ContinuousClock.Instant) = (first, began)
     func hasEnded() -> Bool { reply.state == .stopped || reply.state == .running }
     _ = Polling.wait(upTo: delay.duration + StopCommand.patience, every: .milliseconds(200)) {
-      reply = (try? console.connect().ask(.service(MaintenanceRequest()))) ?? reply
+      reply = (try? console.connect().ask(MaintenanceRequest())) ?? reply
       if reply.missing?.allSatisfy({ $0.command != nil }) != true { lastHope = .now }
       return hasEnded() || .now > lastHope + StopCommand.retryTime
     }
@@ -110,7 +110,7 @@ extension Console {
     let patience: Duration = max(options.timeout.duration, .seconds(60))
     var result: Result<MaintenanceReply, Fault> = .failure(Fault(.bridgeSilent))
     _ = Polling.wait(upTo: patience, every: .seconds(1)) {
-      result = Result { () throws(Fault) in try connect(timeout: patience).ask(.service(request)) }
+      result = Result { () throws(Fault) in try connect(timeout: patience).ask(request) }
       guard case .failure(let fault) = result, fault.code == ErrorCode.bridgeSilent.rawValue else { return true }
       showIfSlow("waiting for the bridge")
       return false
@@ -120,7 +120,7 @@ extension Console {
 
   /// Nil if the node does not answer.
   fileprivate func warnings(among codes: [ErrorCode]) -> [Warning]? {
-    (try? connect().ask(.status, for: StatusReply.self))?.warnings.filter { $0.isOne(of: codes) }
+    (try? connect().ask(StatusRequest(), for: StatusReply.self))?.warnings.filter { $0.isOne(of: codes) }
   }
 
   fileprivate func stillWaiting(for action: String, after time: Duration, causes: [ErrorCode]) -> Fault {
