@@ -51,13 +51,11 @@ extension Service {
   func send(_ body: [UInt8], about topic: HomeTopic, to host: HostID) {
     gather(.rathena(.toHome(host, [topic.rawValue] + body)))
   }
-}
 
-extension Service where ShellType == Shell {
   /// By the newest world, because a host needs that world's files before it can activate it.
   func mayOwnShards(_ host: HostID) -> Bool {
     let certificate: Certificate? = host == identity.host ? identity.certificate : identity.roster.certificate(of: host)
-    return certificate.map { $0.trustClass <= shell.worlds.store.newestWhole?.world.settings.ownersTrustClass ?? 0 }
-      ?? false
+    let limit: UInt8 = serviceShell.worldStore.newestWhole?.world.settings.ownersTrustClass ?? 0
+    return certificate.map { $0.trustClass <= limit } ?? false
   }
 }

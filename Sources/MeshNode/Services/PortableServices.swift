@@ -12,11 +12,13 @@ package final class PortableServices {
   let backups: BackupService
   let backupCopies: BackupCopyService
   let backupCare: BackupCareService
+  let deploy: DeployService
   /// After each change of the book, for the other services.
   var bookChanged: () -> Void = {}
 
   package init(
-    _ shell: any ServiceShell, book: Book, game: any StoppableGame, backupMaker: any BackupMaker, entropy: any Entropy
+    _ shell: any ServiceShell, book: Book, game: any StoppableGame, backupMaker: any BackupMaker,
+    tree: (any DeployTarget)?, entropy: any Entropy
   ) {
     messenger = MessengerService(shell)
     shared = BookService(shell, book)
@@ -27,6 +29,7 @@ package final class PortableServices {
     backups = BackupService(shell, shared: shared, maker: backupMaker)
     backupCopies = BackupCopyService(shell, shared: shared, messenger: messenger)
     backupCare = BackupCareService(shell, shared: shared)
+    deploy = DeployService(shell, supervisor: tree)
     settings.otherHosts = { [settingReports] in settingReports.otherHosts }
     shared.changed = { [unowned self] in
       settings.apply()
@@ -37,8 +40,11 @@ package final class PortableServices {
   }
 
   package var all: [any Service] {
-    [messenger, maintenance, shared, settings, settingReports, aliases, backups, backupCopies, backupCare]
+    [messenger, deploy, maintenance, shared, settings, settingReports, aliases, backups, backupCopies, backupCare]
   }
 
   package var book: Book { shared.book }
+
+  /// The `DeployTarget` has found other files than before.
+  package func treeWasRead() { deploy.treeWasRead() }
 }

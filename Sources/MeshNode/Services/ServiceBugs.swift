@@ -28,6 +28,10 @@ package struct ServiceBugs: OptionSet, Hashable, Sendable {
   package static let waitingIsNotPassedOn: ServiceBugs = ServiceBugs(rawValue: 1 << 10)
   /// A volunteer ignores the bridge's word that the game is stopped.
   package static let volunteersIgnoreStop: ServiceBugs = ServiceBugs(rawValue: 1 << 11)
+  /// A host says that it serves a release as soon as it has heard of its world.
+  package static let reportsBeforeInstalling: ServiceBugs = ServiceBugs(rawValue: 1 << 12)
+  /// A host that has a release ignores the files of later ones.
+  package static let onlyFirstReleaseArrives: ServiceBugs = ServiceBugs(rawValue: 1 << 13)
 }
 
 extension Service {

@@ -4,6 +4,7 @@ package import Gossip
 package import NodeCore
 package import NodeRuntime
 package import Wire
+package import WorldData
 
 /// What a service may need from its node if the simulator is to run it. On a real machine this is `Shell`.
 package protocol ServiceShell: AnyObject {
@@ -26,6 +27,13 @@ package protocol ServiceShell: AnyObject {
   var canSendRequest: Bool { get }
   var linkedHosts: [HostID] { get }
   var memberViews: [KnownMember] { get }
+  var worldStore: WorldStore { get }
+  /// The newest version that a peer claims to have.
+  var newestOfferedWorld: UInt64? { get }
+  /// The joins whose records a map-server of this host is waiting for.
+  var awaitedJoinCount: Int { get }
+  /// A War of Emperium is on. Only the serving bridge knows.
+  var isAtWar: Bool { get }
   #if MESH_PLANTED_BUGS
     var planted: ServiceBugs { get }
   #endif

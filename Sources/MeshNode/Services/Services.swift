@@ -36,11 +36,12 @@ final class Services: ShellServices {
     variables = VariableService(shell, mapServers: mapServers)
     let game = BridgedGame(shell, variables: variables, firewall: firewall)
     let portable = PortableServices(
-      shell, book: parts.book, game: game, backupMaker: BackupProcess(shell), entropy: parts.entropy)
+      shell, book: parts.book, game: game, backupMaker: BackupProcess(shell),
+      tree: supervisor.map(SupervisedTree.init), entropy: parts.entropy)
     self.portable = portable
     let (messenger, shared, maintenance) = (portable.messenger, portable.shared, portable.maintenance)
     mapServers.isStopped = { [unowned maintenance] in maintenance.isStopped }
-    let deploy = DeployService(shell, supervisor: supervisor)
+    let deploy = portable.deploy
     mapServers.treeKeeper = deploy
     let witness = MapServerWitness(parts.loop, dataFolder: parts.settings.node.dataDirectory, entropy: parts.entropy)
     let crashes = CrashService(shell, witness: witness, messenger: messenger)

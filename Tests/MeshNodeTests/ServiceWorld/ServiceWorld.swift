@@ -7,7 +7,8 @@ import Wire
 /// Runs the real services of several hosts in virtual time. A run has some rounds of commands under faults. After each,
 /// the faults end, and the hosts must come to agree with each other and with what the commands have reported.
 ///
-/// The services, their messages and their files are real. Links, the choice of the bridge and the game are models.
+/// The services, their messages and their files are real. Links, the choice of the bridge, the spread of
+/// worlds and the game are models.
 final class ServiceWorld {
   /// The first ones may be home. Each mesh also has a volunteer with a door, and one without.
   private static let layouts = [
@@ -24,7 +25,7 @@ final class ServiceWorld {
   /// How often each thing has happened that a test wants to have seen.
   var counts: [String: Int] = [:]
   /// In memory, so that a sync costs nothing.
-  private let folder = ScratchFolder(in: "/dev/shm")
+  let folder = ScratchFolder(in: "/dev/shm")
   /// Services do not own their shell, and pending work may outlast a crash.
   private var lives: [SimulatedNode] = []
 
@@ -41,6 +42,7 @@ final class ServiceWorld {
       try SimulatedMachine(index, roles: host.0, trustClass: host.1, in: network, under: root, time)
     }
     for machine in machines {
+      for name in ["map", "inter"] { folder.write("\(machine.name)/rathena/conf/\(name)_athena.conf", "") }
       for other in machines { _ = machine.identity.roster.adopt(other.identity.first) }
     }
     self.time = time
@@ -61,11 +63,11 @@ final class ServiceWorld {
 
   func run() throws {
     let stops = StopCommands(self)
-    let activities: [any Activity] = [try SettingCommands(self), stops, BackupCommands(self)]
+    let activities: [any Activity] = [try SettingCommands(self), stops, BackupCommands(self), DeployCommands(self)]
     let faults = ServiceFaults(self)
     try bootAll()
     advance()
-    for _ in 0..<4 {
+    for _ in 0..<3 {
       for _ in 0..<6 {
         time.run(for: time.span(1_000...3_000))
         try bootAll(withChance: 0.3)
@@ -103,6 +105,7 @@ final class ServiceWorld {
     links.advance()
     home.advance()
     game.advance()
+    SimulatedWorlds(world: self).advance()
     time.after(250...250) { [unowned self] in advance() }
   }
 
@@ -115,8 +118,11 @@ final class ServiceWorld {
       for activity in activities { try activity.checkSettled() }
     }
     for _ in 0..<60 {
-      if (try? check()) != nil { return }
-      time.run(forSeconds: 3)
+      do {
+        return try check()
+      } catch let violation as Violation where violation.kind != .falseDeploy && violation.kind != .falseStop {
+        time.run(forSeconds: 3)
+      }
     }
     try check()
   }
@@ -141,9 +147,9 @@ protocol Activity {
 
 struct Violation: Error, CustomStringConvertible {
   enum Kind {
-    case differentBooks, differentSettings, differentPhases
+    case differentBooks, differentSettings, differentPhases, differentFiles
     /// These reports of a command are not true.
-    case falseSetting, falseStatus, falseStop, falseStart, falseBackup
+    case falseSetting, falseStatus, falseStop, falseStart, falseBackup, falseDeploy
     /// The last backup has too few intact copies.
     case missingCopy
     /// A volunteer has a setting that it must not get.

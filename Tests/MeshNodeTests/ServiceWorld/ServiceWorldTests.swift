@@ -31,7 +31,7 @@ struct ServiceWorldTests {
     }
     print("simulated services: \(counts.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" })")
     guard ServiceWorldTests.seeds.count > 1 else { return }
-    for name in ["cut", "crash", "change of home", "stop", "start", "config set", "backup"] {
+    for name in ["cut", "crash", "change of home", "stop", "start", "config set", "backup", "deploy"] {
       #expect(counts[name] ?? 0 >= ServiceWorldTests.seeds.count, "too few of: \(name)")
     }
   }
@@ -53,6 +53,7 @@ struct ServiceWorldTests {
       (.repeatedOrderIsIgnored, .falseStart), (.stopIgnoresSaves, .falseStop), (.variablesStayFinished, .falseStart),
       (.flawsAreNotNoted, .falseBackup), (.backupsAreNotRepaired, .missingCopy), (.waitingIsNotPassedOn, .falseStatus),
       (.volunteersIgnoreStop, .differentPhases),
+      (.reportsBeforeInstalling, .falseDeploy), (.onlyFirstReleaseArrives, .differentFiles),
     ])
   func catchesPlantedBug(bug: ServiceBugs, kind: Violation.Kind) throws {
     var seen: [String] = []

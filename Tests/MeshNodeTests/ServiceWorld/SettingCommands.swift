@@ -39,10 +39,11 @@ final class SettingCommands: Activity {
   }
 
   func checkSettled() throws {
+    let statuses = world.operators.map { $0.node?.warnings ?? [] }
     for subject in subjects {
       let path = subject.setting.path
       let value = world.nodes[0].settings.sharedValues[path]
-      for node in world.nodes { try check(subject.setting, is: value, on: node) }
+      for node in world.nodes { try check(subject.setting, is: value, on: node, statuses) }
       guard subject.allowed.contains(value) else {
         throw Violation(.falseSetting, "\(path) is \(value ?? "unset"), and not one of \(subject.allowed)")
       }
@@ -71,7 +72,7 @@ final class SettingCommands: Activity {
     }
   }
 
-  private func check(_ setting: Setting, is value: String?, on node: SimulatedNode) throws {
+  private func check(_ setting: Setting, is value: String?, on node: SimulatedNode, _ statuses: [[Warning]]) throws {
     let (machine, held) = (node.machine, node.settings.sharedValues[setting.path])
     guard machine.isOperators || setting.isMeshWide || machine.hasDoor && setting.concernsVolunteers else {
       if held != nil { throw Violation(.leak, "\(machine.name) has \(setting.path)") }
@@ -79,8 +80,8 @@ final class SettingCommands: Activity {
     }
     guard held == value else { throw Violation(.differentSettings, "\(machine.name) has another \(setting.path)") }
     let isUsed = setting.text(in: node.settings) == value ?? setting.text(in: Settings())
-    for asked in world.operators {
-      let warnings = asked.node?.warnings.filter { $0.subject?.name == machine.name } ?? []
+    for (asked, status) in zip(world.operators, statuses) {
+      let warnings = status.filter { $0.subject?.name == machine.name }
       guard isUsed == warnings.contains(where: { $0.sentence.contains("`\(setting.path)`") }) else { continue }
       throw Violation(.falseStatus, "\(asked.name) is wrong about \(setting.path) on \(machine.name)")
     }

@@ -3,6 +3,7 @@ import NodeRuntime
 import SecureChannel
 import SimKernel
 import Wire
+import WorldData
 
 /// What outlasts a crash of a host: its keys, its clock and its disk.
 final class SimulatedMachine {
@@ -12,9 +13,10 @@ final class SimulatedMachine {
   let index: Int
   let identity: NodeIdentity
   let clock: HostClock
-  /// The node's folder. It has real files, except for the book.
+  /// The node's folder. It has real files, except for the book and the worlds.
   let folder: String
   var storedBook: [UInt8] = []
+  var worlds: WorldStore
 
   var diskDelay = SimulatedMachine.fastDisk
   /// Nil while the host is down.
@@ -30,6 +32,7 @@ final class SimulatedMachine {
     clock = HostClock(origin: time.span(1_000...1_000_000), wallError: wallError)
     let start = HostClock.worldBegins / 1_000_000_000 - 3_600
     try network.admit("host\(index)", into: folder, from: start, roles: roles, trustClass: trustClass)
+    worlds = WorldStore(network: network.network.id) { _, _, _ in true }
     let files = KeyFiles(NodeFolder(folder), arena: network.arena)
     try PrivateFile.makeFolder(files.folder.data)
     identity = NodeIdentity(
@@ -37,6 +40,7 @@ final class SimulatedMachine {
       renewals: files.renewals, first: try files.certificate())
   }
 
+  var tree: String { folder + "/rathena" }
   var id: HostID { identity.host }
   var name: String { identity.first.name }
   var isOperators: Bool { identity.first.trustClass == 0 }

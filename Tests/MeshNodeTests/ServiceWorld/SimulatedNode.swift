@@ -10,6 +10,7 @@ import RathenaProtocol
 import SecureChannel
 import SharedBook
 import Wire
+import WorldData
 
 /// One life of a node: the real services, and what stands in for the shell around them.
 final class SimulatedNode: ServiceShell {
@@ -35,13 +36,17 @@ final class SimulatedNode: ServiceShell {
     self.machine = machine
     self.world = world
     loop = SimulatedLoop(machine, world.time)
-    let setup = NodeSetup.load(directory: machine.folder, configuration: nil, options: [], environment: [:])
+    let options = ["supervisor.rathena_dir=\(NodeSetup.quoted(machine.tree))", "supervisor.receive=everything"]
+    let setup = NodeSetup.load(directory: machine.folder, configuration: nil, options: options, environment: [:])
     let loaded = try setup.get().settings
     var book = try Book(machine.storedBook)
     book.recover(loaded.sharedValues)
     settings = loaded.sharing(book.sharedValues)
+    machine.worlds.tree = nil
+    let tree = SimulatedTree(self)
+    tree.readTree {}
     services = PortableServices(
-      self, book: book, game: self, backupMaker: SimulatedBackupMaker(self),
+      self, book: book, game: self, backupMaker: SimulatedBackupMaker(self), tree: tree,
       entropy: SeededEntropy(seed: world.time.chance.next()))
   }
 
@@ -88,9 +93,14 @@ final class SimulatedNode: ServiceShell {
   var canSendRequest: Bool { bridgeHost.map(reaches) ?? false }
   var memberViews: [Peer] { world.machines.map { Peer(host: $0.id, status: reaches($0.id) ? .alive : .dead) } }
   var linkedHosts: [HostID] { world.links.peers(of: self).map(\.id) }
+  var worldStore: WorldStore { machine.worlds }
+  var newestOfferedWorld: UInt64? { nil }
+  var awaitedJoinCount: Int { 0 }
+  var isAtWar: Bool { false }
   var planted: ServiceBugs { world.planted }
 
   func gather(_ input: NodeInput) {
+    if case .world(.tree(let tree)) = input { return machine.worlds.tree = tree }
     guard case .rathena(let input) = input else { preconditionFailure("the simulated node cannot take \(input)") }
     let own = machine
     switch input {

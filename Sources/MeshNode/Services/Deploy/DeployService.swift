@@ -1,6 +1,5 @@
 import Configuration
 import Control
-import EventLoop
 import GameFiles
 import Logging
 import NodeCore
@@ -13,10 +12,10 @@ import WorldData
 
 /// This host's part in a deploy: carries out what `DeployMachine` decides.
 final class DeployService: Service {
-  unowned let shell: Shell
+  unowned let shell: any ServiceShell
   /// Called when this host begins or ceases to be able to serve maps.
   var readinessChanged: () -> Void = {}
-  private let supervisor: Supervisor?
+  private let supervisor: (any DeployTarget)?
   private let store: ReleaseStore
   private lazy var sender: ReleaseSender = ReleaseSender(loop, store) { [unowned self] in mayOwnShards($0) }
   /// Unless `supervisor.receive` is `nothing`.
@@ -31,7 +30,7 @@ final class DeployService: Service {
   /// `exclusion` as the node was told last.
   private var wasExcluded: Bool = false
 
-  init(_ shell: Shell, supervisor: Supervisor?) {
+  init(_ shell: any ServiceShell, supervisor: (any DeployTarget)?) {
     self.shell = shell
     self.supervisor = supervisor
     let (network, keys) = (shell.identity.network.id, shell.identity.network.operators)
@@ -44,7 +43,7 @@ final class DeployService: Service {
       let tree = DeployedTree(store, workspace: own.rathenaDirectory, interConfiguration: own.interConfiguration)
       copy = DeployedTreeKeeper(tree, supervisor: supervisor)
       copy?.finished = { [unowned self] world in
-        if supervisor.files.usesDeployedTree { handle(.installed(release: world, onlyScripts: world == scriptRelease)) }
+        if supervisor.usesDeployedTree { handle(.installed(release: world, onlyScripts: world == scriptRelease)) }
         advance()
       }
       return
@@ -64,10 +63,11 @@ final class DeployService: Service {
     case .rathena(.bridge(.request(.deploy, let host, let bytes))):
       guard let message = FileMessage(bytes) else { return }
       sender.received(message, from: host, now: loop.now.monotonic) { [weak self] answer in
-        guard let self, !shell.ending.hasBegun else { return }
+        guard let self, !shell.isEnding else { return }
         gather(.rathena(.reply(topic: .deploy, to: host, answer.bytes)))
       }
     case .rathena(.reply(.deploy, let bytes)):
+      if breaks(.onlyFirstReleaseArrives), receiver?.installed != 0 { return }
       if let message = FileMessage(bytes) { receiver?.received(message) }
     default: break
     }
@@ -84,7 +84,7 @@ final class DeployService: Service {
 
   /// About this host, and at the serving bridge about all hosts.
   var warnings: [Warning] {
-    guard let version = shell.worlds.store.newestWhole?.mark.version else { return [] }
+    guard let version = shell.worldStore.newestWhole?.mark.version else { return [] }
     let warnings = fileEntries { !$0.problem.isEmpty }.compactMap { entry in
       entry.problem.map {
         let reason = "\(entry.host.shown) cannot follow: \($0)"
@@ -106,11 +106,11 @@ final class DeployService: Service {
   /// Why this host keeps only replicas, and needs none of the game's files.
   private var exclusion: String? {
     guard supervisor != nil, !isOperators else { return nil }
-    if let world = shell.worlds.store.newestWhole?.world, !mayOwnShards(identity.host) {
+    if let world = shell.worldStore.newestWhole?.world, !mayOwnShards(identity.host) {
       return "it has class \(identity.certificate.trustClass), and only hosts up to class "
         + "\(world.settings.ownersTrustClass) may own shards"
     }
-    return supervisor?.missingSandbox?.sentence
+    return supervisor?.sandboxObstacle
   }
 
   private var hasAllFiles: Bool {
@@ -119,7 +119,7 @@ final class DeployService: Service {
   }
 
   private func advance() {
-    guard let supervisor, !shell.ending.hasBegun else { return }
+    guard let supervisor, !shell.isEnding else { return }
     if wasExcluded != (exclusion != nil) {
       wasExcluded.toggle()
       treeWasRead()
@@ -127,13 +127,13 @@ final class DeployService: Service {
     }
     guard !wasExcluded else { return handle(.excluded) }
     prepareTree(rereadsSettings: false)
-    if let world = shell.worlds.store.newestWhole?.world, world.tree?.rules != nil, !isCopying {
-      let mismatch = supervisor.files.mismatch(with: world)
+    if let world = shell.worldStore.newestWhole?.world, world.tree?.rules != nil, !isCopying {
+      let mismatch = supervisor.mismatch(with: world)
       let difference: DeployMachine.Tree? = mismatch.map { $0.isOfBuild ? .otherBuild : .otherFiles }
-      let tree = supervisor.files.toldTree == nil ? .unread : difference ?? .matching
+      let tree = supervisor.toldTree == nil ? .unread : difference ?? .matching
       handle(.compared(world: world.version, tree, hasAllFiles: machine.isTreeReady || hasAllFiles))
     }
-    handle(.active(world: shell.worlds.store.state.active?.version ?? 0))
+    handle(.active(world: shell.worldStore.state.active?.version ?? 0))
     sender.report(fileProgress, now: loop.now.monotonic, send: askBridge)
   }
 
@@ -141,17 +141,17 @@ final class DeployService: Service {
     for action in machine.handle(input) {
       switch action {
       case .fetch(let treeDiffers):
-        guard let world = shell.worlds.store.newestWhole?.world, let rules = world.tree?.rules else { continue }
+        guard let world = shell.worldStore.newestWhole?.world, let rules = world.tree?.rules else { continue }
         receiver?.follow(world: world.version, rules: rules, treeDiffers: treeDiffers)
       case .announceReady: readinessChanged()
-      case .readTree: supervisor?.files.readTree()
-      case .checkProgram: supervisor?.files.lookAtOwnFiles()
+      case .readTree: supervisor?.readTree {}
+      case .checkProgram: supervisor?.lookAtOwnFiles()
       }
     }
   }
 
   private func load(_ version: UInt64, for connection: ControlConnection) throws(Fault) -> ControlAnswer {
-    guard shell.rathena != nil else { throw Fault(.deployBlocked, ["reason": "the node is no bridge"]) }
+    guard shell.hasGame else { throw Fault(.deployBlocked, ["reason": "the node is no bridge"]) }
     loadedVersion = version
     let hasBegun = sender.load(version) { [weak self] result in
       guard let self else { return }
@@ -173,18 +173,22 @@ final class DeployService: Service {
     GameFilesReply(isSource: shell.isActiveBridge, hosts: fileEntries { _ in true })
   }
 
-  private var cost: DeployCostReply { DeployCostReply(isAtWar: shell.roles.multiplexer?.isAtWar == true) }
+  private var cost: DeployCostReply { DeployCostReply(isAtWar: shell.isAtWar) }
 
   private var fileProgress: FileProgress {
-    let worlds = shell.worlds.store
+    let worlds = shell.worldStore
     var progress = FileProgress(receives: receiver != nil)
     progress.world = worlds.state.active?.version ?? 0
-    progress.outdatedServers = UInt16(clamping: (supervisor?.outdatedCount ?? 0) + shell.roles.awaitedJoins.count)
+    progress.outdatedServers = UInt16(clamping: (supervisor?.outdatedCount ?? 0) + shell.awaitedJoinCount)
     guard let receiver, exclusion == nil else { return progress }
     progress.release = receiver.installed
+    if breaks(.reportsBeforeInstalling) {
+      progress.world = worlds.newestWhole?.mark.version ?? 0
+      progress.release = progress.world
+    }
     progress.fetchedBytes = UInt64(receiver.progress.fetched)
     progress.wantedBytes = UInt64(receiver.progress.wanted)
-    let mismatch = receiver.isSettled ? worlds.newestWhole.flatMap { supervisor?.files.mismatch(with: $0.world) } : nil
+    let mismatch = receiver.isSettled ? worlds.newestWhole.flatMap { supervisor?.mismatch(with: $0.world) } : nil
     progress.problem = receiver.problem?.sentence ?? mismatch?.sentence ?? ""
     return progress
   }
@@ -211,16 +215,15 @@ extension DeployService: TreeKeeper {
   var isTreeReady: Bool { machine.isTreeReady && exclusion == nil }
 
   var awaitsFiles: Bool {
-    let worlds = shell.worlds
-    let newest = max(worlds.newestOffered ?? 0, worlds.store.newestWhole?.mark.version ?? 0)
-    return newest > worlds.store.state.active?.version ?? 0 || isInstalling
-      || supervisor?.files.isCheckingProgram == true
+    let worlds = shell.worldStore
+    let newest = max(shell.newestOfferedWorld ?? 0, worlds.newestWhole?.mark.version ?? 0)
+    return newest > worlds.state.active?.version ?? 0 || isInstalling || supervisor?.isCheckingProgram == true
   }
 
   var isInstalling: Bool { isCopying || receiver.map { !$0.isSettled && $0.problem == nil } == true }
 
   func prepareTree(rereadsSettings: Bool) {
-    guard let world = shell.worlds.store.newestWhole?.world else { return }
+    guard let world = shell.worldStore.newestWhole?.world else { return }
     copy?.follow(world, rereadsSettings: rereadsSettings, now: loop.now.monotonic)
   }
 
@@ -228,7 +231,7 @@ extension DeployService: TreeKeeper {
   /// So does every world on a host that gets no files.
   func treeWasRead() {
     guard exclusion == nil else { return gather(.world(.tree(nil))) }
-    guard let tree = supervisor?.files.toldTree, receiver == nil || shell.worlds.store.active != nil else { return }
+    guard let tree = supervisor?.toldTree, receiver == nil || shell.worldStore.active != nil else { return }
     gather(.world(.tree(tree)))
   }
 
@@ -237,15 +240,16 @@ extension DeployService: TreeKeeper {
 
 extension DeployService: ReleaseReceiverNode {
   func askBridge(_ message: FileMessage) -> Bool {
-    guard !shell.ending.hasBegun, shell.canSendRequest else { return false }
+    guard !shell.isEnding, shell.canSendRequest else { return false }
     gather(.rathena(.request(topic: .deploy, message.bytes)))
     return true
   }
 
   func releaseIsStored(_ release: Release) {
     if !release.reloads.isEmpty { scriptRelease = release.version }
-    supervisor?.reloadPlan = ReloadPlan(
+    let plan = ReloadPlan(
       from: release.base, to: release.rules, scripts: release.reloadedScripts, databases: release.reloadedDatabases)
+    supervisor?.expect(plan)
   }
 
   func releaseIsInstalled(_ release: Release, then done: @escaping () -> Void) {
@@ -254,7 +258,7 @@ extension DeployService: ReleaseReceiverNode {
         name: EventName(rawValue: "game-files.installed"), level: .notice, subject: identity.host,
         text: "the game's files of version \(release.version) are installed"))
     handle(.installed(release: release.version, onlyScripts: !release.reloads.isEmpty))
-    supervisor?.files.readTree { [weak self] in
+    supervisor?.readTree { [weak self] in
       done()
       self?.advance()
     }

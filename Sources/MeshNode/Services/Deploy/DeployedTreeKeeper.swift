@@ -11,12 +11,12 @@ final class DeployedTreeKeeper {
   /// Told the world whose files are in place now.
   var finished: (UInt64) -> Void = { _ in }
   private let tree: DeployedTree
-  private let supervisor: Supervisor
+  private let supervisor: any DeployTarget
   private var last: (world: UInt64, at: UInt64)?
   private var changes: Int = 0
   private(set) var problem: Fault?
 
-  init(_ tree: DeployedTree, supervisor: Supervisor) { (self.tree, self.supervisor) = (tree, supervisor) }
+  init(_ tree: DeployedTree, supervisor: any DeployTarget) { (self.tree, self.supervisor) = (tree, supervisor) }
 
   var isBusy: Bool { changes > 0 }
 
@@ -27,7 +27,7 @@ final class DeployedTreeKeeper {
     let (version, rules, build) = (world.version, world.tree?.rules?.digest, world.tree?.profile?.summary ?? "")
     let rereads = rereadsSettings || last == nil || problem != nil
     (last, changes) = ((version, now), changes + 1)
-    supervisor.files.changeTree(to: rules) { [tree] in
+    supervisor.changeTree(to: rules) { [tree] in
       tree.follow(
         world: version, rules: rules, build: build, rereadsSettings: rereads, obstacle: ForeignProgram.obstacle)
     } then: { [weak self] fault in

@@ -1,6 +1,5 @@
 import Configuration
 import Control
-import EventLoop
 import GameFiles
 import Hashing
 import Wire
@@ -31,9 +30,9 @@ final class ReleaseReceiver {
   private static let pauses: ClosedRange<UInt64> = Nanoseconds.seconds(2)...Nanoseconds.seconds(60)
 
   private unowned let node: any ReleaseReceiverNode
-  private let supervisor: Supervisor
-  private let loop: Loop
-  private let lane: Lane
+  private let supervisor: any DeployTarget
+  private let loop: any ServiceLoop
+  private let lane: any WorkLane
   private let installer: ReleaseInstaller
   /// Nobody edits the tree of a host that receives everything, so replaced files are not kept.
   private let keepsBackups: Bool
@@ -49,7 +48,7 @@ final class ReleaseReceiver {
   private(set) var problem: Fault?
 
   init(
-    _ loop: Loop, _ settings: Settings.Supervisor, store: ReleaseStore, supervisor: Supervisor,
+    _ loop: any ServiceLoop, _ settings: Settings.Supervisor, store: ReleaseStore, supervisor: any DeployTarget,
     node: any ReleaseReceiverNode
   ) {
     self.supervisor = supervisor
@@ -133,7 +132,7 @@ final class ReleaseReceiver {
       try installer.store.prune()
     }
     state = .working
-    let hasBegun: Bool = supervisor.files.replaceFiles(with: release.rules) {
+    let hasBegun: Bool = supervisor.replaceFiles(with: release.rules) {
       Result(catching: work)
     } then: { [weak self] result in
       guard let self, value(of: result) != nil else { return }

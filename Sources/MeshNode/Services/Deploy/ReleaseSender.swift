@@ -1,5 +1,4 @@
 import Control
-package import EventLoop
 package import GameFiles
 package import Wire
 
@@ -12,13 +11,13 @@ package final class ReleaseSender {
 
   private let store: ReleaseStore
   private let source: ReleaseSource
-  private let lane: Lane
+  private let lane: any WorkLane
   private let mayOwnShards: (HostID) -> Bool
   private var reports: [HostID: (progress: FileProgress, at: UInt64)] = [:]
   private var sent: (progress: FileProgress, at: UInt64)?
 
   /// - Parameter mayOwnShards: other hosts get no answer, and their reports do not count.
-  package init(_ loop: Loop, _ store: ReleaseStore, mayOwnShards: @escaping (HostID) -> Bool) {
+  package init(_ loop: any ServiceLoop, _ store: ReleaseStore, mayOwnShards: @escaping (HostID) -> Bool) {
     (self.store, source, self.mayOwnShards) = (store, ReleaseSource(store), mayOwnShards)
     lane = loop.lane(atOnce: 1, waiting: ReleaseSender.waitingQuestions)
   }
