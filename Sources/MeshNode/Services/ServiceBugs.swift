@@ -4,8 +4,8 @@ package struct ServiceBugs: OptionSet, Hashable, Sendable {
 
   package init(rawValue: UInt16) { self.rawValue = rawValue }
 
-  /// A host that has restarted does not get the whole book again.
-  package static let bookIgnoresLostLinks: ServiceBugs = ServiceBugs(rawValue: 1 << 0)
+  /// A host that returns gets the book only with its next change.
+  package static let bookSpreadsOnlyOnChange: ServiceBugs = ServiceBugs(rawValue: 1 << 0)
   /// A command is answered while only this host's memory has its change.
   package static let answersBeforeStored: ServiceBugs = ServiceBugs(rawValue: 1 << 1)
   /// Settings from the bridge reach a volunteer's book, but not its node.

@@ -47,7 +47,7 @@ struct ServiceFaults {
     }
   }
 
-  private func cut(_ side: Set<Int>, from other: Set<Int>) {
+  func cut(_ side: Set<Int>, from other: Set<Int>) {
     let span = time.chance.happens(0.3) ? time.span(300...5_000) : time.span(5_000...60_000)
     time.note("\(side.sorted()) is cut from \(other.subtracting(side).sorted()) for \(span / 1_000_000) ms")
     world.links.cut(side, from: other.subtracting(side), for: span)

@@ -48,7 +48,7 @@ struct ServiceWorldTests {
   @Test(
     .plantsBugs,
     arguments: [
-      (ServiceBugs.bookIgnoresLostLinks, Violation.Kind.differentBooks), (.answersBeforeStored, .falseSetting),
+      (ServiceBugs.bookSpreadsOnlyOnChange, Violation.Kind.differentBooks), (.answersBeforeStored, .falseSetting),
       (.volunteersIgnoreSettings, .differentSettings), (.clientRulesGoToAll, .leak), (.anyHostTakesOrders, .falseStop),
       (.repeatedOrderIsIgnored, .falseStart), (.stopIgnoresSaves, .falseStop), (.variablesStayFinished, .falseStart),
       (.flawsAreNotNoted, .falseBackup), (.backupsAreNotRepaired, .missingCopy), (.waitingIsNotPassedOn, .falseStatus),

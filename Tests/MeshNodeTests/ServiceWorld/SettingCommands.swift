@@ -26,14 +26,16 @@ final class SettingCommands: Activity {
   }
 
   func command() throws {
-    guard world.time.chance.happens(0.15) else {
+    guard world.time.chance.happens(0.25) else {
       let index = world.time.pick(Array(subjects.indices))
       let value = world.time.chance.happens(0.15) ? nil : "\(world.time.pick(Array(subjects[index].values)))"
       return try set(index, to: value, at: world.time.pick(world.operators))
     }
-    // Each of the last two fits by itself. They clash if a cut hides one from the other.
-    for (index, value) in [(0, "2"), (1, "4"), (0, "4"), (1, "2")] {
-      try set(index, to: value, at: world.time.pick(world.operators))
+    // The last two fit by themselves, and clash after a cut that has hidden one from the other.
+    let (one, other) = (world.time.pick(world.operators), world.time.pick(world.operators))
+    for (step, (index, value)) in [(0, "2"), (1, "4"), (0, "4"), (1, "2")].enumerated() {
+      if step == 2 { ServiceFaults(world).cut([other.index], from: Set(world.machines.indices)) }
+      try set(index, to: value, at: step == 3 ? other : one)
       world.time.run(forSeconds: 1)
     }
   }

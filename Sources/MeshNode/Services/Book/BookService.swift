@@ -93,11 +93,11 @@ final class BookService: Service {
 
   func tick(_ count: UInt64) {
     if count % BookService.filePeriod == 0, isOperators || fault != nil || areFilesBehind { exchangeFiles() }
-    spread()
+    if !breaks(.bookSpreadsOnlyOnChange) { spread() }
   }
 
   func follow(_ event: NodeEvent) {
-    if case .channel(.linkDown(let host)) = event, !breaks(.bookIgnoresLostLinks) {
+    if case .channel(.linkDown(let host)) = event {
       sync.linkDown(host)
       answers[host] = nil
     }
