@@ -22,7 +22,7 @@ struct ControlClientTests {
       #expect(try client.ask(StatusRequest()) == Samples.degraded)
       // The same connection serves the next request.
       #expect(try client.ask(MembersRequest()) == Samples.members)
-      try client.send(.events(.init(follow: true)))
+      try client.send(EventsRequest(follow: true))
       let first = try client.next(EventsReply.self, within: .seconds(10))
       let second = try client.next(EventsReply.self, within: .seconds(10))
       #expect(first == Samples.events)

@@ -107,7 +107,7 @@ struct ShardCommandsTests {
   @Test func withoutAWorldOrAMap() async throws {
     let bare = try FakeNode(
       .answer { request in
-        request == .members ? [Samples.members.line()] : [Fault(.noWorld).line()]
+        request is MembersRequest ? [Samples.members.line()] : [Fault(.noWorld).line()]
       })
     for command in [["ring"], ["maps"], ["map", "prontera"], ["state", "get", "prt", "a"], ["drain", "-y"]] {
       let outcome = try await Program.run(["--socket", bare.path] + command)
@@ -144,7 +144,7 @@ struct ShardCommandsTests {
     #expect(piped.errors.hasPrefix("Drain mor-1: 44 maps in 2 shards and 9 replicas go to other hosts"))
     #expect(piped.errors.contains(" of about 2.5 s"))
     #expect(piped.errors.contains("shards [----------------] 0 of 4") && piped.errors.contains("] 1 of 6"))
-    #expect(asked.take() == [.drain(host: ShardSamples.mor1.id)])
+    #expect(asked.take() == [DrainRequest(host: ShardSamples.mor1.id).line()])
     let json = try await run("drain", "-y", "--json")
     let lines = json.output.split(separator: "\n").compactMap { JSONLine.decode(DrainReply.self, from: Array($0.utf8)) }
     #expect(lines.map(\.shards) == [4, 3, 0] && lines.map(\.done) == [false, false, true] && json.errors.isEmpty)
@@ -237,10 +237,10 @@ struct ShardCommandsTests {
   @Test func pinsAskOnlyWhenSomethingMoves() async throws {
     let there = try await run("pin", "prontera", "prt-1")
     #expect(there.code == 0 && there.errors.contains("it is there already"))
-    #expect(asked.take() == [.pin(map: "prontera", host: ShardSamples.prt1.id)])
+    #expect(asked.take() == [PinRequest(map: "prontera", host: ShardSamples.prt1.id).line()])
     let moved = try await onTerminal("pin", "prontera", "pay-1", answer: "y")
     #expect(moved.code == 0 && moved.output.contains("Pin shard prt (14 maps) to pay-1: it moves there from prt-1"))
-    #expect(asked.take() == [.pin(map: "prontera", host: ShardSamples.pay1.id)])
+    #expect(asked.take() == [PinRequest(map: "prontera", host: ShardSamples.pay1.id).line()])
     #expect(try await run("pin", "prontera", "pay-1", "-y").output == "shard prt is pinned to pay-1\n")
     #expect(try await run("unpin", "prontera").output == "shard prt is not pinned\n")
     let unknown = try await run("pin", "prontera", "nobody", "-y")
