@@ -2,8 +2,8 @@ import NodeCore
 import SecureChannel
 import Wire
 
-/// A model of the links between nodes. Like TCP, a link keeps the order, and delivers after a short cut what it has held.
-/// Its ends notice a cut or a crash only after a timeout.
+/// A model of the links between nodes. Like TCP, a link keeps the order, and delivers what it has held after a short
+/// cut. Its ends notice a cut or a crash only after a timeout.
 final class SimulatedLinks {
   private final class Link {
     let ends: [SimulatedNode]

@@ -121,11 +121,11 @@ final class BookService: Service {
   }
 
   private func spread() {
+    defer { endWaits() }
     guard isOperators, !shell.isEnding else { return }
     for (host, message) in sync.due(book, among: shell.linkedHosts.filter(sharesBook), at: loop.now.monotonic) {
       send(message.bytes, about: .book, to: host)
     }
-    endWaits()
   }
 
   private func sendAnswers() {

@@ -51,7 +51,11 @@ struct StopCommand: ParsableCommand {
     var (reply, lastHope): (MaintenanceReply, ContinuousClock.Instant) = (first, began)
     func hasEnded() -> Bool { reply.state == .stopped || reply.state == .running }
     _ = Polling.wait(upTo: delay.duration + StopCommand.patience, every: .milliseconds(200)) {
-      reply = (try? console.connect().ask(MaintenanceRequest())) ?? reply
+      do throws(Fault) {
+        reply = try console.connect().ask(MaintenanceRequest())
+      } catch {
+        reply = MaintenanceReply(.stopping, missing: [MaintenanceReply.Missing(error.sentence)])
+      }
       if reply.missing?.allSatisfy({ $0.command != nil }) != true { lastHope = .now }
       return hasEnded() || .now > lastHope + StopCommand.retryTime
     }
