@@ -19,8 +19,8 @@ enum HomeTopic: UInt8 {
   case book = 4
   /// A `ForwardedMessage`.
   case control = 5
-  /// A `BackupMessage`.
-  case backup = 6
+  /// A message of `MessengerService`. Release 0.5.0 has used the number 6.
+  case messenger = 7
 }
 
 extension NodeEvent {
@@ -38,13 +38,6 @@ extension Service {
     isOperators && identity.roster.certificate(of: host)?.trustClass == 0
   }
 
-  /// By the newest world, because a host needs that world's files before it can activate it.
-  func mayOwnShards(_ host: HostID) -> Bool {
-    let certificate: Certificate? = host == identity.host ? identity.certificate : identity.roster.certificate(of: host)
-    return certificate.map { $0.trustClass <= shell.worlds.store.newestWhole?.world.settings.ownersTrustClass ?? 0 }
-      ?? false
-  }
-
   /// Whether the host needs the rules for players' connections, which name addresses.
   func needsClientRules(_ host: HostID) -> Bool {
     identity.roster.certificate(of: host).map { $0.trustClass == 0 || !$0.roles.isDisjoint(with: [.door, .bridge]) }
@@ -57,5 +50,12 @@ extension Service {
 
   func send(_ body: [UInt8], about topic: HomeTopic, to host: HostID) {
     gather(.rathena(.toHome(host, [topic.rawValue] + body)))
+  }
+
+  /// By the newest world, because a host needs that world's files before it can activate it.
+  func mayOwnShards(_ host: HostID) -> Bool {
+    let certificate: Certificate? = host == identity.host ? identity.certificate : identity.roster.certificate(of: host)
+    let limit: UInt8 = serviceShell.worldStore.newestWhole?.world.settings.ownersTrustClass ?? 0
+    return certificate.map { $0.trustClass <= limit } ?? false
   }
 }

@@ -1,15 +1,20 @@
 import Configuration
-import Control
+package import Control
 import EventLoop
 import Gossip
-import NodeCore
-import NodeRuntime
+package import NodeCore
+package import NodeRuntime
 import Wire
 import WorldData
 
 /// One feature of the node. A service keeps its state private, and knows only the services that `Services` hands to it.
-protocol Service: AnyObject {
-  var shell: Shell { get }
+package protocol Service: AnyObject {
+  /// `any ServiceShell` if the simulator can run the service, and otherwise `Shell`.
+  associatedtype ShellType
+
+  var shell: ShellType { get }
+  /// The same as `shell`. Services get it from the extensions below.
+  var serviceShell: any ServiceShell { get }
   /// Before the first event.
   func start()
   /// Once a second. The first count is 1.
@@ -17,9 +22,15 @@ protocol Service: AnyObject {
   func follow(_ event: NodeEvent)
   /// `nil` for a request that belongs to another service.
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer?
+  /// In place of `answer`, for a change of which the audit log should say more than whether it was done.
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer?
   /// For `status`.
   var warnings: [Warning] { get }
   /// After `shell.settings` has changed.
+  func settingsChanged()
+  /// The operator has asked for the host's own files to be read again.
   func reloaded()
   /// After `RathenaHost.homeRole` has changed.
   func homeRoleChanged(from before: HomeRole)
@@ -32,7 +43,11 @@ extension Service {
   func tick(_ count: UInt64) {}
   func follow(_ event: NodeEvent) {}
   func answer(_ request: any ServiceRequest, for connection: ControlConnection) throws(Fault) -> ControlAnswer? { nil }
+  func change(
+    _ request: any ServiceRequest, for connection: ControlConnection, audit: @escaping (Change) -> Void
+  ) throws(Fault) -> ControlAnswer? { nil }
   var warnings: [Warning] { [] }
+  func settingsChanged() {}
   func reloaded() {}
   func homeRoleChanged(from before: HomeRole) {}
   func stop() {}
@@ -40,18 +55,31 @@ extension Service {
 
 /// What almost every service needs from the shell.
 extension Service {
+  var identity: NodeIdentity { serviceShell.identity }
+  var settings: Settings { serviceShell.settings }
+
+  func tell(_ announcement: Announcement) { serviceShell.tell(announcement) }
+  func gather(_ input: NodeInput) { serviceShell.gather(input) }
+  func name(of host: HostID) -> String { serviceShell.name(of: host) }
+  func hostName(_ host: HostID) -> HostName { serviceShell.hostName(host) }
+  func memberState(of host: HostID) -> MemberState { serviceShell.memberState(of: host) }
+}
+
+/// For services that the simulator can run.
+extension Service where ShellType == any ServiceShell {
+  var serviceShell: any ServiceShell { shell }
+  var loop: any ServiceLoop { shell.loop }
+  var memberViews: [any MemberStatus] { shell.memberViews }
+}
+
+/// For services that need a real machine.
+extension Service where ShellType == Shell {
+  var serviceShell: any ServiceShell { shell }
   var loop: Loop { shell.loop }
-  var identity: NodeIdentity { shell.identity }
-  var settings: Settings { shell.settings }
   var memberViews: [MemberView] { shell.memberViews }
 
-  func tell(_ announcement: Announcement) { shell.tell(announcement) }
   func command(_ command: NodeCommand) { shell.command(command) }
-  func gather(_ input: NodeInput) { shell.gather(input) }
-  func name(of host: HostID) -> String { shell.name(of: host) }
   func name(of shard: ShardID) -> String { shell.name(of: shard) }
-  func hostName(_ host: HostID) -> HostName { shell.hostName(host) }
-  func memberState(of host: HostID) -> MemberState { shell.memberState(of: host) }
   func activeWorld() -> (world: World, names: ShardNames)? { shell.activeWorld() }
 
   /// A shard may be called like one of its maps: then the map is meant.

@@ -16,6 +16,10 @@ private struct OneFile: FileSource {
 func fuzzConfiguration(_ bytes: UnsafeRawBufferPointer) {
   let loaded = SettingsReader.load("main.conf", from: OneFile(bytes: [UInt8](bytes)))
   keep(Reports.check(loaded))
+  // With no main file, the bytes are the file of shared values, which must never keep a node from starting.
+  let shared = SettingsReader.load(nil, from: OneFile(bytes: [UInt8](bytes)))
+  precondition(shared.settings != nil)
+  keep(Reports.check(shared))
 }
 
 func fuzzBootstrapList(_ bytes: UnsafeRawBufferPointer) {
@@ -28,9 +32,9 @@ func fuzzBootstrapList(_ bytes: UnsafeRawBufferPointer) {
 }
 
 func fuzzControl(_ bytes: UnsafeRawBufferPointer) {
-  if let request = try? ControlRequest(line: bytes) {
+  if let request = try? ControlRequest.decode(bytes) {
     let line = request.line().dropLast()
-    precondition((try? ControlRequest(line: line)) == request)
+    precondition((try? ControlRequest.decode(line)).map { AnyHashable($0) } == AnyHashable(request))
     keep(request.verb)
   }
 }

@@ -1,7 +1,6 @@
 import Backups
 import Configuration
 import Control
-import EventLoop
 import KeyStore
 import Logging
 import NodeCore
@@ -11,23 +10,23 @@ import SharedBook
 import Wire
 
 /// On every class 0 host, looks for lost and damaged backups, and takes a withdrawn operator key out of them. What it
-/// finds goes into the book.
+/// finds goes into the book, where `BackupCopyService` learns what to repair.
 final class BackupCareService: Service {
   /// Seconds between two looks, and between two readings of an unchanged file.
   private static let (period, rereading): (UInt64, UInt64) = (5, 86_400)
   /// Bytes that one look reads. A node that stops waits for them.
   private static let budget: Int = 64 << 20
 
-  unowned let shell: Shell
+  unowned let shell: any ServiceShell
   private let shared: BookService
-  private let lane: Lane
+  private let lane: any WorkLane
   private let inspection: BackupInspection = BackupInspection()
   private let sweep: OperatorKeySweep
   private var lastRereading: UInt64 = 0
   /// It counts as lost until it has been fetched again.
   private var lostCopy: BackupResult?
 
-  init(_ shell: Shell, shared: BookService) {
+  init(_ shell: any ServiceShell, shared: BookService) {
     (self.shell, self.shared, lane) = (shell, shared, shell.loop.lane(atOnce: 1, waiting: 0))
     sweep = OperatorKeySweep(operators: shell.identity.network.operators, host: shell.identity.name)
   }
@@ -68,7 +67,8 @@ final class BackupCareService: Service {
       return findings
     }
     lane.run(work) { [weak self] findings in
-      if let findings { self?.publish(findings, about: copy) }
+      guard let self, let findings, !breaks(.flawsAreNotNoted) else { return }
+      publish(findings, about: copy)
     }
   }
 
