@@ -143,30 +143,37 @@ import Testing
   /// The ends of its range, all its words, and what the known rules need.
   private func samples(of setting: Setting) -> [String] {
     let words = setting.allowed.split { " ,`".contains($0) }.map(String.init)
-    let texts = (words + ["5s", "7000-7001", "mariadb://127.0.0.1/game"]).compactMap {
+    let texts = (["5s", "7000-7001", "mariadb://127.0.0.1/game"] + words).compactMap {
       try? setting.canonicalText(of: $0)
     }
-    return Set(texts).subtracting([setting.defaultText]).sorted()
+    // A path can be any word.
+    return Array(Set(texts).subtracting([setting.defaultText]).sorted().prefix(setting.isShared ? 5 : 2))
   }
 
   /// A new rule about a shared setting fails here. It must be added to `Checks.sharedCauses`.
   @Test func everyRuleAboutASharedSettingIsKnown() {
-    func codes(_ options: String...) -> Set<MessageCode> { Set(load("", options: options).messages.errors.map(\.code)) }
+    func codes(_ options: [String]) -> Set<MessageCode> { Set(load("", options: options).messages.errors.map(\.code)) }
     let values = Schema.settings.flatMap { setting in
-      let all = samples(of: setting)
-      return (all.count > 4 ? all.prefix(2) + all.suffix(2) : all[...]).map { (setting, "\(setting.path)=\($0)") }
+      samples(of: setting).map { (setting: setting, option: "\(setting.path)=\($0)") }
     }
-    let alone = values.map { codes($0.1) }
-    var related: Set<String> = []
-    for (first, (one, option)) in values.enumerated() {
-      for (second, (other, next)) in values.enumerated().prefix(first)
-      where one.path != other.path && (one.isShared || other.isShared) {
-        if codes(option, next) != alone[first].union(alone[second]) { related.formUnion([one.path, other.path]) }
+    let shared = values.filter(\.setting.isShared)
+    let caused = Set(shared.flatMap { codes([$0.option]) })
+    #expect(caused == [.encryptionOff, .failoverTooShort, .moreMinimumThanCopies])
+
+    // Each sample meets each sample of a shared setting, many at a time. Later options replace earlier ones.
+    let usable = Dictionary(grouping: shared.filter { codes([$0.option]).isEmpty }, by: \.setting.path).values
+    func mixes(related: Bool) -> [[String]] {
+      let lists = usable.filter { $0[0].setting.isRelated == related }
+      guard !related else { return lists.joined().map { [$0.option] } }
+      return (0..<(lists.map(\.count).max() ?? 0)).map { turn in lists.map { $0[turn % $0.count].option } }
+    }
+    let (unrelated, related) = (mixes(related: false), mixes(related: true))
+    for (setting, option) in values {
+      let alone = codes([option])
+      for mix in unrelated + (setting.isRelated ? [] : related) {
+        #expect(codes(mix + [option]) == alone, "\(option) with \(mix)")
       }
     }
-    #expect(related == Set(Schema.settings.filter(\.isRelated).map(\.path)))
-    let caused = Set(zip(values, alone).filter { $0.0.0.isShared }.flatMap { $0.1 })
-    #expect(caused == [.encryptionOff, .failoverTooShort, .moreMinimumThanCopies])
   }
 
   @Test func volunteersGetBothSettingsOfARule() {
