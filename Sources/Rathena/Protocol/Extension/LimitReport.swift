@@ -13,8 +13,6 @@ package struct LimitReport: Hashable, Sendable {
     guard isBeyond || report.starts(with: Self.nearStart) else { return nil }
     subject = report.dropFirst((isBeyond ? Self.beyondStart : Self.nearStart).count).reportSubject
   }
-
-  package var bytes: [UInt8] { (isBeyond ? Self.beyondStart : Self.nearStart) + subject.utf8 }
 }
 
 extension Collection<UInt8> {

@@ -10,6 +10,4 @@ package struct WaitReport: Hashable, Sendable {
     guard report.starts(with: Self.start) else { return nil }
     subject = report.dropFirst(Self.start.count).reportSubject
   }
-
-  package var bytes: [UInt8] { Self.start + subject.utf8 }
 }
