@@ -54,10 +54,10 @@ final class SettingReportService: Service {
     let reports: [HostID: Report] = reports
     return memberViews.filter { $0.host != identity.host && $0.status != .revoked }.map { view in
       var state: SettingChange.Host.State = .unknown
-      if view.status.isLive, let settings = reports[view.host]?.related.settings {
-        state = .known(settings)
-      } else if view.status.isLive, sharesBook(view.host), let old = messenger.releaseWithoutMessenger(of: view.host) {
+      if view.status.isLive, sharesBook(view.host), let old = messenger.releaseWithoutMessenger(of: view.host) {
         state = .outdated(release: old)
+      } else if view.status.isLive, let settings = reports[view.host]?.related.settings {
+        state = .known(settings)
       }
       return SettingChange.Host(name: name(of: view.host), state: state)
     }
