@@ -30,7 +30,7 @@ func binaries() throws -> String {
 func evictions(of healthy: Set<String>, in lab: Lab) -> [String] {
   var found: [String] = []
   for observer in lab.members where observer.isRunning {
-    let query = ControlRequest.events(EventsRequest(limit: EventsRequest.limitMaximum))
+    let query = EventsRequest(limit: EventsRequest.limitMaximum)
     let reply: EventsReply? = lab.ask(observer, query, within: 5)
     for event in reply?.events ?? [] where event.name == .memberDead {
       if let subject = event.subject?.name, healthy.contains(subject) { found.append("\(observer.name): \(subject)") }
