@@ -2,6 +2,7 @@ import Control
 import EventLoop
 import GameFiles
 package import Hashing
+import RathenaProtocol
 import RathenaTree
 import Wire
 import WorldData
