@@ -97,8 +97,10 @@ final class MessengerService: Service {
 
   /// This host is the serving bridge, and no running host has a release whose reports it cannot read.
   var hearsAllHosts: Bool {
-    shell.isActiveBridge && !memberViews.contains { $0.status.isLive && releaseWithoutMessenger(of: $0.host) != nil }
+    shell.isActiveBridge && !memberViews.contains { $0.status.isLive && !canAnswer($0.host) }
   }
+
+  func canAnswer(_ host: HostID) -> Bool { releaseWithoutMessenger(of: host) == nil }
 
   private func releaseWithoutMessenger(of host: HostID) -> String? {
     let release: ReleaseStamp? = identity.roster.facts(of: host).map { ReleaseStamp(in: $0.configuration) }

@@ -23,7 +23,7 @@ package struct BackupPiece: Fetch {
     let made: String? = daily.flatMap { PrivateFile.name(of: $0) == backup ? $0 : nil }
     let found: Backup? =
       made.flatMap { try? Backup(at: $0) } ?? shelves.lazy.compactMap { $0.managed(named: backup) }.first
-    guard let found else { throw Fault(.backupUnusable, ["folder": backup, "reason": "this host does not have it"]) }
+    guard let found else { throw Fault(.backupUnusable, ["folder": backup, "reason": "it is missing"]) }
     guard file == BackupManifest.fileName || checksum != nil && found.manifest[file]?.checksum == checksum,
       let start = Int(exactly: offset)
     else { throw Fault(.backupUnusable, ["folder": found.folder, "reason": "it has another version of \(file)"]) }

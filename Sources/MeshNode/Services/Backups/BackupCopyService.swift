@@ -25,6 +25,13 @@ final class BackupCopyService: Service {
     var problems: [String] = []
   }
 
+  /// A host that has come, was upgraded or has got a copy may have what was lacking.
+  private struct Source: Hashable {
+    let host: HostID
+    let canAnswer: Bool
+    let rank: Int
+  }
+
   private static let keepers: Int = 2
   /// Seconds until a folder is fetched again. After a success, the findings must first catch up.
   private static let (restAfterSuccess, restAfterFailure): (UInt64, UInt64) = (15, 900)
@@ -36,8 +43,8 @@ final class BackupCopyService: Service {
   private var isFetching: Bool = false
   /// By folder.
   private var restsUntil: [String: UInt64] = [:]
-  /// When another host comes, it may have what the others lacked.
-  private var knownSources: Set<HostID> = []
+  /// A new one ends all rests.
+  private var knownSources: Set<Source> = []
 
   init(_ shell: Shell, shared: BookService, messenger: MessengerService) {
     (self.shell, self.shared, self.messenger) = (shell, shared, messenger)
@@ -48,15 +55,17 @@ final class BackupCopyService: Service {
   func tick(_ count: UInt64) {
     guard isOperators, !isFetching, count % 5 == 0 else { return }
     let book = BackupBook(shared.book)
-    let alive: [HostID] = memberViews.filter { $0.status == .alive && $0.host != identity.host }.map(\.host)
-    let sources: [HostID] = alive.filter(sharesBook).sorted { rank($0, in: book) < rank($1, in: book) }
-    restsUntil = knownSources.isSuperset(of: sources) ? restsUntil.filter { $0.value > loop.now.monotonic } : [:]
-    knownSources = Set(sources)
+    let others: [Source] = memberViews.filter { $0.status == .alive && $0.host != identity.host && sharesBook($0.host) }
+      .map { Source(host: $0.host, canAnswer: messenger.canAnswer($0.host), rank: rank(of: $0.host, in: book)) }
+      .sorted { ($0.rank, $0.host) < ($1.rank, $1.host) }
+    let sources: [HostID] = others.map(\.host)
+    restsUntil = knownSources.isSuperset(of: others) ? restsUntil.filter { $0.value > loop.now.monotonic } : [:]
+    knownSources = Set(others)
 
     let daily: BackupResult? = book.results.dailyBackup.flatMap { isOwn($0) ? nil : $0 }
     let copy: String? = daily?.path.map { "\(backupShelf.folder)/\(PrivateFile.name(of: $0))" }
     let flawed: [String] = book.flaws.filter { $0.host.id == identity.host.description }.compactMap(\.path)
-    let wanted: [String] = [needsCopy(from: sources, in: book) ? copy : nil].compactMap(\.self) + flawed.reversed()
+    let wanted: [String] = [needsCopy(beside: others, in: book) ? copy : nil].compactMap(\.self) + flawed.reversed()
     guard !sources.isEmpty, let folder = wanted.first(where: { restsUntil[$0] == nil }) else { return }
     isFetching = true
     begin(Job(folder: folder, daily: folder == copy ? daily?.at : nil, withdrawal: book.withdrawal, sources: sources))
@@ -65,17 +74,15 @@ final class BackupCopyService: Service {
   private func isOwn(_ backup: BackupResult) -> Bool { backup.host?.id == identity.host.description }
 
   /// Those that have the last daily backup come first. A host that has failed to copy it makes way for the next.
-  private func rank(_ host: HostID, in book: BackupBook) -> (Int, HostID) {
-    if book.results.dailyBackup?.host?.id == host.description { return (0, host) }
-    return (book.hasCopy(at: hostName(host)) ? 1 : book.hasFailed(at: hostName(host)) ? 3 : 2, host)
+  private func rank(of host: HostID, in book: BackupBook) -> Int {
+    if book.results.dailyBackup?.host?.id == host.description { return 0 }
+    return book.hasCopy(at: hostName(host)) ? 1 : book.hasFailed(at: hostName(host)) ? 3 : 2
   }
 
-  private func needsCopy(from sources: [HostID], in book: BackupBook) -> Bool {
-    let (own, others): ((Int, HostID), [(Int, HostID)]) = (
-      rank(identity.host, in: book), sources.map { rank($0, in: book) }
-    )
-    return own.0 > 1 && others.contains { $0.0 <= 1 }
-      && others.count { $0.0 > 0 && $0 < own } < BackupCopyService.keepers
+  private func needsCopy(beside others: [Source], in book: BackupBook) -> Bool {
+    let own: Int = rank(of: identity.host, in: book)
+    let ahead: Int = others.count { $0.rank > 0 && ($0.rank, $0.host) < (own, identity.host) }
+    return own > 1 && others.contains { $0.rank <= 1 } && ahead < BackupCopyService.keepers
   }
 
   private func serve(_ piece: BackupPiece, then answer: @escaping (CallOutcome<[UInt8]>) -> Void) {
