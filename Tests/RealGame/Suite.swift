@@ -283,13 +283,14 @@ struct Suite {
         try RandomPlayRun(game).play()
       },
       Suite("map-state", .quick) { _ in
-        // By default, hosts of class 1 see only aliases of players' addresses.
+        // By default, hosts of class 1 see only aliases of players' addresses. The analysis would keep the one
+        // shard from them.
         GamePlan(
           hosts: volunteers, shards: ShardLayout.single,
           contents: ParityRun.allScenes.map { $0.content } + [
             DialogueDeployTests.content, VolunteerDialogueTests.content,
           ],
-          settings: ["map_settings.address_trust_class=1"])
+          settings: ["map_settings.address_trust_class=1"], blindsAnalysis: true)
       } play: { game in
         let isFull = game.options.isFull
         try ParityRun.play(
