@@ -30,7 +30,9 @@ func fuzzBootstrapList(_ bytes: UnsafeRawBufferPointer) {
 func fuzzControl(_ bytes: UnsafeRawBufferPointer) {
   if let request = try? ControlRequest.decode(bytes) {
     let line = request.line().dropLast()
-    precondition((try? ControlRequest.decode(line)).map { AnyHashable($0) } == AnyHashable(request))
+    guard let again = try? ControlRequest.decode(line) else { preconditionFailure("a request's own line is refused") }
+    let isSame: Bool = AnyHashable(again) == AnyHashable(request)
+    precondition(isSame)
     keep(request.verb)
   }
 }
