@@ -47,8 +47,8 @@ final class DeployCommands: Activity {
     guard let version = world.machines.compactMap({ $0.worlds.newest?.mark.version }).max() else { return }
     let behind = world.machines.filter { !serves($0, version) }
     guard !behind.isEmpty else { return }
-    // Hosts fetch only from the bridge. One that has taken over without the release asks for another deploy.
-    if let bridge = world.home.bridge, !store(of: bridge.machine).versions().contains(version),
+    // Hosts fetch only from the bridge. One that has taken over without all files asks for another deploy.
+    if let bridge = world.home.bridge, !serves(bridge.machine, version),
       bridge.warnings.contains(where: { $0.sentence.contains("run `mesh-ctl deploy` at home") })
     {
       world.counts["deploy that must be repeated", default: 0] += 1

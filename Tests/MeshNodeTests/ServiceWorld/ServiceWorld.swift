@@ -61,9 +61,12 @@ final class ServiceWorld {
   var nodes: [SimulatedNode] { machines.compactMap(\.node) }
   var operators: [SimulatedMachine] { machines.filter(\.isOperators) }
 
-  func run() throws {
+  /// - Parameter only: leaves out the other commands, so that a planted bug shows sooner.
+  func run(only: (any Activity.Type)? = nil) throws {
     let stops = StopCommands(self)
-    let activities: [any Activity] = [try SettingCommands(self), stops, BackupCommands(self), DeployCommands(self)]
+    let all: [any Activity] = [try SettingCommands(self), stops, BackupCommands(self), DeployCommands(self)]
+    func isChosen(_ activity: any Activity) -> Bool { only.map { $0 == type(of: activity) } ?? true }
+    let activities = all.filter(isChosen)
     let faults = ServiceFaults(self)
     try bootAll()
     advance()
@@ -72,7 +75,7 @@ final class ServiceWorld {
         time.run(for: time.span(1_000...3_000))
         try bootAll(withChance: 0.3)
         faults.strikeAroundCommand()
-        try time.pick(activities + [stops]).command()
+        try time.pick((all + [stops]).filter(isChosen)).command()
         faults.strikeAfterCommand()
         try stops.checkRest()
       }

@@ -11,9 +11,9 @@ struct ServiceWorldTests {
     getenv("MESH_SEED").flatMap { UInt64(String(cString: $0)) }.map { [$0] } ?? Array(0..<tier(quick: 6, full: 300))
   }
 
-  private func violation(in world: ServiceWorld) throws -> Violation? {
+  private func violation(in world: ServiceWorld, only: (any Activity.Type)? = nil) throws -> Violation? {
     do {
-      try world.run()
+      try world.run(only: only)
       return nil
     } catch let violation as Violation {
       return violation
@@ -56,9 +56,16 @@ struct ServiceWorldTests {
       (.reportsBeforeInstalling, .falseDeploy), (.onlyFirstReleaseArrives, .differentFiles),
     ])
   func catchesPlantedBug(bug: ServiceBugs, kind: Violation.Kind) throws {
+    let commands: any Activity.Type =
+      switch kind {
+      case .differentBooks, .differentSettings, .falseSetting, .falseStatus, .leak: SettingCommands.self
+      case .differentPhases, .falseStop, .falseStart, .stuck: StopCommands.self
+      case .falseBackup, .missingCopy: BackupCommands.self
+      case .differentFiles, .falseDeploy: DeployCommands.self
+      }
     var seen: [String] = []
     let seed = try (0..<300).first { seed in
-      let found = try violation(in: ServiceWorld(seed: UInt64(seed), planted: bug))?.kind
+      let found = try violation(in: ServiceWorld(seed: UInt64(seed), planted: bug), only: commands)?.kind
       if let found { seen.append("\(seed) \(found)") }
       return found == kind
     }
